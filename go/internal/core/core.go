@@ -24,11 +24,11 @@ func New(v0 Xhost, v1 Xwasi_snapshot_preview1) *Module {
 	m._wasi_snapshot_preview1 = v1
 	m.t0 = make([]any, 198)
 	m.memory = make([]byte, 0x80000)
-	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn135, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._prepare_node, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._describe, m._heard, fn257, m._on_node_alarm, m._on_tick, m._gone, m._done, m.fn364, m._on_alarm, m._heard_remaining, m._on_serve, m.fn513, m._on_answer, m._on_admission_alarm, m.fn542, m.fn545, m.fn548, m.fn549, m.fn554, m._free_look, m._on_survey_done, m._on_survey_answer, m._done_with_report, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._tell, m.fn622, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._create_slot, m._park_seat, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_judged, m._on_looked, m._on_disconnect, m._on_connect, m._on_lookups_answered, m._on_patience, m._on_vanished, m._rlk_witness_resolved, m._on_ready, m._rlk_link_heard_list, m._rlk_witness_ask, m._rlk_witness_hang_up, m._rlk_witness_forget, m._rlk_group_explain, m._rlk_group_warn, m._warn_of_url, m._on_nodes, m._on_written, m._on_role, m._on_read, m.fn754, m.fn755, m._on_retry, m._on_long_reply, m._on_reply, m.fn756, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_closed, m._on_ttl, m._on_type, m._on_found, m.fn813, m._on_next, m.fn820, m.fn821, m._on_pong, m.fn822, m._on_hello, m._on_auth, m._on_select, m._on_info, m._on_config, m._on_tag_shard, m.fn840, m._on_refreshed, m._on_incarnation, m._on_time, m._on_lives, m.fn879, m.fn876, m.fn877, m._check_and_finish, m._on_checked, m._on_enrolled, m.fn920, m.fn921, m._on_greeted, m._on_subscribed, m.fn927, m.fn922, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn1023, m.fn1025, m._on_changed, m._on_peeked, m.fn1039, m.fn1040, m.fn1041, m.fn1043, m.fn1044, m.fn1045, m._strcmp, m.fn1104, m.fn1135, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
+	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn135, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._prepare_node, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._describe, m._heard, m._on_node_alarm, m._on_tick, m._gone, m._done, m.fn354, fn437, m._on_alarm, m._heard_remaining, m._on_serve, m.fn509, m._on_answer, m._on_throttle_alarm, m.fn538, m.fn541, m.fn544, m.fn545, m.fn561, m._free_look, m._on_survey_done, m._on_survey_answer, m._done_with_report, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._on_event, m._on_freed, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._create_slot, m._park_seat, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_verdict, m._on_scanned, m._on_disconnect, m._on_connect, m._on_lookups_answered, m.fn660, m._on_vanished, m._rlk_witness_resolved, m._on_ready, m._rlk_link_heard_list, m._rlk_witness_ask, m._rlk_witness_hang_up, m._rlk_witness_forget, m._rlk_group_explain, m._rlk_group_warn, m._warn_of_url, m._on_nodes, m._on_written, m._on_role, m._on_read, m.fn754, m.fn755, m._on_retry, m._on_long_reply, m._on_reply, m.fn756, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_closed, m._on_ttl, m._on_type, m._on_found, m.fn813, m.fn819, m.fn820, m.fn821, m._on_pong, m.fn822, m._on_hello, m._on_auth, m._on_select, m._on_info, m._on_config, m._on_tag_shard, m.fn840, m._on_refreshed, m._on_incarnation, m._on_time, m._on_lives, m.fn879, m.fn876, m.fn877, m._check_and_finish, m._on_checked, m._on_enrolled, m.fn920, m.fn921, m._on_greeted, m._on_subscribed, m._on_patience, m.fn922, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn1023, m.fn1025, m._on_changed, m._on_peeked, m.fn1039, m.fn1040, m.fn1041, m.fn1043, m.fn1044, m.fn1045, m._strcmp, m.fn1104, m.fn1135, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
 	table_init(m.t0, m.elements[0], i32(1), 0, len(m.elements[0]))
 	m.elements[0] = nil
 	memory_init(m.memory, data0, uint32(i32(1024)), 0, len(data0))
-	m.___stack_pointer = i32(353328)
+	m.___stack_pointer = i32(353616)
 	m.___tls_base = i32(0)
 	if i, ok := any(v0).(interface {
 		Init(any)
@@ -268,7 +268,7 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 		}
 		v2 = i32(0)
 		{
-			t9 := int32(load32(mem, uint64(uint32(i32(0)))+88016))
+			t9 := int32(load32(mem, uint64(uint32(i32(0)))+88304))
 			t10 := m.t0[uint(t9)].(func(int32) int32)(i32(24))
 			mem = m.memory
 			v4 = t10
@@ -278,9 +278,9 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 			store64(mem, uint64(uint32(v4))+8, uint64(i64(0)))
 			store32(mem, uint32(v4), uint32(i32(0)))
 			store64(mem, uint64(uint32(v4))+16, uint64(i64(0)))
-			store32(mem, uint64(uint32(v4))+4, uint32(i32(88036)))
+			store32(mem, uint64(uint32(v4))+4, uint32(i32(88324)))
 			{
-				t11 := int32(load32(mem, uint64(uint32(i32(0)))+88016))
+				t11 := int32(load32(mem, uint64(uint32(i32(0)))+88304))
 				t12 := m.t0[uint(t11)].(func(int32) int32)(i32(24))
 				mem = m.memory
 				v5 = t12
@@ -290,8 +290,8 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 				store64(mem, uint64(uint32(v5))+8, uint64(i64(0)))
 				store32(mem, uint32(v5), uint32(i32(0)))
 				store64(mem, uint64(uint32(v5))+16, uint64(i64(0)))
-				store32(mem, uint64(uint32(v5))+4, uint32(i32(88036)))
-				t13 := int32(load32(mem, uint64(uint32(i32(88016)))+8))
+				store32(mem, uint64(uint32(v5))+4, uint32(i32(88324)))
+				t13 := int32(load32(mem, uint64(uint32(i32(88304)))+8))
 				t14 := m.t0[uint(t13)].(func(int32, int32) int32)(v3, i32(300))
 				mem = m.memory
 				v0 = t14
@@ -390,7 +390,7 @@ func (m *Module) _dictRelease(v0 int32) {
 					mem = m.memory
 				}
 			l3:
-				t13 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
+				t13 := int32(load32(mem, uint64(uint32(i32(88304)))+16))
 				m.t0[uint(t13)].(func(int32))(v4)
 				mem = m.memory
 				t14 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -413,13 +413,13 @@ func (m *Module) _dictRelease(v0 int32) {
 	}
 l0:
 	t17 := int32(load32(mem, uint32(v0)))
-	t18 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
+	t18 := int32(load32(mem, uint64(uint32(i32(88304)))+16))
 	m.t0[uint(t18)].(func(int32))(t17)
 	mem = m.memory
 	store32(mem, uint64(uint32(v0))+16, uint32(i32(0)))
 	store64(mem, uint64(uint32(v0))+8, uint64(i64(0)))
 	store32(mem, uint32(v0), uint32(i32(0)))
-	t19 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
+	t19 := int32(load32(mem, uint64(uint32(i32(88304)))+16))
 	m.t0[uint(t19)].(func(int32))(v0)
 }
 func (m *Module) _redisAsyncConnect(v0, v1 int32) int32 {
@@ -607,7 +607,7 @@ func (m *Module) ___redisAsyncFree(v0 int32) {
 			v2 = t3
 			t4 := int32(load32(mem, uint64(uint32(v1))+4))
 			v3 = t4
-			t5 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
+			t5 := int32(load32(mem, uint64(uint32(i32(88304)))+16))
 			m.t0[uint(t5)].(func(int32))(v1)
 			mem = m.memory
 			{
@@ -652,7 +652,7 @@ l0:
 			v2 = t12
 			t13 := int32(load32(mem, uint64(uint32(v1))+4))
 			v3 = t13
-			t14 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
+			t14 := int32(load32(mem, uint64(uint32(i32(88304)))+16))
 			m.t0[uint(t14)].(func(int32))(v1)
 			mem = m.memory
 			{
@@ -925,17 +925,17 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 									v7 = t27 + v10
 									t29 := v7
 									v9 = v9 - v10
-									t30 := m._strncasecmp(t29, i32(0xbbbf), v9)
+									t30 := m._strncasecmp(t29, i32(48276), v9)
 									mem = m.memory
 									if t30 == 0 {
 										goto l13
 									}
-									t31 := m._strncasecmp(v7, i32(47605), v9)
+									t31 := m._strncasecmp(v7, i32(47818), v9)
 									mem = m.memory
 									if t31 == 0 {
 										goto l13
 									}
-									t32 := m._strncasecmp(v7, i32(0xbbbd), v9)
+									t32 := m._strncasecmp(v7, i32(48274), v9)
 									mem = m.memory
 									if t32 == 0 {
 										goto l13
@@ -990,7 +990,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										v11 = t44
 										t45 := int32(load32(mem, uint64(uint32(v7))+4))
 										v8 = t45
-										t46 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
+										t46 := int32(load32(mem, uint64(uint32(i32(88304)))+16))
 										m.t0[uint(t46)].(func(int32))(v7)
 										mem = m.memory
 										goto l19
@@ -1003,7 +1003,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										store32(mem, uint64(uint32(v0))+4, uint32(i32(2)))
 										t47 := int32(load32(mem, uint64(uint32(v6))+28))
 										store32(mem, uint32(v1), uint32(t47))
-										_ = m._snprintf(v2, i32(128), i32(36275), v1)
+										_ = m._snprintf(v2, i32(128), i32(36377), v1)
 										mem = m.memory
 										t49 := int32(load32(mem, uint64(uint32(v1))+4))
 										t50 := int32(load32(mem, uint64(uint32(v0))+148))
@@ -1036,10 +1036,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 													store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 												}
 											l23:
-												t58 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
+												t58 := int32(load32(mem, uint64(uint32(i32(88304)))+16))
 												m.t0[uint(t58)].(func(int32))(v6)
 												mem = m.memory
-												m.___assert_fail(i32(54371), i32(51833), i32(436), i32(29662))
+												m.___assert_fail(i32(54666), i32(51923), i32(436), i32(0x7444))
 												mem = m.memory
 												panic("unreachable")
 											}
@@ -1073,7 +1073,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												t63 := int32(load32(mem, uint64(uint32(v0))+140))
 												v7 = t63
 												if v7&i32(32) == 0 {
-													m.___assert_fail(i32(58328), i32(51833), i32(629), i32(32105))
+													m.___assert_fail(i32(58623), i32(51923), i32(629), i32(32207))
 													mem = m.memory
 													panic("unreachable")
 												}
@@ -1096,7 +1096,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 													v8 = t66
 													t67 := int32(load32(mem, uint32(v8)))
 													if t67 != i32(1) {
-														m.___assert_fail(i32(56462), i32(51833), i32(484), i32(42337))
+														m.___assert_fail(i32(56757), i32(51923), i32(484), i32(42487))
 														mem = m.memory
 														panic("unreachable")
 													}
@@ -1211,13 +1211,13 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												v11 = t99
 												t100 := int32(load32(mem, uint64(uint32(v6))+4))
 												v8 = t100
-												t101 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
+												t101 := int32(load32(mem, uint64(uint32(i32(88304)))+16))
 												m.t0[uint(t101)].(func(int32))(v6)
 												mem = m.memory
 												goto l19
 											}
 										l32:
-											m.___redisSetError(v0, i32(5), i32(17101))
+											m.___redisSetError(v0, i32(5), i32(17193))
 											mem = m.memory
 											store32(mem, uint64(uint32(v0))+208, uint32(v2))
 											t102 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -1246,10 +1246,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 									{
 										{
 											v12 = v12 + v13
-											t107 := m._strcasecmp(v12, i32(0xbbbf))
+											t107 := m._strcasecmp(v12, i32(48276))
 											mem = m.memory
 											if t107 != 0 {
-												t109 := m._strcasecmp(v12, i32(0xbbbd))
+												t109 := m._strcasecmp(v12, i32(48274))
 												mem = m.memory
 												if t109 != 0 {
 													goto l43
@@ -1349,7 +1349,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 															mem = m.memory
 														}
 													l52:
-														t134 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
+														t134 := int32(load32(mem, uint64(uint32(i32(88304)))+16))
 														m.t0[uint(t134)].(func(int32))(v7)
 														mem = m.memory
 														v12 = v10 + i32(16)
@@ -1366,7 +1366,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												}
 											}
 											if v7 == 0 {
-												m.___assert_fail(i32(56044), i32(51833), i32(506), i32(42337))
+												m.___assert_fail(i32(56339), i32(51923), i32(506), i32(42487))
 												mem = m.memory
 												panic("unreachable")
 											}
@@ -1385,7 +1385,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										v6 = t138
 										t139 := int32(load32(mem, uint32(v6)))
 										if t139 != i32(3) {
-											m.___assert_fail(i32(54447), i32(51833), i32(517), i32(42337))
+											m.___assert_fail(i32(54742), i32(51923), i32(517), i32(42487))
 											mem = m.memory
 											panic("unreachable")
 										}
@@ -1434,10 +1434,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 											store64(mem, uint32(v10), uint64(t151))
 											t152 := int64(load64(mem, uint32(v6)))
 											store64(mem, uint64(uint32(v1))+8, uint64(t152))
-											t153 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
+											t153 := int32(load32(mem, uint64(uint32(i32(88304)))+16))
 											m.t0[uint(t153)].(func(int32))(v6)
 											mem = m.memory
-											t154 := int32(load32(mem, uint64(uint32(i32(0)))+88016))
+											t154 := int32(load32(mem, uint64(uint32(i32(0)))+88304))
 											t155 := m.t0[uint(t154)].(func(int32) int32)(i32(20))
 											mem = m.memory
 											v6 = t155
@@ -1523,7 +1523,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 							if v6&i32(64) == 0 {
 								goto l16
 							}
-							t175 := int32(load32(mem, uint64(uint32(i32(0)))+88016))
+							t175 := int32(load32(mem, uint64(uint32(i32(0)))+88304))
 							t176 := m.t0[uint(t175)].(func(int32) int32)(i32(20))
 							mem = m.memory
 							v6 = t176
@@ -1665,10 +1665,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 					store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 				}
 			l68:
-				t186 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
+				t186 := int32(load32(mem, uint64(uint32(i32(88304)))+16))
 				m.t0[uint(t186)].(func(int32))(v6)
 				mem = m.memory
-				m.___assert_fail(i32(54371), i32(51833), i32(436), i32(29662))
+				m.___assert_fail(i32(54666), i32(51923), i32(436), i32(0x7444))
 				mem = m.memory
 				panic("unreachable")
 			}
@@ -1749,10 +1749,10 @@ func (m *Module) _redisAsyncRead(v0 int32) {
 						store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 					}
 				l5:
-					t8 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
+					t8 := int32(load32(mem, uint64(uint32(i32(88304)))+16))
 					m.t0[uint(t8)].(func(int32))(v2)
 					mem = m.memory
-					m.___assert_fail(i32(54371), i32(51833), i32(436), i32(29662))
+					m.___assert_fail(i32(54666), i32(51923), i32(436), i32(0x7444))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -1860,7 +1860,7 @@ func (m *Module) _redisAsyncHandleRead(v0 int32) {
 		t0 := int32(load32(mem, uint64(uint32(v0))+140))
 		v1 = t0
 		if v1&i32(16) != 0 {
-			m.___assert_fail(i32(66538), i32(51833), i32(727), i32(51224))
+			m.___assert_fail(i32(66732), i32(51923), i32(727), i32(51355))
 			panic("unreachable")
 		}
 		{
@@ -2095,10 +2095,10 @@ l1:
 				store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 			}
 		l6:
-			t10 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
+			t10 := int32(load32(mem, uint64(uint32(i32(88304)))+16))
 			m.t0[uint(t10)].(func(int32))(v1)
 			mem = m.memory
-			m.___assert_fail(i32(54371), i32(51833), i32(436), i32(29662))
+			m.___assert_fail(i32(54666), i32(51923), i32(436), i32(0x7444))
 			mem = m.memory
 			panic("unreachable")
 		}
@@ -2178,10 +2178,10 @@ func (m *Module) _redisAsyncWrite(v0 int32) {
 						store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 					}
 				l5:
-					t8 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
+					t8 := int32(load32(mem, uint64(uint32(i32(88304)))+16))
 					m.t0[uint(t8)].(func(int32))(v2)
 					mem = m.memory
-					m.___assert_fail(i32(54371), i32(51833), i32(436), i32(29662))
+					m.___assert_fail(i32(54666), i32(51923), i32(436), i32(0x7444))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -2368,7 +2368,7 @@ func (m *Module) _redisAsyncHandleWrite(v0 int32) {
 		t0 := int32(load32(mem, uint64(uint32(v0))+140))
 		v1 = t0
 		if v1&i32(16) != 0 {
-			m.___assert_fail(i32(66538), i32(51833), i32(762), i32(43822))
+			m.___assert_fail(i32(66732), i32(51923), i32(762), i32(44013))
 			panic("unreachable")
 		}
 		{
@@ -2471,7 +2471,7 @@ func (m *Module) _callbackValDup(v0, v1 int32) int32 {
 	var v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+88016))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+88304))
 		t1 := m.t0[uint(t0)].(func(int32) int32)(i32(20))
 		mem = m.memory
 		v2 = t1
@@ -2566,7 +2566,7 @@ func (m *Module) _callbackKeyDestructor(v0, v1 int32) {
 	m._sdsfree(v1)
 }
 func (m *Module) _callbackValDestructor(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(88016)))+16))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(88304)))+16))
 	m.t0[uint(t0)].(func(int32))(v1)
 }
 func (m *Module) _freeReplyObject(v0 int32) {
@@ -2634,12 +2634,12 @@ func (m *Module) _freeReplyObject(v0 int32) {
 				v1 = t9
 			}
 		l3:
-			t10 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
+			t10 := int32(load32(mem, uint64(uint32(i32(88304)))+16))
 			m.t0[uint(t10)].(func(int32))(v1)
 			mem = m.memory
 		}
 	l1:
-		t11 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
+		t11 := int32(load32(mem, uint64(uint32(i32(88304)))+16))
 		m.t0[uint(t11)].(func(int32))(v0)
 	}
 }
@@ -2649,10 +2649,10 @@ func (m *Module) ___redisSetError(v0, v1, v2 int32) {
 	{
 		if v2 == 0 {
 			if v1 != i32(1) {
-				m.___assert_fail(i32(54648), i32(51654), i32(695), i32(36349))
+				m.___assert_fail(i32(54943), i32(51744), i32(695), i32(36451))
 				panic("unreachable")
 			}
-			t4 := int32(load32(mem, uint32(m.___tls_base+i32(91096))))
+			t4 := int32(load32(mem, uint32(m.___tls_base+i32(91384))))
 			_ = m._strerror_r(t4, v0+i32(8), i32(128))
 			return
 		}
@@ -2701,27 +2701,27 @@ func (m *Module) _redisFree(v0 int32) {
 		m._redisReaderFree(t3)
 		mem = m.memory
 		t4 := int32(load32(mem, uint64(uint32(v0))+164))
-		t5 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
+		t5 := int32(load32(mem, uint64(uint32(i32(88304)))+16))
 		m.t0[uint(t5)].(func(int32))(t4)
 		mem = m.memory
 		t6 := int32(load32(mem, uint32(v0+i32(168))))
-		t7 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
+		t7 := int32(load32(mem, uint64(uint32(i32(88304)))+16))
 		m.t0[uint(t7)].(func(int32))(t6)
 		mem = m.memory
 		t8 := int32(load32(mem, uint64(uint32(v0))+176))
-		t9 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
+		t9 := int32(load32(mem, uint64(uint32(i32(88304)))+16))
 		m.t0[uint(t9)].(func(int32))(t8)
 		mem = m.memory
 		t10 := int32(load32(mem, uint64(uint32(v0))+156))
-		t11 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
+		t11 := int32(load32(mem, uint64(uint32(i32(88304)))+16))
 		m.t0[uint(t11)].(func(int32))(t10)
 		mem = m.memory
 		t12 := int32(load32(mem, uint64(uint32(v0))+160))
-		t13 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
+		t13 := int32(load32(mem, uint64(uint32(i32(88304)))+16))
 		m.t0[uint(t13)].(func(int32))(t12)
 		mem = m.memory
 		t14 := int32(load32(mem, uint64(uint32(v0))+180))
-		t15 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
+		t15 := int32(load32(mem, uint64(uint32(i32(88304)))+16))
 		m.t0[uint(t15)].(func(int32))(t14)
 		mem = m.memory
 		{
@@ -2756,7 +2756,7 @@ func (m *Module) _redisFree(v0 int32) {
 		}
 	l3:
 		memory_fill(mem, uint32(v0), i32(255), uint32(i32(204)))
-		t21 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
+		t21 := int32(load32(mem, uint64(uint32(i32(88304)))+16))
 		m.t0[uint(t21)].(func(int32))(v0)
 	}
 }
@@ -2768,7 +2768,7 @@ func (m *Module) _redisConnectWithOptions(v0 int32) int32 {
 	mem := m.memory
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(i32(88016)))+4))
+			t1 := int32(load32(mem, uint64(uint32(i32(88304)))+4))
 			t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(204))
 			mem = m.memory
 			v2 = t2
@@ -2779,11 +2779,11 @@ func (m *Module) _redisConnectWithOptions(v0 int32) int32 {
 			goto l1
 		}
 	l0:
-		store32(mem, uint32(v2), uint32(i32(88088)))
+		store32(mem, uint32(v2), uint32(i32(88376)))
 		t3 := m._sdsempty()
 		mem = m.memory
 		store32(mem, uint64(uint32(v2))+144, uint32(t3))
-		t4 := m._redisReaderCreateWithFunctions(i32(88060))
+		t4 := m._redisReaderCreateWithFunctions(i32(88348))
 		mem = m.memory
 		v3 = t4
 		store32(mem, uint64(uint32(v2))+136, uint32(i32(-1)))
@@ -2929,9 +2929,9 @@ func (m *Module) _redisConnectWithOptions(v0 int32) int32 {
 			l11:
 				store32(mem, uint64(uint32(v2))+4, uint32(i32(5)))
 				mem[uint64(uint32(v2))+21] = byte(i32(0))
-				t19 := int64(load64(mem, uint64(uint32(i32(0)))+17101))
+				t19 := int64(load64(mem, uint64(uint32(i32(0)))+17193))
 				store64(mem, uint64(uint32(v2))+8, uint64(t19))
-				t20 := int64(load64(mem, uint64(uint32(i32(0)))+17106))
+				t20 := int64(load64(mem, uint64(uint32(i32(0)))+17198))
 				store64(mem, uint32(v2+i32(13)), uint64(t20))
 				goto l1
 			}
@@ -3157,9 +3157,9 @@ func (m *Module) _redisBufferWrite(v0, v1 int32) int32 {
 	l16:
 		store32(mem, uint64(uint32(v0))+4, uint32(i32(5)))
 		mem[uint32(v0+i32(21))] = byte(i32(0))
-		t27 := int64(load64(mem, uint64(uint32(i32(0)))+17101))
+		t27 := int64(load64(mem, uint64(uint32(i32(0)))+17193))
 		store64(mem, uint64(uint32(v0))+8, uint64(t27))
-		t28 := int64(load64(mem, uint64(uint32(i32(0)))+17106))
+		t28 := int64(load64(mem, uint64(uint32(i32(0)))+17198))
 		store64(mem, uint32(v0+i32(13)), uint64(t28))
 	}
 l8:
@@ -3384,9 +3384,9 @@ func (m *Module) _redisAppendFormattedCommand(v0, v1, v2 int32) int32 {
 		}
 		store32(mem, uint64(uint32(v0))+4, uint32(i32(5)))
 		mem[uint32(v0+i32(21))] = byte(i32(0))
-		t2 := int64(load64(mem, uint64(uint32(i32(0)))+17101))
+		t2 := int64(load64(mem, uint64(uint32(i32(0)))+17193))
 		store64(mem, uint64(uint32(v0))+8, uint64(t2))
-		t3 := int64(load64(mem, uint64(uint32(i32(0)))+17106))
+		t3 := int64(load64(mem, uint64(uint32(i32(0)))+17198))
 		store64(mem, uint32(v0+i32(13)), uint64(t3))
 		return i32(-1)
 	}
@@ -3397,7 +3397,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 	t0 := int32(load32(mem, uint32(v0)))
 	v3 = t0
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(88016)))+4))
+		t1 := int32(load32(mem, uint64(uint32(i32(88304)))+4))
 		t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v4 = t2
@@ -3418,7 +3418,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 				if v3 != i32(14) {
 					goto l1
 				}
-				t4 := int32(load32(mem, uint64(uint32(i32(0)))+88016))
+				t4 := int32(load32(mem, uint64(uint32(i32(0)))+88304))
 				t5 := m.t0[uint(t4)].(func(int32) int32)(v2 + i32(-3))
 				mem = m.memory
 				v3 = t5
@@ -3437,7 +3437,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 				goto l4
 			}
 		l2:
-			t10 := int32(load32(mem, uint64(uint32(i32(0)))+88016))
+			t10 := int32(load32(mem, uint64(uint32(i32(0)))+88304))
 			t11 := m.t0[uint(t10)].(func(int32) int32)(v2 + i32(1))
 			mem = m.memory
 			v3 = t11
@@ -3477,10 +3477,10 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 l0:
 	return i32(0)
 l1:
-	m.___assert_fail(i32(54783), i32(51654), i32(137), i32(29756))
+	m.___assert_fail(i32(55078), i32(51744), i32(137), i32(29858))
 	panic("unreachable")
 l6:
-	m.___assert_fail(i32(56304), i32(51654), i32(164), i32(29756))
+	m.___assert_fail(i32(56599), i32(51744), i32(164), i32(29858))
 	panic("unreachable")
 }
 func (m *Module) _createArrayObject(v0, v1 int32) int32 {
@@ -3490,7 +3490,7 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 	v2 = t0
 	v3 = i32(0)
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(88016)))+4))
+		t1 := int32(load32(mem, uint64(uint32(i32(88304)))+4))
 		t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v4 = t2
@@ -3502,7 +3502,7 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 			goto l1
 		}
 		if uint32(v1) < uint32(i32(0x40000000)) {
-			t3 := int32(load32(mem, uint64(uint32(i32(88016)))+4))
+			t3 := int32(load32(mem, uint64(uint32(i32(88304)))+4))
 			t4 := m.t0[uint(t3)].(func(int32, int32) int32)(v1, i32(4))
 			mem = m.memory
 			t5 := v4
@@ -3547,14 +3547,14 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 l0:
 	return v3
 l4:
-	m.___assert_fail(i32(56304), i32(51654), i32(196), i32(29685))
+	m.___assert_fail(i32(56599), i32(51744), i32(196), i32(29787))
 	panic("unreachable")
 }
 func (m *Module) _createIntegerObject(v0 int32, v1 int64) int32 {
 	var v2, v3, v4 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(88016)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(88304)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v2 = t1
@@ -3585,7 +3585,7 @@ func (m *Module) _createIntegerObject(v0 int32, v1 int64) int32 {
 l0:
 	return v2
 l1:
-	m.___assert_fail(i32(56304), i32(51654), i32(216), i32(29703))
+	m.___assert_fail(i32(56599), i32(51744), i32(216), i32(29805))
 	panic("unreachable")
 }
 func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
@@ -3596,7 +3596,7 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 		if v3 == i32(-1) {
 			goto l0
 		}
-		t0 := int32(load32(mem, uint64(uint32(i32(88016)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(88304)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v5 = t1
@@ -3605,7 +3605,7 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 		}
 		store64(mem, uint64(uint32(v5))+16, math.Float64bits(v1))
 		store32(mem, uint32(v5), uint32(i32(7)))
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+88016))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+88304))
 		t3 := m.t0[uint(t2)].(func(int32) int32)(v3 + i32(1))
 		mem = m.memory
 		t4 := v5
@@ -3648,14 +3648,14 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 l0:
 	return v4
 l3:
-	m.___assert_fail(i32(56304), i32(51654), i32(253), i32(29775))
+	m.___assert_fail(i32(56599), i32(51744), i32(253), i32(29877))
 	panic("unreachable")
 }
 func (m *Module) _createNilObject(v0 int32) int32 {
 	var v1, v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(88016)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(88304)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v1 = t1
@@ -3685,14 +3685,14 @@ func (m *Module) _createNilObject(v0 int32) int32 {
 l0:
 	return v1
 l1:
-	m.___assert_fail(i32(56304), i32(51654), i32(271), i32(29740))
+	m.___assert_fail(i32(56599), i32(51744), i32(271), i32(29842))
 	panic("unreachable")
 }
 func (m *Module) _createBoolObject(v0, v1 int32) int32 {
 	var v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(88016)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(88304)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v2 = t1
@@ -3728,14 +3728,14 @@ func (m *Module) _createBoolObject(v0, v1 int32) int32 {
 l0:
 	return v2
 l1:
-	m.___assert_fail(i32(56304), i32(51654), i32(291), i32(29723))
+	m.___assert_fail(i32(56599), i32(51744), i32(291), i32(29825))
 	panic("unreachable")
 }
 func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 	var v1, v2, v3, v4 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(88016)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(88304)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(184))
 		mem = m.memory
 		v1 = t1
@@ -3751,7 +3751,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 			if v2 == 0 {
 				goto l1
 			}
-			t4 := int32(load32(mem, uint64(uint32(i32(88016)))+4))
+			t4 := int32(load32(mem, uint64(uint32(i32(88304)))+4))
 			t5 := m.t0[uint(t4)].(func(int32, int32) int32)(i32(9), i32(4))
 			mem = m.memory
 			t6 := v1
@@ -3767,7 +3767,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 				}
 			l3:
 				{
-					t8 := int32(load32(mem, uint64(uint32(i32(88016)))+4))
+					t8 := int32(load32(mem, uint64(uint32(i32(88304)))+4))
 					t9 := m.t0[uint(t8)].(func(int32, int32) int32)(i32(1), i32(32))
 					mem = m.memory
 					v3 = t9
@@ -3827,7 +3827,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 					goto l6
 				}
 				t19 := int32(load32(mem, uint32(v2)))
-				t20 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
+				t20 := int32(load32(mem, uint64(uint32(i32(88304)))+16))
 				m.t0[uint(t20)].(func(int32))(t19)
 				mem = m.memory
 				{
@@ -3841,7 +3841,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 					{
 						t22 := int32(load32(mem, uint64(uint32(v1))+160))
 						t23 := int32(load32(mem, uint32(t22+v2)))
-						t24 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
+						t24 := int32(load32(mem, uint64(uint32(i32(88304)))+16))
 						m.t0[uint(t24)].(func(int32))(t23)
 						mem = m.memory
 						v2 = v2 + i32(4)
@@ -3857,7 +3857,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 				v2 = t26
 			}
 		l6:
-			t27 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
+			t27 := int32(load32(mem, uint64(uint32(i32(88304)))+16))
 			m.t0[uint(t27)].(func(int32))(v2)
 			mem = m.memory
 		}
@@ -3865,7 +3865,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 		t28 := int32(load32(mem, uint64(uint32(v1))+132))
 		m._sdsfree(t28)
 		mem = m.memory
-		t29 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
+		t29 := int32(load32(mem, uint64(uint32(i32(88304)))+16))
 		m.t0[uint(t29)].(func(int32))(v1)
 	}
 l0:
@@ -3910,7 +3910,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 					goto l3
 				}
 				t5 := int32(load32(mem, uint32(v1)))
-				t6 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
+				t6 := int32(load32(mem, uint64(uint32(i32(88304)))+16))
 				m.t0[uint(t6)].(func(int32))(t5)
 				mem = m.memory
 				{
@@ -3924,7 +3924,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 					{
 						t8 := int32(load32(mem, uint64(uint32(v0))+160))
 						t9 := int32(load32(mem, uint32(t8+v1)))
-						t10 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
+						t10 := int32(load32(mem, uint64(uint32(i32(88304)))+16))
 						m.t0[uint(t10)].(func(int32))(t9)
 						mem = m.memory
 						v1 = v1 + i32(4)
@@ -3940,7 +3940,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 				v1 = t12
 			}
 		l3:
-			t13 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
+			t13 := int32(load32(mem, uint64(uint32(i32(88304)))+16))
 			m.t0[uint(t13)].(func(int32))(v1)
 			mem = m.memory
 		}
@@ -3948,7 +3948,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 		t14 := int32(load32(mem, uint64(uint32(v0))+132))
 		m._sdsfree(t14)
 		mem = m.memory
-		t15 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
+		t15 := int32(load32(mem, uint64(uint32(i32(88304)))+16))
 		m.t0[uint(t15)].(func(int32))(v0)
 	}
 }
@@ -4093,9 +4093,9 @@ func (m *Module) _redisReaderFeed(v0, v1, v2 int32) int32 {
 		v3 = i32(-1)
 		store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 		mem[uint32(v0+i32(17))] = byte(i32(0))
-		t26 := int64(load64(mem, uint64(uint32(i32(0)))+17101))
+		t26 := int64(load64(mem, uint64(uint32(i32(0)))+17193))
 		store64(mem, uint64(uint32(v0))+4, uint64(t26))
-		t27 := int64(load64(mem, uint64(uint32(i32(0)))+17106))
+		t27 := int64(load64(mem, uint64(uint32(i32(0)))+17198))
 		store64(mem, uint32(v0+i32(9)), uint64(t27))
 	}
 l0:
@@ -4133,9 +4133,9 @@ l0:
 	store64(mem, uint64(uint32(v0))+132, uint64(i64(0)))
 	store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 	mem[uint32(v0+i32(17))] = byte(i32(0))
-	t4 := int64(load64(mem, uint64(uint32(i32(0)))+17101))
+	t4 := int64(load64(mem, uint64(uint32(i32(0)))+17193))
 	store64(mem, uint64(uint32(v0))+4, uint64(t4))
-	t5 := int64(load64(mem, uint64(uint32(i32(0)))+17106))
+	t5 := int64(load64(mem, uint64(uint32(i32(0)))+17198))
 	store64(mem, uint32(v0+i32(9)), uint64(t5))
 }
 func (m *Module) _redisReaderGetReply(v0, v1 int32) int32 {
@@ -4229,7 +4229,7 @@ l0:
 												goto l34
 											}
 										l31:
-											m.___assert_fail(i32(56100), i32(51818), i32(649), i32(41427))
+											m.___assert_fail(i32(56395), i32(51908), i32(649), i32(41577))
 											mem = m.memory
 											panic("unreachable")
 										}
@@ -4296,37 +4296,37 @@ l0:
 													fallthrough
 												case 27:
 													store32(mem, uint64(uint32(v2))+48, uint32(v5))
-													_ = m._snprintf(v2+i32(392), i32(8), i32(74314), v2+i32(48))
+													_ = m._snprintf(v2+i32(392), i32(8), i32(74508), v2+i32(48))
 													mem = m.memory
 													goto l28
 												case 3:
-													t17 := int32(mem[uint64(uint32(i32(0)))+74155])
+													t17 := int32(mem[uint64(uint32(i32(0)))+74349])
 													mem[uint32(v2+i32(396))] = byte(t17)
-													t18 := int32(load32(mem, uint64(uint32(i32(0)))+74151))
+													t18 := int32(load32(mem, uint64(uint32(i32(0)))+74345))
 													store32(mem, uint64(uint32(v2))+392, uint32(t18))
 													goto l28
 												case 6:
-													t19 := int32(mem[uint64(uint32(i32(0)))+74150])
+													t19 := int32(mem[uint64(uint32(i32(0)))+74344])
 													mem[uint32(v2+i32(396))] = byte(t19)
-													t20 := int32(load32(mem, uint64(uint32(i32(0)))+74146))
+													t20 := int32(load32(mem, uint64(uint32(i32(0)))+74340))
 													store32(mem, uint64(uint32(v2))+392, uint32(t20))
 													goto l28
 												case 2:
-													t21 := int32(mem[uint64(uint32(i32(0)))+74066])
+													t21 := int32(mem[uint64(uint32(i32(0)))+74260])
 													mem[uint32(v2+i32(396))] = byte(t21)
-													t22 := int32(load32(mem, uint64(uint32(i32(0)))+74062))
+													t22 := int32(load32(mem, uint64(uint32(i32(0)))+74256))
 													store32(mem, uint64(uint32(v2))+392, uint32(t22))
 													goto l28
 												case 0:
-													t23 := int32(mem[uint64(uint32(i32(0)))+74334])
+													t23 := int32(mem[uint64(uint32(i32(0)))+74528])
 													mem[uint32(v2+i32(396))] = byte(t23)
-													t24 := int32(load32(mem, uint64(uint32(i32(0)))+74330))
+													t24 := int32(load32(mem, uint64(uint32(i32(0)))+74524))
 													store32(mem, uint64(uint32(v2))+392, uint32(t24))
 													goto l28
 												case 1:
-													t25 := int32(mem[uint64(uint32(i32(0)))+74329])
+													t25 := int32(mem[uint64(uint32(i32(0)))+74523])
 													mem[uint32(v2+i32(396))] = byte(t25)
-													t26 := int32(load32(mem, uint64(uint32(i32(0)))+74325))
+													t26 := int32(load32(mem, uint64(uint32(i32(0)))+74519))
 													store32(mem, uint64(uint32(v2))+392, uint32(t26))
 													goto l28
 												}
@@ -4335,16 +4335,16 @@ l0:
 													goto l29
 												}
 												store32(mem, uint64(uint32(v2))+16, uint32(v5))
-												_ = m._snprintf(v2+i32(392), i32(8), i32(74320), v2+i32(16))
+												_ = m._snprintf(v2+i32(392), i32(8), i32(74514), v2+i32(16))
 												mem = m.memory
 												goto l28
 											l29:
 												store32(mem, uint64(uint32(v2))+32, uint32(v5&i32(255)))
-												_ = m._snprintf(v2+i32(392), i32(8), i32(74053), v2+i32(32))
+												_ = m._snprintf(v2+i32(392), i32(8), i32(74247), v2+i32(32))
 												mem = m.memory
 											l28:
 												store32(mem, uint32(v2), uint32(v2+i32(392)))
-												_ = m._snprintf(v2+i32(64), i32(128), i32(43648), v2)
+												_ = m._snprintf(v2+i32(64), i32(128), i32(43839), v2)
 												mem = m.memory
 												{
 													t30 := int32(load32(mem, uint32(v6)))
@@ -4477,11 +4477,11 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(21))] = byte(i32(0))
-												t225 := int64(load64(mem, uint64(uint32(i32(0)))+43386))
+												t225 := int64(load64(mem, uint64(uint32(i32(0)))+43577))
 												store64(mem, uint32(v8), uint64(t225))
-												t226 := int64(load64(mem, uint64(uint32(i32(0)))+43394))
+												t226 := int64(load64(mem, uint64(uint32(i32(0)))+43585))
 												store64(mem, uint32(v8+i32(8)), uint64(t226))
-												t227 := int32(mem[uint64(uint32(i32(0)))+43402])
+												t227 := int32(mem[uint64(uint32(i32(0)))+43593])
 												mem[uint32(v8+i32(16))] = byte(t227)
 												goto l1
 											case 1:
@@ -4533,9 +4533,9 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint64(uint32(v0))+17] = byte(i32(0))
-												t197 := int64(load64(mem, uint64(uint32(i32(0)))+43449))
+												t197 := int64(load64(mem, uint64(uint32(i32(0)))+43640))
 												store64(mem, uint32(v8), uint64(t197))
-												t198 := int64(load64(mem, uint64(uint32(i32(0)))+43454))
+												t198 := int64(load64(mem, uint64(uint32(i32(0)))+43645))
 												store64(mem, uint32(v8+i32(5)), uint64(t198))
 												goto l1
 											case 4:
@@ -4548,10 +4548,10 @@ l0:
 														default:
 															goto l98
 														case 0:
-															t210 := m._strcasecmp(v2+i32(64), i32(43233))
+															t210 := m._strcasecmp(v2+i32(64), i32(43383))
 															mem = m.memory
 															if t210 != 0 {
-																t212 := m._strcasecmp(v2+i32(64), i32(41193))
+																t212 := m._strcasecmp(v2+i32(64), i32(41343))
 																mem = m.memory
 																if t212 != 0 {
 																	goto l98
@@ -4562,10 +4562,10 @@ l0:
 															v22 = math.Float64frombits(0x7ff0000000000000)
 															goto l100
 														case 1:
-															t211 := m._strcasecmp(v2+i32(64), i32(43232))
+															t211 := m._strcasecmp(v2+i32(64), i32(43382))
 															mem = m.memory
 															if t211 != 0 {
-																t213 := m._strcasecmp(v2+i32(64), i32(41192))
+																t213 := m._strcasecmp(v2+i32(64), i32(41342))
 																mem = m.memory
 																if t213 != 0 {
 																	goto l98
@@ -4594,7 +4594,7 @@ l0:
 															}
 														}
 													l102:
-														m.___redisReaderSetError(v0, i32(4), i32(43487))
+														m.___redisReaderSetError(v0, i32(4), i32(43678))
 														mem = m.memory
 														goto l4
 													}
@@ -4645,13 +4645,13 @@ l0:
 												store64(mem, uint64(uint32(v0))+132, uint64(i64(0)))
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(29))] = byte(i32(0))
-												t206 := int64(load64(mem, uint64(uint32(i32(0)))+47283))
+												t206 := int64(load64(mem, uint64(uint32(i32(0)))+47496))
 												store64(mem, uint32(v8), uint64(t206))
-												t207 := int64(load64(mem, uint64(uint32(i32(0)))+47291))
+												t207 := int64(load64(mem, uint64(uint32(i32(0)))+47504))
 												store64(mem, uint32(v8+i32(8)), uint64(t207))
-												t208 := int64(load64(mem, uint64(uint32(i32(0)))+47299))
+												t208 := int64(load64(mem, uint64(uint32(i32(0)))+47512))
 												store64(mem, uint32(v8+i32(16)), uint64(t208))
-												t209 := int32(mem[uint64(uint32(i32(0)))+47307])
+												t209 := int32(mem[uint64(uint32(i32(0)))+47520])
 												mem[uint32(v8+i32(24))] = byte(t209)
 												goto l4
 											case 5:
@@ -4661,7 +4661,7 @@ l0:
 													}
 													t180 := int32(int8(mem[uint32(v17)]))
 													v5 = t180
-													t181 := m._memchr(i32(56536), v5, i32(5))
+													t181 := m._memchr(i32(0xddff), v5, i32(5))
 													mem = m.memory
 													if t181 != 0 {
 														v15 = i32(8)
@@ -4718,9 +4718,9 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(18))] = byte(i32(0))
-												t186 := int64(load64(mem, uint64(uint32(i32(0)))+43434))
+												t186 := int64(load64(mem, uint64(uint32(i32(0)))+43625))
 												store64(mem, uint32(v8), uint64(t186))
-												t187 := int64(load64(mem, uint64(uint32(i32(0)))+43440))
+												t187 := int64(load64(mem, uint64(uint32(i32(0)))+43631))
 												store64(mem, uint32(v8+i32(6)), uint64(t187))
 												goto l1
 											default:
@@ -4778,9 +4778,9 @@ l0:
 														v3 = i32(-1)
 														store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 														mem[uint32(v0+i32(20))] = byte(i32(0))
-														t54 := int64(load64(mem, uint64(uint32(i32(0)))+0xa999))
+														t54 := int64(load64(mem, uint64(uint32(i32(0)))+43608))
 														store64(mem, uint32(v8), uint64(t54))
-														t55 := int64(load64(mem, uint64(uint32(i32(0)))+43425))
+														t55 := int64(load64(mem, uint64(uint32(i32(0)))+43616))
 														store64(mem, uint32(v8+i32(8)), uint64(t55))
 														goto l1
 													}
@@ -4947,7 +4947,7 @@ l0:
 															v4 = i32(-1)
 															store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 															store32(mem, uint32(v0), uint32(i32(4)))
-															memory_copy(mem, uint32(v8), uint32(i32(65624)), uint32(i32(75)))
+															memory_copy(mem, uint32(v8), uint32(i32(65818)), uint32(i32(75)))
 															mem[uint64(uint32(v0))+79] = byte(i32(0))
 															goto l50
 														}
@@ -5000,9 +5000,9 @@ l0:
 													v4 = i32(-1)
 													store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 													mem[uint64(uint32(v0))+17] = byte(i32(0))
-													t106 := int64(load64(mem, uint64(uint32(i32(0)))+17101))
+													t106 := int64(load64(mem, uint64(uint32(i32(0)))+17193))
 													store64(mem, uint32(v8), uint64(t106))
-													t107 := int64(load64(mem, uint64(uint32(i32(0)))+17106))
+													t107 := int64(load64(mem, uint64(uint32(i32(0)))+17198))
 													store64(mem, uint32(v8+i32(5)), uint64(t107))
 													goto l50
 												}
@@ -5050,7 +5050,7 @@ l0:
 														v21 = int64(v17)
 														if t116 != v21 {
 															if v20 <= v21 {
-																m.___assert_fail(i32(30420), i32(51818), i32(259), i32(42181))
+																m.___assert_fail(i32(30522), i32(51908), i32(259), i32(42331))
 																mem = m.memory
 																panic("unreachable")
 															}
@@ -5103,13 +5103,13 @@ l0:
 											v4 = i32(-1)
 											store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 											mem[uint64(uint32(v0))+35] = byte(i32(0))
-											t82 := int64(load64(mem, uint64(uint32(i32(0)))+47373))
+											t82 := int64(load64(mem, uint64(uint32(i32(0)))+47586))
 											store64(mem, uint32(v8), uint64(t82))
-											t83 := int64(load64(mem, uint64(uint32(i32(0)))+47381))
+											t83 := int64(load64(mem, uint64(uint32(i32(0)))+47594))
 											store64(mem, uint32(v9), uint64(t83))
-											t84 := int64(load64(mem, uint64(uint32(i32(0)))+47389))
+											t84 := int64(load64(mem, uint64(uint32(i32(0)))+47602))
 											store64(mem, uint32(v11), uint64(t84))
-											t85 := int64(load64(mem, uint64(uint32(i32(0)))+47396))
+											t85 := int64(load64(mem, uint64(uint32(i32(0)))+47609))
 											store64(mem, uint32(v12), uint64(t85))
 											goto l50
 										}
@@ -5143,11 +5143,11 @@ l0:
 										v4 = i32(-1)
 										store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 										mem[uint64(uint32(v0))+26] = byte(i32(0))
-										t74 := int64(load64(mem, uint64(uint32(i32(0)))+42419))
+										t74 := int64(load64(mem, uint64(uint32(i32(0)))+42569))
 										store64(mem, uint32(v8), uint64(t74))
-										t75 := int64(load64(mem, uint64(uint32(i32(0)))+42427))
+										t75 := int64(load64(mem, uint64(uint32(i32(0)))+42577))
 										store64(mem, uint32(v9), uint64(t75))
-										t76 := int64(load64(mem, uint64(uint32(i32(0)))+42433))
+										t76 := int64(load64(mem, uint64(uint32(i32(0)))+42583))
 										store64(mem, uint32(v10), uint64(t76))
 										goto l50
 									}
@@ -5180,7 +5180,7 @@ l0:
 										}
 										t119 := v3
 										v4 = v5 + i32(9)
-										t120 := int32(load32(mem, uint64(uint32(i32(88016)))+8))
+										t120 := int32(load32(mem, uint64(uint32(i32(88304)))+8))
 										t121 := m.t0[uint(t120)].(func(int32, int32) int32)(t119, v4<<2)
 										mem = m.memory
 										v3 = t121
@@ -5194,7 +5194,7 @@ l0:
 										}
 									l73:
 										{
-											t123 := int32(load32(mem, uint64(uint32(i32(88016)))+4))
+											t123 := int32(load32(mem, uint64(uint32(i32(88304)))+4))
 											t124 := m.t0[uint(t123)].(func(int32, int32) int32)(i32(1), i32(32))
 											mem = m.memory
 											v3 = t124
@@ -5288,9 +5288,9 @@ l0:
 								v4 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint64(uint32(v0))+17] = byte(i32(0))
-								t142 := int64(load64(mem, uint64(uint32(i32(0)))+17101))
+								t142 := int64(load64(mem, uint64(uint32(i32(0)))+17193))
 								store64(mem, uint32(v8), uint64(t142))
-								t143 := int64(load64(mem, uint64(uint32(i32(0)))+17106))
+								t143 := int64(load64(mem, uint64(uint32(i32(0)))+17198))
 								store64(mem, uint32(v8+i32(5)), uint64(t143))
 								goto l50
 							}
@@ -5338,11 +5338,11 @@ l0:
 								v4 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint64(uint32(v0))+25] = byte(i32(0))
-								t151 := int64(load64(mem, uint64(uint32(i32(0)))+42397))
+								t151 := int64(load64(mem, uint64(uint32(i32(0)))+42547))
 								store64(mem, uint32(v8), uint64(t151))
-								t152 := int64(load64(mem, uint64(uint32(i32(0)))+42405))
+								t152 := int64(load64(mem, uint64(uint32(i32(0)))+42555))
 								store64(mem, uint32(v9), uint64(t152))
-								t153 := int64(load64(mem, uint64(uint32(i32(0)))+42410))
+								t153 := int64(load64(mem, uint64(uint32(i32(0)))+42560))
 								store64(mem, uint32(v8+i32(13)), uint64(t153))
 								goto l50
 							}
@@ -5396,13 +5396,13 @@ l0:
 								v4 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint64(uint32(v0))+34] = byte(i32(0))
-								t161 := int64(load64(mem, uint64(uint32(i32(0)))+47342))
+								t161 := int64(load64(mem, uint64(uint32(i32(0)))+47555))
 								store64(mem, uint32(v8), uint64(t161))
-								t162 := int64(load64(mem, uint64(uint32(i32(0)))+47350))
+								t162 := int64(load64(mem, uint64(uint32(i32(0)))+47563))
 								store64(mem, uint32(v9), uint64(t162))
-								t163 := int64(load64(mem, uint64(uint32(i32(0)))+47358))
+								t163 := int64(load64(mem, uint64(uint32(i32(0)))+47571))
 								store64(mem, uint32(v11), uint64(t163))
-								t164 := int64(load64(mem, uint64(uint32(i32(0)))+47364))
+								t164 := int64(load64(mem, uint64(uint32(i32(0)))+47577))
 								store64(mem, uint32(v13), uint64(t164))
 								goto l50
 							}
@@ -5503,7 +5503,7 @@ l0:
 						}
 						goto l88
 					l67:
-						m.___assert_fail(i32(56176), i32(51818), i32(254), i32(42181))
+						m.___assert_fail(i32(56471), i32(51908), i32(254), i32(42331))
 						mem = m.memory
 						panic("unreachable")
 					l39:
@@ -5547,11 +5547,11 @@ l0:
 								v3 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint32(v0+i32(27))] = byte(i32(0))
-								t237 := int64(load64(mem, uint64(uint32(i32(0)))+43463))
+								t237 := int64(load64(mem, uint64(uint32(i32(0)))+43654))
 								store64(mem, uint32(v8), uint64(t237))
-								t238 := int64(load64(mem, uint64(uint32(i32(0)))+43471))
+								t238 := int64(load64(mem, uint64(uint32(i32(0)))+43662))
 								store64(mem, uint32(v8+i32(8)), uint64(t238))
-								t239 := int64(load64(mem, uint64(uint32(i32(0)))+43478))
+								t239 := int64(load64(mem, uint64(uint32(i32(0)))+43669))
 								store64(mem, uint32(v8+i32(15)), uint64(t239))
 								goto l1
 							default:
@@ -5609,9 +5609,9 @@ l0:
 						v3 = i32(-1)
 						store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 						mem[uint64(uint32(v0))+17] = byte(i32(0))
-						t249 := int64(load64(mem, uint64(uint32(i32(0)))+17101))
+						t249 := int64(load64(mem, uint64(uint32(i32(0)))+17193))
 						store64(mem, uint32(v8), uint64(t249))
-						t250 := int64(load64(mem, uint64(uint32(i32(0)))+17106))
+						t250 := int64(load64(mem, uint64(uint32(i32(0)))+17198))
 						store64(mem, uint32(v8+i32(5)), uint64(t250))
 						goto l1
 					}
@@ -5668,7 +5668,7 @@ l0:
 				goto l88
 			l114:
 				if v20 <= v21 {
-					m.___assert_fail(i32(30420), i32(51818), i32(259), i32(42181))
+					m.___assert_fail(i32(30522), i32(51908), i32(259), i32(42331))
 					panic("unreachable")
 				}
 				store64(mem, uint64(uint32(v4))+8, uint64(i64(-1)))
@@ -5773,7 +5773,7 @@ l1:
 	m.___stack_pointer = v2 + i32(400)
 	return v3
 l113:
-	m.___assert_fail(i32(56176), i32(51818), i32(254), i32(42181))
+	m.___assert_fail(i32(56471), i32(51908), i32(254), i32(42331))
 	panic("unreachable")
 }
 func (m *Module) _string2ll(v0, v1, v2 int32) int32 {
@@ -5949,7 +5949,7 @@ func (m *Module) _moveToNextTask(v0 int32) {
 		return
 	l3:
 		if v5 <= v6 {
-			m.___assert_fail(i32(30420), i32(51818), i32(259), i32(42181))
+			m.___assert_fail(i32(30522), i32(51908), i32(259), i32(42331))
 			panic("unreachable")
 		}
 		store64(mem, uint64(uint32(v4))+8, uint64(i64(-1)))
@@ -5958,7 +5958,7 @@ func (m *Module) _moveToNextTask(v0 int32) {
 	}
 	return
 l2:
-	m.___assert_fail(i32(56176), i32(51818), i32(254), i32(42181))
+	m.___assert_fail(i32(56471), i32(51908), i32(254), i32(42331))
 	panic("unreachable")
 }
 func (m *Module) ___redisReaderSetError(v0, v1, v2 int32) {
@@ -6043,14 +6043,14 @@ l0:
 			p4 = t3
 		}
 		v3 = p4
-		t5 := int32(load32(mem, uint32(v3<<2+i32(74928))))
+		t5 := int32(load32(mem, uint32(v3<<2+i32(75120))))
 		v4 = t5
 		v5 = t2 + v4 + i32(1)
 		if uint32(v5) <= uint32(v1) {
 			goto l1
 		}
 		v2 = i32(0)
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+88016))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+88304))
 		t7 := m.t0[uint(t6)].(func(int32) int32)(v5)
 		mem = m.memory
 		v6 = t7
@@ -6111,7 +6111,7 @@ func (m *Module) _sdsempty() int32 {
 	var v0, v1 int32
 	v0 = i32(0)
 	{
-		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+88016))
+		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+88304))
 		t1 := m.t0[uint(t0)].(func(int32) int32)(i32(4))
 		v1 = t1
 		if v1 == 0 {
@@ -6137,11 +6137,11 @@ func (m *Module) _sdsfree(v0 int32) {
 			if uint32(v2) > uint32(i32(4)) {
 				goto l1
 			}
-			t1 := int32(load32(mem, uint32(v2<<2+i32(74948))))
+			t1 := int32(load32(mem, uint32(v2<<2+i32(75140))))
 			v1 = t1
 		}
 	l1:
-		t2 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
+		t2 := int32(load32(mem, uint64(uint32(i32(88304)))+16))
 		m.t0[uint(t2)].(func(int32))(v0 + v1)
 	}
 }
@@ -6236,7 +6236,7 @@ l4:
 			if uint32(v4) > uint32(i32(4)) {
 				goto l12
 			}
-			t13 := int32(load32(mem, uint32(v4<<2+i32(74948))))
+			t13 := int32(load32(mem, uint32(v4<<2+i32(75140))))
 			v5 = t13
 		}
 	l12:
@@ -6307,7 +6307,7 @@ l4:
 				if v4 != v9 {
 					goto l19
 				}
-				t17 := int32(load32(mem, uint64(uint32(i32(88016)))+8))
+				t17 := int32(load32(mem, uint64(uint32(i32(88304)))+8))
 				t18 := m.t0[uint(t17)].(func(int32, int32) int32)(v1, v10)
 				mem = m.memory
 				v0 = t18
@@ -6321,7 +6321,7 @@ l4:
 			}
 		l19:
 			v3 = i32(0)
-			t20 := int32(load32(mem, uint64(uint32(i32(0)))+88016))
+			t20 := int32(load32(mem, uint64(uint32(i32(0)))+88304))
 			t21 := m.t0[uint(t20)].(func(int32) int32)(v10)
 			mem = m.memory
 			v4 = t21
@@ -6330,7 +6330,7 @@ l4:
 			}
 			v3 = v4 + v7
 			memory_copy(mem, uint32(v3), uint32(v0), uint32(v2+i32(1)))
-			t22 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
+			t22 := int32(load32(mem, uint64(uint32(i32(88304)))+16))
 			m.t0[uint(t22)].(func(int32))(v1)
 			mem = m.memory
 			mem[uint32(v3+i32(-1))] = byte(v9)
@@ -7011,7 +7011,7 @@ l15:
 					goto l0
 				}
 				store32(mem, uint64(uint32(v3))+64, uint32(v8))
-				t3 := m._rlk_append(v1, v2, i32(71266), v3+i32(64))
+				t3 := m._rlk_append(v1, v2, i32(71460), v3+i32(64))
 				mem = m.memory
 				if t3 == 0 {
 					goto l2
@@ -7062,9 +7062,9 @@ l15:
 					if v15 == 0 {
 						goto l5
 					}
-					p12 := i32(74714)
+					p12 := i32(74908)
 					if v10 == i32(6) {
-						p12 = i32(74701)
+						p12 = i32(74895)
 					}
 					v19 = p12
 					v20 = v13 + i32(32)
@@ -7081,12 +7081,12 @@ l15:
 						t14 := int32(load32(mem, uint32(v10)))
 						store32(mem, uint64(uint32(v3))+52, uint32(t14))
 						t16 := v3
-						p15 := i32(74506)
+						p15 := i32(74700)
 						if v8 != 0 {
 							p15 = v19
 						}
 						store32(mem, uint64(uint32(t16))+48, uint32(p15))
-						t17 := m._rlk_append(v1, v2, i32(34875), v3+i32(48))
+						t17 := m._rlk_append(v1, v2, i32(34977), v3+i32(48))
 						mem = m.memory
 						v18 = v18 & t17
 						v8 = v8 + i32(1)
@@ -7114,7 +7114,7 @@ l15:
 						goto l8
 					}
 					store32(mem, uint64(uint32(v3))+32, uint32(v9-v8))
-					t20 := m._rlk_append(v1, v2, i32(44245), v3+i32(32))
+					t20 := m._rlk_append(v1, v2, i32(44436), v3+i32(32))
 					mem = m.memory
 					v18 = v18 & t20
 				}
@@ -7136,7 +7136,7 @@ l15:
 					t22 := m._redlock_vote_name(v9)
 					mem = m.memory
 					store32(mem, uint64(uint32(v3))+16, uint32(t22))
-					t23 := m._rlk_append(v1, v2, i32(36273), v3+i32(16))
+					t23 := m._rlk_append(v1, v2, i32(36375), v3+i32(16))
 					mem = m.memory
 					v18 = v18 & t23
 				}
@@ -7151,7 +7151,7 @@ l15:
 					}
 					t24 := int32(load32(mem, uint32(v14)))
 					store32(mem, uint32(v3), uint32(t24))
-					t25 := m._rlk_append(v1, v2, i32(36273), v3)
+					t25 := m._rlk_append(v1, v2, i32(36375), v3)
 					mem = m.memory
 					if t25 != 0 {
 						goto l12
@@ -7202,7 +7202,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				goto l1
 			}
 		l0:
-			t1 := m._rlk_error(v6, i32(-1), i32(40055), i32(0))
+			t1 := m._rlk_error(v6, i32(-1), i32(40205), i32(0))
 			mem = m.memory
 			v3 = t1
 			goto l2
@@ -7248,7 +7248,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				goto l5
 			}
 			store32(mem, uint32(v7), uint32(i32(32)))
-			t12 := m._rlk_error(v6, i32(-1), i32(34172), v7)
+			t12 := m._rlk_error(v6, i32(-1), i32(34274), v7)
 			v3 = t12
 			goto l2
 		}
@@ -7276,7 +7276,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 		{
 			t2 := int32(load32(mem, uint64(uint32(v8))+76))
 			v4 = t2
-			p3 := i32(75500)
+			p3 := i32(75692)
 			if v4 != 0 {
 				p3 = v4
 			}
@@ -7289,7 +7289,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 			if v4 != 0 {
 				goto l1
 			}
-			t7 := m._rlk_error(v7, i32(-2), i32(17087), i32(0))
+			t7 := m._rlk_error(v7, i32(-2), i32(17179), i32(0))
 			mem = m.memory
 			v9 = t7
 			goto l0
@@ -7390,7 +7390,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 					}
 				}
 			l3:
-				t36 := m._rlk_error(v7, i32(-12), i32(32173), i32(0))
+				t36 := m._rlk_error(v7, i32(-12), i32(32275), i32(0))
 				mem = m.memory
 				v9 = t36
 				goto l5
@@ -7452,7 +7452,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 					t49 := m._rlk_identity_write(v4)
 					mem = m.memory
 					store32(mem, uint64(uint32(v4))+272, uint32(t49))
-					t50 := m._rlk_format_key(v9, i32(40904), i32(19), i32(0))
+					t50 := m._rlk_format_key(v9, i32(41054), i32(19), i32(0))
 					mem = m.memory
 					t51 := m._rlk_calloc(v4, t50+i32(1))
 					mem = m.memory
@@ -7472,13 +7472,13 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 					}
 				}
 			l8:
-				t55 := m._rlk_error(v7, i32(-2), i32(17087), i32(0))
+				t55 := m._rlk_error(v7, i32(-2), i32(17179), i32(0))
 				mem = m.memory
 				v9 = t55
 				goto l5
 			}
 		l9:
-			_ = m._rlk_format_key(v9, i32(40904), i32(19), v1)
+			_ = m._rlk_format_key(v9, i32(41054), i32(19), v1)
 			mem = m.memory
 			store32(mem, uint64(uint32(v4))+236, uint32(i32(0)))
 			t57 := v4
@@ -7488,9 +7488,9 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 			store64(mem, uint64(uint32(v4))+184, uint64(t58))
 			v3 = v4 + i32(280)
 			t60 := v3
-			p59 := i32(75512)
+			p59 := i32(75704)
 			if v12 != 0 {
-				p59 = i32(75564)
+				p59 = i32(75756)
 			}
 			t61 := int32(load32(mem, uint64(uint32(v2))+4))
 			t62 := int64(load64(mem, uint64(uint32(v8))+168))
@@ -7634,7 +7634,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 				if t85 != 0 {
 					goto l16
 				}
-				t86 := m._rlk_error(v7, i32(-2), i32(17087), i32(0))
+				t86 := m._rlk_error(v7, i32(-2), i32(17179), i32(0))
 				mem = m.memory
 				v9 = t86
 				goto l5
@@ -7664,7 +7664,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 				goto l18
 			}
 			store32(mem, uint32(v8), uint32(v8+i32(176)))
-			m._rlk_warn(v4+i32(57168), i32(6), i64(0), i32(74924), i32(36275), v8)
+			m._rlk_warn(v4+i32(57168), i32(6), i64(0), i32(75118), i32(36377), v8)
 			mem = m.memory
 		}
 	l18:
@@ -8274,7 +8274,7 @@ func (m *Module) _redlock_client_close(v0, v1, v2 int32) int32 {
 			{
 				t0 := int32(mem[uint32(v0+i32(77626))])
 				if t0 != 0 {
-					m.___assert_fail(i32(74156), i32(51724), i32(186), i32(44108))
+					m.___assert_fail(i32(74350), i32(51814), i32(186), i32(44299))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -8466,7 +8466,7 @@ l0:
 			if v11 != 0 {
 				goto l3
 			}
-			t7 := m._rlk_error(v4, i32(-2), i32(17087), i32(0))
+			t7 := m._rlk_error(v4, i32(-2), i32(17179), i32(0))
 			mem = m.memory
 			v6 = t7
 			goto l4
@@ -8714,12 +8714,12 @@ l0:
 					store32(mem, uint64(uint32(v5))+36, uint32(v7))
 					store32(mem, uint64(uint32(v5))+32, uint32(v9))
 					t61 := v5
-					p60 := i32(74924)
+					p60 := i32(75118)
 					if uint32(v10) < uint32(v13) {
-						p60 = i32(47043)
+						p60 = i32(47256)
 					}
 					store32(mem, uint64(uint32(t61))+40, uint32(p60))
-					t62 := m._rlk_error(v4, i32(-1), i32(34481), v5+i32(32))
+					t62 := m._rlk_error(v4, i32(-1), i32(34583), v5+i32(32))
 					mem = m.memory
 					v6 = t62
 					if v6 != 0 {
@@ -8760,7 +8760,7 @@ l0:
 			l27:
 				t66 := int32(mem[uint32(v10)])
 				store32(mem, uint64(uint32(v5))+16, uint32(t66))
-				t67 := m._rlk_error(v4, i32(-1), i32(41445), v5+i32(16))
+				t67 := m._rlk_error(v4, i32(-1), i32(41595), v5+i32(16))
 				mem = m.memory
 				v6 = t67
 				if v6 != 0 {
@@ -8834,7 +8834,7 @@ l0:
 					v9 = v5 + i32(48) + v8<<2
 					store32(mem, uint32(v9), uint32(v14))
 					v6 = i32(0)
-					t75 := m._strcspn(v14, i32(74920))
+					t75 := m._strcspn(v14, i32(75114))
 					mem = m.memory
 					v10 = v14 + t75
 					mem[uint32(v10)] = byte(i32(0))
@@ -8855,7 +8855,7 @@ l0:
 						v7 = t79
 						store32(mem, uint64(uint32(v5))+4, uint32(v9))
 						store32(mem, uint32(v5), uint32(v7))
-						t80 := m._rlk_error(v4, i32(-1), i32(35963), v5)
+						t80 := m._rlk_error(v4, i32(-1), i32(36065), v5)
 						mem = m.memory
 						v6 = t80
 					}
@@ -9084,7 +9084,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 						l8:
 							{
 								{
-									t9 := m._strcspn(v8, i32(74920))
+									t9 := m._strcspn(v8, i32(75114))
 									mem = m.memory
 									v7 = t9
 									if v7 != v13 {
@@ -9137,7 +9137,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 			if v6&i32(255) == 0 {
 				goto l2
 			}
-			t19 := m._rlk_error(v4, i32(-1), i32(28331), i32(0))
+			t19 := m._rlk_error(v4, i32(-1), i32(28433), i32(0))
 			mem = m.memory
 			v6 = t19
 			goto l10
@@ -9176,7 +9176,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 		l12:
 			t24 := int32(mem[uint32(v13)])
 			store32(mem, uint32(v5), uint32(t24))
-			t25 := m._rlk_error(v4, i32(-1), i32(41445), v5)
+			t25 := m._rlk_error(v4, i32(-1), i32(41595), v5)
 			mem = m.memory
 			v6 = t25
 			if v6 != 0 {
@@ -9340,7 +9340,7 @@ func (m *Module) _rlk_drain_strerror(v0, v1 int32) int32 {
 		if t1 != 0 {
 			goto l0
 		}
-		return i32(50498)
+		return i32(50629)
 	}
 l0:
 	t2 := m._redlock_strerror(v1)
@@ -9408,8 +9408,8 @@ func (m *Module) _rlk_error_code_from_text(v0 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		v2 = i32(74976)
-		v1 = i32(42217)
+		v2 = i32(75168)
+		v1 = i32(42367)
 	l2:
 		{
 			t1 := m._strstr(v0, v1)
@@ -9423,7 +9423,7 @@ func (m *Module) _rlk_error_code_from_text(v0 int32) int32 {
 				goto l2
 			}
 		}
-		v2 = i32(75304)
+		v2 = i32(75496)
 	l1:
 		t3 := int32(load32(m.memory, uint64(uint32(v2))+4))
 		v1 = t3
@@ -9448,51 +9448,51 @@ func (m *Module) _rlk_error_code_from_text(v0 int32) int32 {
 		if v1 != i32(1) {
 			goto l0
 		}
-		v2 = i32(75312)
+		v2 = i32(75504)
 		{
-			t6 := m._strstr(v0, i32(50071))
+			t6 := m._strstr(v0, i32(50202))
 			if t6 != 0 {
 				goto l5
 			}
-			v2 = i32(75320)
-			t7 := m._strstr(v0, i32(50052))
+			v2 = i32(75512)
+			t7 := m._strstr(v0, i32(50183))
 			if t7 != 0 {
 				goto l5
 			}
-			v2 = i32(75328)
-			t8 := m._strstr(v0, i32(47031))
+			v2 = i32(75520)
+			t8 := m._strstr(v0, i32(47244))
 			if t8 != 0 {
 				goto l5
 			}
-			v2 = i32(75336)
-			t9 := m._strstr(v0, i32(50823))
+			v2 = i32(75528)
+			t9 := m._strstr(v0, i32(50954))
 			if t9 != 0 {
 				goto l5
 			}
-			v2 = i32(75344)
-			t10 := m._strstr(v0, i32(47216))
+			v2 = i32(75536)
+			t10 := m._strstr(v0, i32(47429))
 			if t10 != 0 {
 				goto l5
 			}
-			v2 = i32(75352)
-			t11 := m._strstr(v0, i32(27673))
+			v2 = i32(75544)
+			t11 := m._strstr(v0, i32(27775))
 			if t11 != 0 {
 				goto l5
 			}
-			v2 = i32(75360)
-			t12 := m._strstr(v0, i32(33091))
+			v2 = i32(75552)
+			t12 := m._strstr(v0, i32(33193))
 			if t12 != 0 {
 				goto l5
 			}
-			v2 = i32(75368)
-			t13 := m._strstr(v0, i32(50401))
+			v2 = i32(75560)
+			t13 := m._strstr(v0, i32(50532))
 			if t13 != 0 {
 				goto l5
 			}
-			t14 := m._strstr(v0, i32(49862))
-			p15 := i32(75384)
+			t14 := m._strstr(v0, i32(49993))
+			p15 := i32(75576)
 			if t14 != 0 {
-				p15 = i32(75376)
+				p15 = i32(75568)
 			}
 			v2 = p15
 		}
@@ -9658,14 +9658,14 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 			if v7 == 0 {
 				goto l10
 			}
-			t22 := m._strcspn(v7, i32(74920))
+			t22 := m._strcspn(v7, i32(75114))
 			mem = m.memory
-			m._finish(v0, v2+i32(24), i32(74698), v7, t22)
+			m._finish(v0, v2+i32(24), i32(74892), v7, t22)
 			mem = m.memory
 			goto l0
 		}
 	l10:
-		t23 := int32(load32(mem, uint32(v6*i32(12)+i32(75396))))
+		t23 := int32(load32(mem, uint32(v6*i32(12)+i32(75588))))
 		v7 = t23
 		{
 			{
@@ -9712,7 +9712,7 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 									store32(mem, uint64(uint32(v2))+20, uint32(t47))
 									t48 := int32(uint32(v5) / uint32(i32(1000)))
 									store32(mem, uint64(uint32(v2))+16, uint32(t48))
-									_ = m._rlk_append(v0+i32(4), i32(1024), i32(31868), v2+i32(16))
+									_ = m._rlk_append(v0+i32(4), i32(1024), i32(31970), v2+i32(16))
 									mem = m.memory
 									t50 := m._rlk_next_step(i32(56))
 									mem = m.memory
@@ -9764,9 +9764,9 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 									}
 								}
 							l24:
-								_ = m._rlk_append(v0+i32(4), i32(1024), i32(32693), i32(0))
+								_ = m._rlk_append(v0+i32(4), i32(1024), i32(32795), i32(0))
 								mem = m.memory
-								v7 = i32(42237)
+								v7 = i32(42387)
 								goto l25
 							}
 						l15:
@@ -9910,7 +9910,7 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 		l25:
 			t62 := m._strlen(v7)
 			mem = m.memory
-			m._finish(v0, v2+i32(24), i32(74519), v7, t62)
+			m._finish(v0, v2+i32(24), i32(74713), v7, t62)
 			mem = m.memory
 			goto l0
 		}
@@ -9927,10 +9927,10 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 			mem = m.memory
 		}
 	l30:
-		store32(mem, uint64(uint32(v2))+8, uint32(i32(74924)))
+		store32(mem, uint64(uint32(v2))+8, uint32(i32(75118)))
 		store32(mem, uint64(uint32(v2))+4, uint32(i32(0)))
-		store32(mem, uint32(v2), uint32(i32(74924)))
-		_ = m._rlk_append(v5, i32(1024), i32(34205), v2)
+		store32(mem, uint32(v2), uint32(i32(75118)))
+		_ = m._rlk_append(v5, i32(1024), i32(34307), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(1216)
@@ -9973,7 +9973,7 @@ l1:
 	store32(mem, uint64(uint32(v5))+8, uint32(v3))
 	store32(mem, uint64(uint32(v5))+4, uint32(v4))
 	store32(mem, uint32(v5), uint32(v2))
-	_ = m._rlk_append(v6, i32(1024), i32(34205), v5)
+	_ = m._rlk_append(v6, i32(1024), i32(34307), v5)
 	m.___stack_pointer = v5 + i32(16)
 }
 func (m *Module) _rlk_explain_as(v0, v1, v2, v3, v4 int32) {
@@ -10016,9 +10016,9 @@ func (m *Module) _rlk_explain_as(v0, v1, v2, v3, v4 int32) {
 					if t2&i32(192) == i32(128) {
 						goto l5
 					}
-					t3 := int32(load32(mem, uint64(uint32(i32(0)))+73946))
+					t3 := int32(load32(mem, uint64(uint32(i32(0)))+74140))
 					store32(mem, uint32(v6+i32(3)), uint32(t3))
-					t4 := int32(load32(mem, uint64(uint32(i32(0)))+73943))
+					t4 := int32(load32(mem, uint64(uint32(i32(0)))+74137))
 					store32(mem, uint32(v6), uint32(t4))
 					v8 = v0 + i32(10)
 					v7 = v3
@@ -10041,9 +10041,9 @@ func (m *Module) _rlk_explain_as(v0, v1, v2, v3, v4 int32) {
 			}
 		l3:
 			v3 = i32(0)
-			t6 := int32(load32(mem, uint64(uint32(i32(0)))+73946))
+			t6 := int32(load32(mem, uint64(uint32(i32(0)))+74140))
 			store32(mem, uint32(v6+i32(3)), uint32(t6))
-			t7 := int32(load32(mem, uint64(uint32(i32(0)))+73943))
+			t7 := int32(load32(mem, uint64(uint32(i32(0)))+74137))
 			store32(mem, uint32(v6), uint32(t7))
 			v8 = v0 + i32(10)
 			if v7 == 0 {
@@ -10079,16 +10079,16 @@ func (m *Module) _rlk_explain_as(v0, v1, v2, v3, v4 int32) {
 		v3 = v7
 	l8:
 		t12 := v8
-		p11 := i32(74697)
+		p11 := i32(74891)
 		if uint32(v3) < uint32(v2) {
-			p11 = i32(74694)
+			p11 = i32(74888)
 		}
 		_ = m._strcpy(t12, p11)
 		mem = m.memory
 	}
 l1:
 	store32(mem, uint32(v5), uint32(v4))
-	_ = m._rlk_append(v6, i32(1024), i32(36275), v5)
+	_ = m._rlk_append(v6, i32(1024), i32(36377), v5)
 l0:
 	m.___stack_pointer = v5 + i32(16)
 }
@@ -10153,7 +10153,7 @@ l0:
 		if v0 == 0 {
 			goto l2
 		}
-		m._rlk_explain_as(v0, v2, v3, v4, i32(74924))
+		m._rlk_explain_as(v0, v2, v3, v4, i32(75118))
 		mem = m.memory
 		t8 := int32(load32(mem, uint32(v0)))
 		v2 = t8
@@ -10163,7 +10163,7 @@ l0:
 				t9 := m._redlock_strerror(i32(-8))
 				mem = m.memory
 				store32(mem, uint64(uint32(v6))+64, uint32(t9))
-				_ = m._rlk_append(v0+i32(4), i32(1024), i32(36275), v6+i32(64))
+				_ = m._rlk_append(v0+i32(4), i32(1024), i32(36377), v6+i32(64))
 				mem = m.memory
 				if v5 != 0 {
 					goto l6
@@ -10171,7 +10171,7 @@ l0:
 				goto l7
 			default:
 				v1 = v0 + i32(4)
-				v3 = i32(40412)
+				v3 = i32(40562)
 				switch v2 + i32(7) {
 				case 7:
 					goto l10
@@ -10181,13 +10181,13 @@ l0:
 					v3 = t11
 					goto l10
 				case 0:
-					v3 = i32(27441)
+					v3 = i32(27543)
 				}
 			l10:
 				store32(mem, uint64(uint32(v6))+48, uint32(v3))
-				t12 := int32(load32(mem, uint32(v7*i32(12)+i32(75392))))
+				t12 := int32(load32(mem, uint32(v7*i32(12)+i32(75584))))
 				store32(mem, uint64(uint32(v6))+52, uint32(t12))
-				_ = m._rlk_append(v1, i32(1024), i32(35456), v6+i32(48))
+				_ = m._rlk_append(v1, i32(1024), i32(35558), v6+i32(48))
 				mem = m.memory
 				if v5 != 0 {
 					goto l6
@@ -10208,7 +10208,7 @@ l0:
 							goto l12
 						}
 						store64(mem, uint64(uint32(v6))+96, uint64(v9))
-						_ = m._rlk_append(v0+i32(4), i32(1024), i32(31696), v6+i32(96))
+						_ = m._rlk_append(v0+i32(4), i32(1024), i32(31798), v6+i32(96))
 						mem = m.memory
 						if v5 != 0 {
 							goto l6
@@ -10227,7 +10227,7 @@ l0:
 						if t16 == 0 {
 							goto l12
 						}
-						v3 = i32(29124)
+						v3 = i32(29226)
 						t17 := int32(load32(mem, uint64(uint32(v5))+88))
 						if t17 != i32(-4) {
 							goto l12
@@ -10241,7 +10241,7 @@ l0:
 						if t18 == 0 {
 							goto l12
 						}
-						v3 = i32(46263)
+						v3 = i32(46476)
 						t19 := int32(load32(mem, uint64(uint32(v5))+88))
 						if t19 == i32(-4) {
 							goto l15
@@ -10251,7 +10251,7 @@ l0:
 					t20 := m._rlk_drain_strerror(v1, v2)
 					mem = m.memory
 					store32(mem, uint64(uint32(v6))+80, uint32(t20))
-					_ = m._rlk_append(v0+i32(4), i32(1024), i32(36275), v6+i32(80))
+					_ = m._rlk_append(v0+i32(4), i32(1024), i32(36377), v6+i32(80))
 					mem = m.memory
 					if v5 == 0 {
 						goto l7
@@ -10413,7 +10413,7 @@ l0:
 						store64(mem, uint64(uint32(v6))+20, uint64(v9))
 						store32(mem, uint64(uint32(v6))+28, uint32(v2))
 						store32(mem, uint64(uint32(v6))+16, uint32(v3))
-						_ = m._rlk_append(v0+i32(4), i32(1024), i32(65863), v6+i32(16))
+						_ = m._rlk_append(v0+i32(4), i32(1024), i32(66057), v6+i32(16))
 						mem = m.memory
 						if v8&i32(1) != 0 {
 							goto l27
@@ -10452,11 +10452,11 @@ l0:
 				v3 = t58
 				store32(mem, uint64(uint32(v6))+4, uint32(v2))
 				store32(mem, uint32(v6), uint32(v3))
-				_ = m._rlk_append(v0+i32(4), i32(1024), i32(66433), v6)
+				_ = m._rlk_append(v0+i32(4), i32(1024), i32(66627), v6)
 				goto l7
 			}
 		l27:
-			_ = m._rlk_append(v0+i32(4), i32(1024), i32(66238), i32(0))
+			_ = m._rlk_append(v0+i32(4), i32(1024), i32(66432), i32(0))
 		}
 	l7:
 		if v4|v7 == 0 {
@@ -10828,25 +10828,25 @@ func (m *Module) _rlk_mark_write(v0 int32, v1 int64) {
 	t0 := v0
 	v2 = int32(v1)
 	mem := m.memory
-	t1 := int32(mem[uint32(v2&i32(15)+i32(27125))])
+	t1 := int32(mem[uint32(v2&i32(15)+i32(27227))])
 	mem[uint64(uint32(t0))+9] = byte(t1)
-	t2 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(27125))])
+	t2 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(27227))])
 	mem[uint64(uint32(v0))+2] = byte(t2)
-	t3 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(27125))])
+	t3 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(27227))])
 	mem[uint64(uint32(v0))+8] = byte(t3)
-	t4 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(27125))])
+	t4 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(27227))])
 	mem[uint64(uint32(v0))+7] = byte(t4)
-	t5 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(27125))])
+	t5 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(27227))])
 	mem[uint64(uint32(v0))+6] = byte(t5)
-	t6 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(27125))])
+	t6 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(27227))])
 	mem[uint64(uint32(v0))+5] = byte(t6)
-	t7 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(27125))])
+	t7 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(27227))])
 	mem[uint64(uint32(v0))+4] = byte(t7)
-	t8 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(27125))])
+	t8 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(27227))])
 	mem[uint64(uint32(v0))+3] = byte(t8)
-	t9 := int32(mem[uint32(int32(int64(uint64(v1)>>32))&i32(15)+i32(27125))])
+	t9 := int32(mem[uint32(int32(int64(uint64(v1)>>32))&i32(15)+i32(27227))])
 	mem[uint64(uint32(v0))+1] = byte(t9)
-	t10 := int32(mem[uint32(int32(int64(uint64(v1)>>36))&i32(15)+i32(27125))])
+	t10 := int32(mem[uint32(int32(int64(uint64(v1)>>36))&i32(15)+i32(27227))])
 	mem[uint32(v0)] = byte(t10)
 }
 func (m *Module) _rlk_identity_write(v0 int32) int32 {
@@ -10882,16 +10882,16 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 					goto l1
 				}
 				store32(mem, uint64(uint32(v1))+112, uint32(v4))
-				_ = m._snprintf(v1+i32(256), i32(33), i32(27236), v1+i32(112))
+				_ = m._snprintf(v1+i32(256), i32(33), i32(27338), v1+i32(112))
 				mem = m.memory
 				goto l2
 			}
 		l1:
-			t9 := m._fopen(i32(48196), i32(44362))
+			t9 := m._fopen(i32(48327), i32(44553))
 			mem = m.memory
 			v5 = t9
 			store32(mem, uint64(uint32(v1))+160, uint32(v4))
-			_ = m._snprintf(v1+i32(256), i32(33), i32(27236), v1+i32(160))
+			_ = m._snprintf(v1+i32(256), i32(33), i32(27338), v1+i32(160))
 			mem = m.memory
 			if v5 == 0 {
 				goto l2
@@ -10905,7 +10905,7 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				}
 				store32(mem, uint64(uint32(v1))+148, uint32(v1+i32(572)))
 				store32(mem, uint64(uint32(v1))+144, uint32(v1+i32(176)))
-				t12 := m._sscanf(v1+i32(576), i32(59042), v1+i32(144))
+				t12 := m._sscanf(v1+i32(576), i32(59337), v1+i32(144))
 				mem = m.memory
 				if t12 != i32(2) {
 					goto l4
@@ -10916,7 +10916,7 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				}
 			}
 			store32(mem, uint64(uint32(v1))+128, uint32(v1+i32(176)))
-			_ = m._snprintf(v1+i32(256), i32(33), i32(36275), v1+i32(128))
+			_ = m._snprintf(v1+i32(256), i32(33), i32(36377), v1+i32(128))
 			mem = m.memory
 		l3:
 			_ = m._fclose(v5)
@@ -10945,51 +10945,51 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				p18 = v5 + i32(1)
 			}
 			store32(mem, uint64(uint32(t19))+100, uint32(p18))
-			_ = m._snprintf(v1+i32(176), i32(65), i32(34246), v1+i32(96))
+			_ = m._snprintf(v1+i32(176), i32(65), i32(34348), v1+i32(96))
 			mem = m.memory
 		}
 	l6:
 		t21 := m._getpid()
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+80, uint32(t21))
-		_ = m._snprintf(v1+i32(576), i32(24), i32(49814), v1+i32(80))
+		_ = m._snprintf(v1+i32(576), i32(24), i32(49945), v1+i32(80))
 		mem = m.memory
 		t23 := int32(load32(mem, uint64(uint32(v0))+188))
 		t24 := m.___stpcpy(v3, t23)
 		mem = m.memory
 		v5 = t24
-		store32(mem, uint64(uint32(v1))+64, uint32(i32(27692)))
-		t25 := m._sprintf(v5, i32(58764), v1+i32(64))
+		store32(mem, uint64(uint32(v1))+64, uint32(i32(27794)))
+		t25 := m._sprintf(v5, i32(59059), v1+i32(64))
 		mem = m.memory
-		t26 := m._rlk_percent_write(v5+t25, v1+i32(304), i32(64), i32(65819))
+		t26 := m._rlk_percent_write(v5+t25, v1+i32(304), i32(64), i32(66013))
 		mem = m.memory
 		v5 = t26
-		store32(mem, uint64(uint32(v1))+48, uint32(i32(49823)))
-		t27 := m._sprintf(v5, i32(58764), v1+i32(48))
+		store32(mem, uint64(uint32(v1))+48, uint32(i32(49954)))
+		t27 := m._sprintf(v5, i32(59059), v1+i32(48))
 		mem = m.memory
-		t28 := m._rlk_percent_write(v5+t27, v1+i32(576), i32(24), i32(65819))
+		t28 := m._rlk_percent_write(v5+t27, v1+i32(576), i32(24), i32(66013))
 		mem = m.memory
 		v5 = t28
-		store32(mem, uint64(uint32(v1))+32, uint32(i32(0x999f)))
-		t29 := m._sprintf(v5, i32(58764), v1+i32(32))
+		store32(mem, uint64(uint32(v1))+32, uint32(i32(39477)))
+		t29 := m._sprintf(v5, i32(59059), v1+i32(32))
 		mem = m.memory
-		t30 := m._rlk_percent_write(v5+t29, v1+i32(256), i32(32), i32(65819))
+		t30 := m._rlk_percent_write(v5+t29, v1+i32(256), i32(32), i32(66013))
 		mem = m.memory
 		v5 = t30
-		store32(mem, uint64(uint32(v1))+16, uint32(i32(36380)))
-		t31 := m._sprintf(v5, i32(58764), v1+i32(16))
+		store32(mem, uint64(uint32(v1))+16, uint32(i32(36482)))
+		t31 := m._sprintf(v5, i32(59059), v1+i32(16))
 		mem = m.memory
 		t33 := v5 + t31
 		p32 := v1 + i32(176)
 		if v2 != 0 {
 			p32 = v2
 		}
-		t34 := m._rlk_percent_write(t33, p32, i32(64), i32(65819))
+		t34 := m._rlk_percent_write(t33, p32, i32(64), i32(66013))
 		mem = m.memory
 		v5 = t34
 		store32(mem, uint64(uint32(v1))+4, uint32(v0+i32(72736)))
 		store32(mem, uint32(v1), uint32(i32(10)))
-		_ = m._sprintf(v5, i32(34212), v1)
+		_ = m._sprintf(v5, i32(34314), v1)
 	}
 l0:
 	m.___stack_pointer = v1 + i32(1600)
@@ -11000,17 +11000,17 @@ func (m *Module) _rlk_asked_write(v0 int32, v1 int64) {
 	t0 := v0
 	v2 = int32(v1)
 	mem := m.memory
-	t1 := int32(mem[uint32(v2&i32(15)+i32(27125))])
+	t1 := int32(mem[uint32(v2&i32(15)+i32(27227))])
 	mem[uint64(uint32(t0))+5] = byte(t1)
-	t2 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(27125))])
+	t2 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(27227))])
 	mem[uint64(uint32(v0))+4] = byte(t2)
-	t3 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(27125))])
+	t3 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(27227))])
 	mem[uint64(uint32(v0))+3] = byte(t3)
-	t4 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(27125))])
+	t4 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(27227))])
 	mem[uint64(uint32(v0))+2] = byte(t4)
-	t5 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(27125))])
+	t5 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(27227))])
 	mem[uint64(uint32(v0))+1] = byte(t5)
-	t6 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(27125))])
+	t6 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(27227))])
 	mem[uint32(v0)] = byte(t6)
 }
 func (m *Module) _rlk_client_refusal(v0 int32) int32 {
@@ -12018,7 +12018,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 			if t9 == 0 {
 				goto l4
 			}
-			t10 := m._strstr(v14, i32(64784))
+			t10 := m._strstr(v14, i32(64978))
 			mem = m.memory
 			if t10 != 0 {
 				goto l4
@@ -12029,7 +12029,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 				goto l4
 			}
 			store32(mem, uint64(uint32(v5))+64, uint32(v11+i32(1)))
-			t12 := m._rlk_error(v4, i32(-1), i32(64364), v5+i32(64))
+			t12 := m._rlk_error(v4, i32(-1), i32(64558), v5+i32(64))
 			mem = m.memory
 			v6 = t12
 			goto l1
@@ -12047,7 +12047,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 						}
 						memory_zero(mem, uint32(v5+i32(80)), uint32(i32(6928)))
 						v11 = v11 + i32(1)
-						v0 = i32(43064)
+						v0 = i32(43214)
 						goto l6
 					}
 				l5:
@@ -12064,7 +12064,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 						if v0 != 0 {
 							goto l20
 						}
-						t45 := m._rlk_error(v4, i32(-1), i32(27078), i32(0))
+						t45 := m._rlk_error(v4, i32(-1), i32(27180), i32(0))
 						mem = m.memory
 						v6 = t45
 						goto l1
@@ -12076,7 +12076,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 					if v0 != 0 {
 						goto l8
 					}
-					v0 = i32(43064)
+					v0 = i32(43214)
 					goto l6
 				l8:
 					t16 := int32(load32(mem, uint32(v1)))
@@ -12097,7 +12097,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 			l6:
 				store32(mem, uint64(uint32(v5))+52, uint32(v0))
 				store32(mem, uint64(uint32(v5))+48, uint32(v11))
-				t19 := m._rlk_error(v4, i32(-1), i32(35762), v5+i32(48))
+				t19 := m._rlk_error(v4, i32(-1), i32(35864), v5+i32(48))
 				mem = m.memory
 				v6 = t19
 				if v6 != 0 {
@@ -12162,7 +12162,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 										t35 := int32(mem[uint32(v9+v6)])
 										store32(mem, uint64(uint32(v5))+36, uint32(t35))
 										store32(mem, uint64(uint32(v5))+32, uint32(v11))
-										t36 := m._rlk_error(v4, i32(-1), i32(39929), v5+i32(32))
+										t36 := m._rlk_error(v4, i32(-1), i32(40079), v5+i32(32))
 										mem = m.memory
 										v6 = t36
 										if v6 == 0 {
@@ -12173,7 +12173,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 									t27 := int32(mem[uint32(v9+v6)])
 									store32(mem, uint64(uint32(v5))+20, uint32(t27))
 									store32(mem, uint64(uint32(v5))+16, uint32(v11))
-									t28 := m._rlk_error(v4, i32(-1), i32(42737), v5+i32(16))
+									t28 := m._rlk_error(v4, i32(-1), i32(42887), v5+i32(16))
 									mem = m.memory
 									v6 = t28
 									if v6 == 0 {
@@ -12184,7 +12184,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 							}
 						l13:
 							store32(mem, uint32(v5), uint32(v11))
-							t24 := m._rlk_error(v4, i32(-1), i32(30949), v5)
+							t24 := m._rlk_error(v4, i32(-1), i32(31051), v5)
 							mem = m.memory
 							v6 = t24
 							if v6 == 0 {
@@ -12262,7 +12262,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 			}
 		}
 	l23:
-		t48 := m._rlk_error(v4, i32(-1), i32(73208), i32(0))
+		t48 := m._rlk_error(v4, i32(-1), i32(73402), i32(0))
 		v6 = t48
 	}
 l1:
@@ -12336,7 +12336,7 @@ func (m *Module) _add_node(v0, v1, v2, v3, v4 int32) int32 {
 						l7:
 							store32(mem, uint64(uint32(v5))+16, uint32(v3))
 							store32(mem, uint64(uint32(v5))+20, uint32(v8+i32(1412)))
-							t21 := m._rlk_error(v4, i32(-1), i32(34111), v5+i32(16))
+							t21 := m._rlk_error(v4, i32(-1), i32(34213), v5+i32(16))
 							mem = m.memory
 							v6 = t21
 							goto l6
@@ -12348,13 +12348,13 @@ func (m *Module) _add_node(v0, v1, v2, v3, v4 int32) int32 {
 						store32(mem, uint64(uint32(v5))+44, uint32(v0+v7*i32(6928)+i32(1412)))
 						store32(mem, uint64(uint32(v5))+40, uint32(v8))
 						t14 := v5
-						p13 := i32(38663)
+						p13 := i32(38813)
 						if v2 != 0 {
-							p13 = i32(40041)
+							p13 = i32(40191)
 						}
 						store32(mem, uint64(uint32(t14))+36, uint32(p13))
 						store32(mem, uint64(uint32(v5))+32, uint32(v3))
-						t15 := m._rlk_error(v4, i32(-1), i32(47955), v5+i32(32))
+						t15 := m._rlk_error(v4, i32(-1), i32(48168), v5+i32(32))
 						mem = m.memory
 						v6 = t15
 						goto l6
@@ -12364,12 +12364,12 @@ func (m *Module) _add_node(v0, v1, v2, v3, v4 int32) int32 {
 				v8 = t4
 				store32(mem, uint32(v5), uint32(i32(32)))
 				t6 := v5
-				p5 := i32(74924)
+				p5 := i32(75118)
 				if uint32(v8) > uint32(i32(1)) {
-					p5 = i32(47613)
+					p5 = i32(47826)
 				}
 				store32(mem, uint64(uint32(t6))+4, uint32(p5))
-				t7 := m._rlk_error(v4, i32(-1), i32(34673), v5)
+				t7 := m._rlk_error(v4, i32(-1), i32(34775), v5)
 				mem = m.memory
 				v6 = t7
 				goto l4
@@ -12882,7 +12882,7 @@ func (m *Module) _rlk_clock_us() int64 {
 	m.___stack_pointer = v0
 	v1 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(85272), v0)
+		t1 := m._clock_gettime(i32(85560), v0)
 		if t1 != 0 {
 			goto l0
 		}
@@ -12911,7 +12911,7 @@ func (m *Module) _now_us(v0 int32) int64 {
 	m.___stack_pointer = v1
 	v2 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(85272), v1)
+		t1 := m._clock_gettime(i32(85560), v1)
 		if t1 != 0 {
 			goto l0
 		}
@@ -12932,7 +12932,7 @@ func (m *Module) _wall_us(v0 int32) int64 {
 	m.___stack_pointer = v1
 	v2 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(85268), v1)
+		t1 := m._clock_gettime(i32(85556), v1)
 		if t1 != 0 {
 			goto l0
 		}
@@ -12974,7 +12974,7 @@ func (m *Module) _token(v0, v1 int32) int32 {
 		t3 := v0
 		v3 = v3 + i32(-8)
 		store32(mem, uint64(uint32(t3))+73272, uint32(v3))
-		_ = m._clock_gettime(i32(85268), v2)
+		_ = m._clock_gettime(i32(85556), v2)
 		mem = m.memory
 		v3 = v0 + v3 + i32(72760)
 		{
@@ -12995,52 +12995,52 @@ func (m *Module) _token(v0, v1 int32) int32 {
 		store64(mem, uint32(v1+i32(8)), uint64(t8))
 		mem[uint64(uint32(v1))+32] = byte(i32(0))
 		t9 := int32(mem[uint32(v3)])
-		t10 := int32(mem[uint32(int32(uint32(t9)>>4)+i32(75616))])
+		t10 := int32(mem[uint32(int32(uint32(t9)>>4)+i32(75808))])
 		mem[uint64(uint32(v1))+16] = byte(t10)
 		t11 := int32(mem[uint32(v3)])
-		t12 := int32(mem[uint32(t11&i32(15)+i32(75616))])
+		t12 := int32(mem[uint32(t11&i32(15)+i32(75808))])
 		mem[uint64(uint32(v1))+17] = byte(t12)
 		t13 := int32(mem[uint64(uint32(v3))+1])
-		t14 := int32(mem[uint32(int32(uint32(t13)>>4)+i32(75616))])
+		t14 := int32(mem[uint32(int32(uint32(t13)>>4)+i32(75808))])
 		mem[uint64(uint32(v1))+18] = byte(t14)
 		t15 := int32(mem[uint64(uint32(v3))+1])
-		t16 := int32(mem[uint32(t15&i32(15)+i32(75616))])
+		t16 := int32(mem[uint32(t15&i32(15)+i32(75808))])
 		mem[uint64(uint32(v1))+19] = byte(t16)
 		t17 := int32(mem[uint64(uint32(v3))+2])
-		t18 := int32(mem[uint32(int32(uint32(t17)>>4)+i32(75616))])
+		t18 := int32(mem[uint32(int32(uint32(t17)>>4)+i32(75808))])
 		mem[uint64(uint32(v1))+20] = byte(t18)
 		t19 := int32(mem[uint64(uint32(v3))+2])
-		t20 := int32(mem[uint32(t19&i32(15)+i32(75616))])
+		t20 := int32(mem[uint32(t19&i32(15)+i32(75808))])
 		mem[uint64(uint32(v1))+21] = byte(t20)
 		t21 := int32(mem[uint64(uint32(v3))+3])
-		t22 := int32(mem[uint32(int32(uint32(t21)>>4)+i32(75616))])
+		t22 := int32(mem[uint32(int32(uint32(t21)>>4)+i32(75808))])
 		mem[uint64(uint32(v1))+22] = byte(t22)
 		t23 := int32(mem[uint64(uint32(v3))+3])
-		t24 := int32(mem[uint32(t23&i32(15)+i32(75616))])
+		t24 := int32(mem[uint32(t23&i32(15)+i32(75808))])
 		mem[uint64(uint32(v1))+23] = byte(t24)
 		t25 := int32(mem[uint64(uint32(v3))+4])
-		t26 := int32(mem[uint32(int32(uint32(t25)>>4)+i32(75616))])
+		t26 := int32(mem[uint32(int32(uint32(t25)>>4)+i32(75808))])
 		mem[uint64(uint32(v1))+24] = byte(t26)
 		t27 := int32(mem[uint64(uint32(v3))+4])
-		t28 := int32(mem[uint32(t27&i32(15)+i32(75616))])
+		t28 := int32(mem[uint32(t27&i32(15)+i32(75808))])
 		mem[uint64(uint32(v1))+25] = byte(t28)
 		t29 := int32(mem[uint64(uint32(v3))+5])
-		t30 := int32(mem[uint32(int32(uint32(t29)>>4)+i32(75616))])
+		t30 := int32(mem[uint32(int32(uint32(t29)>>4)+i32(75808))])
 		mem[uint64(uint32(v1))+26] = byte(t30)
 		t31 := int32(mem[uint64(uint32(v3))+5])
-		t32 := int32(mem[uint32(t31&i32(15)+i32(75616))])
+		t32 := int32(mem[uint32(t31&i32(15)+i32(75808))])
 		mem[uint64(uint32(v1))+27] = byte(t32)
 		t33 := int32(mem[uint64(uint32(v3))+6])
-		t34 := int32(mem[uint32(int32(uint32(t33)>>4)+i32(75616))])
+		t34 := int32(mem[uint32(int32(uint32(t33)>>4)+i32(75808))])
 		mem[uint64(uint32(v1))+28] = byte(t34)
 		t35 := int32(mem[uint64(uint32(v3))+6])
-		t36 := int32(mem[uint32(t35&i32(15)+i32(75616))])
+		t36 := int32(mem[uint32(t35&i32(15)+i32(75808))])
 		mem[uint64(uint32(v1))+29] = byte(t36)
 		t37 := int32(mem[uint64(uint32(v3))+7])
-		t38 := int32(mem[uint32(int32(uint32(t37)>>4)+i32(75616))])
+		t38 := int32(mem[uint32(int32(uint32(t37)>>4)+i32(75808))])
 		mem[uint64(uint32(v1))+30] = byte(t38)
 		t39 := int32(mem[uint64(uint32(v3))+7])
-		t40 := int32(mem[uint32(t39&i32(15)+i32(75616))])
+		t40 := int32(mem[uint32(t39&i32(15)+i32(75808))])
 		mem[uint64(uint32(v1))+31] = byte(t40)
 		store64(mem, uint32(v3), uint64(i64(0)))
 		v4 = i32(1)
@@ -13231,7 +13231,7 @@ l8:
 		v16 = t11
 		v17 = v3 + v10
 		v18 = v17 + i32(73304)
-		store32(mem, uint32(v18), uint32(i32(74924)))
+		store32(mem, uint32(v18), uint32(i32(75118)))
 		v19 = v17 + i32(73296)
 		store64(mem, uint32(v19), uint64(v4))
 		store32(mem, uint32(v17+i32(73288)), uint32(v15))
@@ -13248,7 +13248,7 @@ l8:
 				}
 				store64(mem, uint32(v19), uint64(i64(-1)))
 				v7 = i32(1)
-				v13 = i32(41166)
+				v13 = i32(41316)
 				goto l5
 			}
 		l4:
@@ -13432,7 +13432,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		if v1&i32(255) != 0 {
 			goto l5
 		}
-		store32(mem, uint64(uint32(v0))+4, uint32(i32(17054)))
+		store32(mem, uint64(uint32(v0))+4, uint32(i32(17146)))
 		store32(mem, uint32(v0), uint32(i32(1)))
 		return
 	l5:
@@ -13445,7 +13445,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 			v1 = t4 + p3
 			t5 := int32(mem[uint64(uint32(v1))+4])
 			if t5 == 0 {
-				store32(mem, uint64(uint32(v0))+4, uint32(i32(26241)))
+				store32(mem, uint64(uint32(v0))+4, uint32(i32(26343)))
 				store32(mem, uint32(v0), uint32(i32(10)))
 				return
 			}
@@ -13490,12 +13490,12 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 					goto l10
 				}
 				v4 = i32(8)
-				v7 = i32(29442)
+				v7 = i32(29544)
 				goto l10
 			}
 		l8:
 			v4 = i32(8)
-			v7 = i32(29442)
+			v7 = i32(29544)
 			t15 := int64(load64(mem, uint32(v5+v2*i32(12808)+i32(9320))))
 			v8 = v6 - t15
 			p16 := v8
@@ -13526,9 +13526,9 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 				p21 = i32(63)
 			}
 			v4 = p21
-			p22 := i32(27963)
+			p22 := i32(28065)
 			if v1 != 0 {
-				p22 = i32(27926)
+				p22 = i32(28028)
 			}
 			v7 = p22
 		}
@@ -13558,7 +13558,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		t29 := m._rlk_clock_us()
 		mem = m.memory
 		v6 = t29
-		t30 := int64(load64(mem, uint64(uint32(i32(0)))+75640))
+		t30 := int64(load64(mem, uint64(uint32(i32(0)))+75832))
 		v8 = t30
 		{
 			t31 := int32(load32(mem, uint64(uint32(v5+v2*i32(12808)))+4))
@@ -13596,11 +13596,11 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 					{
 						t43 := int32(load32(mem, uint32(v5+v2*i32(12808)+i32(1676))))
 						if t43 != 0 {
-							t45 := int64(load64(mem, uint64(uint32(i32(0)))+75656))
+							t45 := int64(load64(mem, uint64(uint32(i32(0)))+75848))
 							store64(mem, uint32(v0), uint64(t45))
 							return
 						}
-						t44 := int64(load64(mem, uint64(uint32(i32(0)))+75648))
+						t44 := int64(load64(mem, uint64(uint32(i32(0)))+75840))
 						store64(mem, uint32(v0), uint64(t44))
 						return
 					}
@@ -13652,7 +13652,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		mem = m.memory
 		return
 	default:
-		store32(mem, uint64(uint32(v0))+4, uint32(i32(74924)))
+		store32(mem, uint64(uint32(v0))+4, uint32(i32(75118)))
 		store32(mem, uint32(v0), uint32(i32(0)))
 	}
 }
@@ -13898,7 +13898,7 @@ func (m *Module) _rlk_report_pending(v0, v1, v2 int32) int32 {
 			}
 		l1:
 			v7 = i32(9)
-			v8 = i32(29382)
+			v8 = i32(29484)
 			v9 = i32(0)
 			t9 := int32(load32(mem, uint32(v0+i32(77552))))
 			if t9 != i32(3) {
@@ -13962,7 +13962,7 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			t6 := int64(uint64(v3) / uint64(i64(1000000)))
 			store64(mem, uint64(uint32(v5))+48, uint64(t6+i64(1)))
 			v1 = v1 + v2*i32(96) + i32(74432)
-			_ = m._snprintf(v1, i32(96), i32(36278), v5+i32(48))
+			_ = m._snprintf(v1, i32(96), i32(36380), v5+i32(48))
 			mem = m.memory
 			v8 = i32(62)
 			goto l1
@@ -13987,7 +13987,7 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			t14 := int64(uint64(v3) / uint64(i64(1000000)))
 			store64(mem, uint32(v5), uint64(t14+i64(1)))
 			v1 = v1 + v2*i32(96) + i32(74432)
-			_ = m._snprintf(v1, i32(96), i32(66454), v5)
+			_ = m._snprintf(v1, i32(96), i32(66648), v5)
 			mem = m.memory
 			v8 = i32(51)
 			goto l1
@@ -14015,17 +14015,17 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			goto l3
 		}
 		v8 = i32(53)
-		v14 = i32(41029)
+		v14 = i32(41179)
 		goto l4
 	l3:
-		v9 = i32(66212)
+		v9 = i32(66406)
 		v8 = i32(54)
-		v14 = i32(41073)
+		v14 = i32(41223)
 		switch v4 + i32(-1) {
 		case 0:
 			goto l5
 		case 1:
-			v9 = i32(47182)
+			v9 = i32(47395)
 			v8 = i32(55)
 			goto l5
 		default:
@@ -14036,20 +14036,20 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			v8 = p21
 		}
 	l4:
-		v9 = i32(74924)
+		v9 = i32(75118)
 	l5:
 		store32(mem, uint32(v5+i32(32)), uint32(v9))
 		store32(mem, uint64(uint32(v5))+20, uint32(v14))
 		t22 := int64(uint64(v3) / uint64(i64(1000000)))
 		store64(mem, uint64(uint32(v5))+24, uint64(t22+i64(1)))
 		t24 := v5
-		p23 := i32(74446)
+		p23 := i32(74640)
 		if v13 != 0 {
-			p23 = i32(74924)
+			p23 = i32(75118)
 		}
 		store32(mem, uint64(uint32(t24))+16, uint32(p23))
 		v1 = v1 + v2*i32(96) + i32(74432)
-		_ = m._snprintf(v1, i32(96), i32(34880), v5+i32(16))
+		_ = m._snprintf(v1, i32(96), i32(34982), v5+i32(16))
 		mem = m.memory
 	}
 l1:
@@ -15037,7 +15037,7 @@ func (m *Module) _rlk_set_nodes_check(v0 int32) int32 {
 	var v4 int64
 	v1 = v0 + i32(280)
 	t0 := m._rlk_client_refusal(v0)
-	t1 := m._rlk_changes_look(v1, t0)
+	t1 := m._rlk_node_change_poll(v1, t0)
 	v2 = t1
 	mem := m.memory
 	{
@@ -15071,7 +15071,7 @@ func (m *Module) _rlk_set_nodes_check(v0 int32) int32 {
 		if uint64(v4) < uint64(t9) {
 			goto l0
 		}
-		m._rlk_warn(v0+i32(57168), i32(7), i64(0), i32(74924), i32(32927), i32(0))
+		m._rlk_warn(v0+i32(57168), i32(7), i64(0), i32(75118), i32(33029), i32(0))
 	}
 l0:
 	return v2
@@ -15098,19 +15098,19 @@ func (m *Module) _rlk_set_nodes_leave(v0, v1, v2 int32) int32 {
 		}
 		{
 			v1 = v0 + i32(280)
-			t4 := m._rlk_change_obstacle(v1, v5)
+			t4 := m._rlk_node_change_obstacle(v1, v5)
 			switch t4 + i32(-1) {
 			default:
 				goto l0
 			case 0:
 				t5 := m._needs_lost_nodes(v1, v5)
 				t7 := v3
-				p6 := i32(74924)
+				p6 := i32(75118)
 				if t5 != 0 {
-					p6 = i32(66064)
+					p6 = i32(66258)
 				}
 				store32(m.memory, uint32(t7), uint32(p6))
-				_ = m._rlk_error(v2, i32(-5), i32(34398), v3)
+				_ = m._rlk_error(v2, i32(-5), i32(34500), v3)
 				t9 := int32(load32(m.memory, uint32(v5+i32(40))))
 				t10 := int32(load32(m.memory, uint64(uint32(v5))+36))
 				m._rlk_report_set(v0, t9|t10, v3+i32(16))
@@ -15121,7 +15121,7 @@ func (m *Module) _rlk_set_nodes_leave(v0, v1, v2 int32) int32 {
 				store32(m.memory, uint32(v2), uint32(i32(-6)))
 				goto l3
 			case 1:
-				_ = m._rlk_error(v2, i32(-6), i32(50267), i32(0))
+				_ = m._rlk_error(v2, i32(-6), i32(50398), i32(0))
 			}
 		}
 	l3:
@@ -15236,7 +15236,7 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 		l4:
 			{
 				v11 = v0 + i32(280)
-				t17 := m._rlk_change_plan(v11, v7+i32(32))
+				t17 := m._rlk_node_change_plan(v11, v7+i32(32))
 				mem = m.memory
 				switch t17 + i32(-1) {
 				default:
@@ -15250,12 +15250,12 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 					v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
 					v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
 					store32(mem, uint64(uint32(t20))+16, uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)))
-					t21 := m._rlk_error(v6, i32(-1), i32(28459), v7+i32(16))
+					t21 := m._rlk_error(v6, i32(-1), i32(28561), v7+i32(16))
 					mem = m.memory
 					v1 = t21
 					goto l12
 				case 1:
-					t22 := m._rlk_error(v6, i32(-1), i32(32722), i32(0))
+					t22 := m._rlk_error(v6, i32(-1), i32(32824), i32(0))
 					mem = m.memory
 					v1 = t22
 				}
@@ -15275,7 +15275,7 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				v2 = t23
 				store32(mem, uint64(uint32(v7))+4, uint32(v6+i32(4)))
 				store32(mem, uint32(v7), uint32(v2))
-				_ = m._rlk_error(v6, v1, i32(35981), v7)
+				_ = m._rlk_error(v6, v1, i32(36083), v7)
 				mem = m.memory
 				goto l2
 			}
@@ -15349,7 +15349,7 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				}
 			}
 		l15:
-			m._rlk_change_begin(v11, v8, v7+i32(32))
+			m._rlk_node_change_begin(v11, v8, v7+i32(32))
 			mem = m.memory
 			m._rlk_client_wake(v0)
 			mem = m.memory
@@ -15524,11 +15524,11 @@ func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
 			}
 		l1:
 			store32(mem, uint64(uint32(v2))+4, uint32(v0))
-			store32(mem, uint32(v2), uint32(i32(52002)))
+			store32(mem, uint32(v2), uint32(i32(52297)))
 			t13 := int64(uint64(v7+i64(999)) / uint64(i64(1000)))
 			store32(mem, uint64(uint32(v2))+8, uint32(t13))
 			v0 = v3 + v4*i32(96) + i32(74432)
-			_ = m._snprintf(v0, i32(96), i32(31713), v2)
+			_ = m._snprintf(v0, i32(96), i32(31815), v2)
 			mem = m.memory
 			goto l3
 		}
@@ -15548,9 +15548,9 @@ func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
 		t17 := int64(uint64(v8+i64(999)) / uint64(i64(1000)))
 		store32(mem, uint64(uint32(v2))+24, uint32(t17))
 		store32(mem, uint64(uint32(v2))+20, uint32(v0))
-		store32(mem, uint64(uint32(v2))+16, uint32(i32(34251)))
+		store32(mem, uint64(uint32(v2))+16, uint32(i32(34353)))
 		v0 = v3 + v4*i32(96) + i32(74432)
-		_ = m._snprintf(v0, i32(96), i32(31713), v2+i32(16))
+		_ = m._snprintf(v0, i32(96), i32(31815), v2+i32(16))
 		mem = m.memory
 	}
 l3:
@@ -15940,147 +15940,147 @@ l0:
 		if t3 != 0 {
 			goto l1
 		}
-		store32(mem, uint64(uint32(v4))+320, uint32(i32(41883)))
-		store32(mem, uint64(uint32(v4))+324, uint32(i32(65241)))
-		store32(mem, uint64(uint32(v4))+328, uint32(i32(41883)))
-		store32(mem, uint64(uint32(v4))+332, uint32(i32(38914)))
+		store32(mem, uint64(uint32(v4))+320, uint32(i32(42033)))
+		store32(mem, uint64(uint32(v4))+324, uint32(i32(65435)))
+		store32(mem, uint64(uint32(v4))+328, uint32(i32(42033)))
+		store32(mem, uint64(uint32(v4))+332, uint32(i32(39064)))
 		t4 := int64(load64(mem, uint64(uint32(v4))+336))
 		v5 = t4
-		m._put(v4+i32(480), i32(74736), v4+i32(320))
+		m._put(v4+i32(480), i32(74930), v4+i32(320))
 		mem = m.memory
-		m._line(v4+i32(480), i32(41883), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(42033), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+304, uint32(i32(41898)))
-		store32(mem, uint64(uint32(v4))+308, uint32(i32(65499)))
-		store32(mem, uint64(uint32(v4))+312, uint32(i32(41898)))
-		store32(mem, uint64(uint32(v4))+316, uint32(i32(38914)))
+		store32(mem, uint64(uint32(v4))+304, uint32(i32(42048)))
+		store32(mem, uint64(uint32(v4))+308, uint32(i32(65693)))
+		store32(mem, uint64(uint32(v4))+312, uint32(i32(42048)))
+		store32(mem, uint64(uint32(v4))+316, uint32(i32(39064)))
 		t5 := int64(load64(mem, uint64(uint32(v4))+344))
 		v5 = t5
-		m._put(v4+i32(480), i32(74736), v4+i32(304))
+		m._put(v4+i32(480), i32(74930), v4+i32(304))
 		mem = m.memory
-		m._line(v4+i32(480), i32(41898), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(42048), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+300, uint32(i32(38914)))
-		store32(mem, uint64(uint32(v4))+296, uint32(i32(41999)))
-		store32(mem, uint64(uint32(v4))+292, uint32(i32(65143)))
-		store32(mem, uint64(uint32(v4))+288, uint32(i32(41999)))
-		m._put(v4+i32(480), i32(74736), v4+i32(288))
+		store32(mem, uint64(uint32(v4))+300, uint32(i32(39064)))
+		store32(mem, uint64(uint32(v4))+296, uint32(i32(42149)))
+		store32(mem, uint64(uint32(v4))+292, uint32(i32(65337)))
+		store32(mem, uint64(uint32(v4))+288, uint32(i32(42149)))
+		m._put(v4+i32(480), i32(74930), v4+i32(288))
 		mem = m.memory
 		t6 := int64(load64(mem, uint64(uint32(v4))+352))
-		m._line(v4+i32(480), i32(41999), i32(0), i32(40405), i32(49798), t6)
+		m._line(v4+i32(480), i32(42149), i32(0), i32(40555), i32(49929), t6)
 		mem = m.memory
 		t7 := int64(load64(mem, uint64(uint32(v4))+360))
-		m._line(v4+i32(480), i32(41999), i32(0), i32(40405), i32(41306), t7)
+		m._line(v4+i32(480), i32(42149), i32(0), i32(40555), i32(41456), t7)
 		mem = m.memory
 		t8 := int64(load64(mem, uint64(uint32(v4))+368))
-		m._line(v4+i32(480), i32(41999), i32(0), i32(40405), i32(43844), t8)
+		m._line(v4+i32(480), i32(42149), i32(0), i32(40555), i32(44035), t8)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+284, uint32(i32(38914)))
-		store32(mem, uint64(uint32(v4))+280, uint32(i32(41911)))
-		store32(mem, uint64(uint32(v4))+276, uint32(i32(65413)))
-		store32(mem, uint64(uint32(v4))+272, uint32(i32(41911)))
-		m._put(v4+i32(480), i32(74736), v4+i32(272))
+		store32(mem, uint64(uint32(v4))+284, uint32(i32(39064)))
+		store32(mem, uint64(uint32(v4))+280, uint32(i32(42061)))
+		store32(mem, uint64(uint32(v4))+276, uint32(i32(65607)))
+		store32(mem, uint64(uint32(v4))+272, uint32(i32(42061)))
+		m._put(v4+i32(480), i32(74930), v4+i32(272))
 		mem = m.memory
 		t9 := int64(load64(mem, uint64(uint32(v4))+376))
-		m._line(v4+i32(480), i32(41911), i32(0), i32(26619), i32(28779), t9)
+		m._line(v4+i32(480), i32(42061), i32(0), i32(26721), i32(28881), t9)
 		mem = m.memory
 		t10 := int64(load64(mem, uint64(uint32(v4))+384))
-		m._line(v4+i32(480), i32(41911), i32(0), i32(26619), i32(46081), t10)
+		m._line(v4+i32(480), i32(42061), i32(0), i32(26721), i32(46294), t10)
 		mem = m.memory
 		t11 := int64(load64(mem, uint64(uint32(v4))+392))
-		m._line(v4+i32(480), i32(41911), i32(0), i32(26619), i32(32343), t11)
+		m._line(v4+i32(480), i32(42061), i32(0), i32(26721), i32(32445), t11)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+256, uint32(i32(42101)))
-		store32(mem, uint64(uint32(v4))+260, uint32(i32(65363)))
-		store32(mem, uint64(uint32(v4))+264, uint32(i32(42101)))
-		store32(mem, uint64(uint32(v4))+268, uint32(i32(38914)))
+		store32(mem, uint64(uint32(v4))+256, uint32(i32(42251)))
+		store32(mem, uint64(uint32(v4))+260, uint32(i32(65557)))
+		store32(mem, uint64(uint32(v4))+264, uint32(i32(42251)))
+		store32(mem, uint64(uint32(v4))+268, uint32(i32(39064)))
 		t12 := int64(load64(mem, uint64(uint32(v4))+400))
 		v5 = t12
-		m._put(v4+i32(480), i32(74736), v4+i32(256))
+		m._put(v4+i32(480), i32(74930), v4+i32(256))
 		mem = m.memory
-		m._line(v4+i32(480), i32(42101), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(42251), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+240, uint32(i32(42085)))
-		store32(mem, uint64(uint32(v4))+244, uint32(i32(64932)))
-		store32(mem, uint64(uint32(v4))+248, uint32(i32(42085)))
-		store32(mem, uint64(uint32(v4))+252, uint32(i32(38914)))
+		store32(mem, uint64(uint32(v4))+240, uint32(i32(42235)))
+		store32(mem, uint64(uint32(v4))+244, uint32(i32(65126)))
+		store32(mem, uint64(uint32(v4))+248, uint32(i32(42235)))
+		store32(mem, uint64(uint32(v4))+252, uint32(i32(39064)))
 		t13 := int64(load64(mem, uint64(uint32(v4))+408))
 		v5 = t13
-		m._put(v4+i32(480), i32(74736), v4+i32(240))
+		m._put(v4+i32(480), i32(74930), v4+i32(240))
 		mem = m.memory
-		m._line(v4+i32(480), i32(42085), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(42235), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+236, uint32(i32(38914)))
-		store32(mem, uint64(uint32(v4))+232, uint32(i32(41984)))
-		store32(mem, uint64(uint32(v4))+228, uint32(i32(65270)))
-		store32(mem, uint64(uint32(v4))+224, uint32(i32(41984)))
-		m._put(v4+i32(480), i32(74736), v4+i32(224))
+		store32(mem, uint64(uint32(v4))+236, uint32(i32(39064)))
+		store32(mem, uint64(uint32(v4))+232, uint32(i32(42134)))
+		store32(mem, uint64(uint32(v4))+228, uint32(i32(65464)))
+		store32(mem, uint64(uint32(v4))+224, uint32(i32(42134)))
+		m._put(v4+i32(480), i32(74930), v4+i32(224))
 		mem = m.memory
 		t14 := int64(load64(mem, uint64(uint32(v4))+416))
-		m._line(v4+i32(480), i32(41984), i32(0), i32(46231), i32(42196), t14)
+		m._line(v4+i32(480), i32(42134), i32(0), i32(46444), i32(42346), t14)
 		mem = m.memory
 		t15 := int64(load64(mem, uint64(uint32(v4))+424))
-		m._line(v4+i32(480), i32(41984), i32(0), i32(46231), i32(50668), t15)
+		m._line(v4+i32(480), i32(42134), i32(0), i32(46444), i32(50799), t15)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+208, uint32(i32(42027)))
-		store32(mem, uint64(uint32(v4))+212, uint32(i32(65482)))
-		store32(mem, uint64(uint32(v4))+216, uint32(i32(42027)))
-		store32(mem, uint64(uint32(v4))+220, uint32(i32(38914)))
+		store32(mem, uint64(uint32(v4))+208, uint32(i32(42177)))
+		store32(mem, uint64(uint32(v4))+212, uint32(i32(65676)))
+		store32(mem, uint64(uint32(v4))+216, uint32(i32(42177)))
+		store32(mem, uint64(uint32(v4))+220, uint32(i32(39064)))
 		t16 := int64(load64(mem, uint64(uint32(v4))+432))
 		v5 = t16
-		m._put(v4+i32(480), i32(74736), v4+i32(208))
+		m._put(v4+i32(480), i32(74930), v4+i32(208))
 		mem = m.memory
-		m._line(v4+i32(480), i32(42027), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(42177), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+192, uint32(i32(42014)))
-		store32(mem, uint64(uint32(v4))+196, uint32(i32(65204)))
-		store32(mem, uint64(uint32(v4))+200, uint32(i32(42014)))
-		store32(mem, uint64(uint32(v4))+204, uint32(i32(38914)))
+		store32(mem, uint64(uint32(v4))+192, uint32(i32(42164)))
+		store32(mem, uint64(uint32(v4))+196, uint32(i32(65398)))
+		store32(mem, uint64(uint32(v4))+200, uint32(i32(42164)))
+		store32(mem, uint64(uint32(v4))+204, uint32(i32(39064)))
 		t17 := int64(load64(mem, uint64(uint32(v4))+440))
 		v5 = t17
-		m._put(v4+i32(480), i32(74736), v4+i32(192))
+		m._put(v4+i32(480), i32(74930), v4+i32(192))
 		mem = m.memory
-		m._line(v4+i32(480), i32(42014), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(42164), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+176, uint32(i32(32099)))
-		store32(mem, uint64(uint32(v4))+180, uint32(i32(64997)))
-		store32(mem, uint64(uint32(v4))+184, uint32(i32(32099)))
-		store32(mem, uint64(uint32(v4))+188, uint32(i32(47253)))
+		store32(mem, uint64(uint32(v4))+176, uint32(i32(32201)))
+		store32(mem, uint64(uint32(v4))+180, uint32(i32(65191)))
+		store32(mem, uint64(uint32(v4))+184, uint32(i32(32201)))
+		store32(mem, uint64(uint32(v4))+188, uint32(i32(47466)))
 		t18 := int64(load64(mem, uint64(uint32(v4))+448))
 		v5 = t18
-		m._put(v4+i32(480), i32(74736), v4+i32(176))
+		m._put(v4+i32(480), i32(74930), v4+i32(176))
 		mem = m.memory
-		m._line(v4+i32(480), i32(32099), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(32201), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+160, uint32(i32(49749)))
-		store32(mem, uint64(uint32(v4))+164, uint32(i32(65459)))
-		store32(mem, uint64(uint32(v4))+168, uint32(i32(49749)))
-		store32(mem, uint64(uint32(v4))+172, uint32(i32(47253)))
+		store32(mem, uint64(uint32(v4))+160, uint32(i32(49880)))
+		store32(mem, uint64(uint32(v4))+164, uint32(i32(65653)))
+		store32(mem, uint64(uint32(v4))+168, uint32(i32(49880)))
+		store32(mem, uint64(uint32(v4))+172, uint32(i32(47466)))
 		t19 := int64(load64(mem, uint64(uint32(v4))+456))
 		v5 = t19
-		m._put(v4+i32(480), i32(74736), v4+i32(160))
+		m._put(v4+i32(480), i32(74930), v4+i32(160))
 		mem = m.memory
-		m._line(v4+i32(480), i32(49749), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(49880), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+144, uint32(i32(43007)))
-		store32(mem, uint64(uint32(v4))+148, uint32(i32(64796)))
-		store32(mem, uint64(uint32(v4))+152, uint32(i32(43007)))
-		store32(mem, uint64(uint32(v4))+156, uint32(i32(47253)))
+		store32(mem, uint64(uint32(v4))+144, uint32(i32(43157)))
+		store32(mem, uint64(uint32(v4))+148, uint32(i32(64990)))
+		store32(mem, uint64(uint32(v4))+152, uint32(i32(43157)))
+		store32(mem, uint64(uint32(v4))+156, uint32(i32(47466)))
 		t20 := int64(load64(mem, uint64(uint32(v4))+464))
 		v5 = t20
-		m._put(v4+i32(480), i32(74736), v4+i32(144))
+		m._put(v4+i32(480), i32(74930), v4+i32(144))
 		mem = m.memory
-		m._line(v4+i32(480), i32(43007), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(43157), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+128, uint32(i32(30539)))
-		store32(mem, uint64(uint32(v4))+132, uint32(i32(65558)))
-		store32(mem, uint64(uint32(v4))+136, uint32(i32(30539)))
-		store32(mem, uint64(uint32(v4))+140, uint32(i32(47253)))
+		store32(mem, uint64(uint32(v4))+128, uint32(i32(30641)))
+		store32(mem, uint64(uint32(v4))+132, uint32(i32(65752)))
+		store32(mem, uint64(uint32(v4))+136, uint32(i32(30641)))
+		store32(mem, uint64(uint32(v4))+140, uint32(i32(47466)))
 		t21 := int64(load64(mem, uint64(uint32(v4))+472))
 		v5 = t21
-		m._put(v4+i32(480), i32(74736), v4+i32(128))
+		m._put(v4+i32(480), i32(74930), v4+i32(128))
 		mem = m.memory
-		m._line(v4+i32(480), i32(30539), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(30641), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
 		t22 := m._redlock_client_node_count(v0)
 		mem = m.memory
@@ -16088,11 +16088,11 @@ l0:
 		t23 := m._redlock_client_node_count(v0)
 		mem = m.memory
 		v3 = t23
-		store32(mem, uint64(uint32(v4))+112, uint32(i32(40047)))
-		store32(mem, uint64(uint32(v4))+116, uint32(i32(64854)))
-		store32(mem, uint64(uint32(v4))+120, uint32(i32(40047)))
-		store32(mem, uint64(uint32(v4))+124, uint32(i32(47253)))
-		m._put(v4+i32(480), i32(74736), v4+i32(112))
+		store32(mem, uint64(uint32(v4))+112, uint32(i32(40197)))
+		store32(mem, uint64(uint32(v4))+116, uint32(i32(65048)))
+		store32(mem, uint64(uint32(v4))+120, uint32(i32(40197)))
+		store32(mem, uint64(uint32(v4))+124, uint32(i32(47466)))
+		m._put(v4+i32(480), i32(74930), v4+i32(112))
 		mem = m.memory
 		if v3 == 0 {
 			goto l2
@@ -16148,7 +16148,7 @@ l0:
 					v7 = p37
 				}
 			l5:
-				m._line(v4+i32(480), i32(40047), v6, i32(0), i32(0), int64(uint32(v7)))
+				m._line(v4+i32(480), i32(40197), v6, i32(0), i32(0), int64(uint32(v7)))
 				mem = m.memory
 			}
 		l4:
@@ -16158,11 +16158,11 @@ l0:
 				goto l6
 			}
 		}
-		store32(mem, uint64(uint32(v4))+108, uint32(i32(47253)))
-		store32(mem, uint64(uint32(v4))+104, uint32(i32(43697)))
-		store32(mem, uint64(uint32(v4))+100, uint32(i32(65037)))
-		store32(mem, uint64(uint32(v4))+96, uint32(i32(43697)))
-		m._put(v4+i32(480), i32(74736), v4+i32(96))
+		store32(mem, uint64(uint32(v4))+108, uint32(i32(47466)))
+		store32(mem, uint64(uint32(v4))+104, uint32(i32(43888)))
+		store32(mem, uint64(uint32(v4))+100, uint32(i32(65231)))
+		store32(mem, uint64(uint32(v4))+96, uint32(i32(43888)))
+		m._put(v4+i32(480), i32(74930), v4+i32(96))
 		mem = m.memory
 		v2 = i32(0)
 	l9:
@@ -16183,7 +16183,7 @@ l0:
 			l7:
 				t42 := int32(load32(mem, uint64(uint32(v4))+504))
 				t43 := int64(load64(mem, uint64(uint32(v4))+760))
-				m._line(v4+i32(480), i32(43697), t42, i32(0), i32(0), t43)
+				m._line(v4+i32(480), i32(43888), t42, i32(0), i32(0), t43)
 				mem = m.memory
 			}
 		l8:
@@ -16195,11 +16195,11 @@ l0:
 			goto l10
 		}
 	l2:
-		store32(mem, uint64(uint32(v4))+92, uint32(i32(47253)))
-		store32(mem, uint64(uint32(v4))+88, uint32(i32(43697)))
-		store32(mem, uint64(uint32(v4))+84, uint32(i32(65037)))
-		store32(mem, uint64(uint32(v4))+80, uint32(i32(43697)))
-		m._put(v4+i32(480), i32(74736), v4+i32(80))
+		store32(mem, uint64(uint32(v4))+92, uint32(i32(47466)))
+		store32(mem, uint64(uint32(v4))+88, uint32(i32(43888)))
+		store32(mem, uint64(uint32(v4))+84, uint32(i32(65231)))
+		store32(mem, uint64(uint32(v4))+80, uint32(i32(43888)))
+		m._put(v4+i32(480), i32(74930), v4+i32(80))
 		mem = m.memory
 	l10:
 		v6 = i32(0)
@@ -16207,21 +16207,21 @@ l0:
 		{
 			t45 := v4
 			v2 = v6 << 4
-			t46 := int32(load32(mem, uint32(v2+i32(75732))))
+			t46 := int32(load32(mem, uint32(v2+i32(75924))))
 			store32(mem, uint64(uint32(t45))+76, uint32(t46))
-			t47 := int32(load32(mem, uint32(v2+i32(75728))))
+			t47 := int32(load32(mem, uint32(v2+i32(75920))))
 			t48 := v4
 			v3 = t47
 			store32(mem, uint64(uint32(t48))+72, uint32(v3))
-			t49 := int32(load32(mem, uint32(v2+i32(75736))))
+			t49 := int32(load32(mem, uint32(v2+i32(75928))))
 			store32(mem, uint64(uint32(v4))+68, uint32(t49))
 			store32(mem, uint64(uint32(v4))+64, uint32(v3))
-			m._put(v4+i32(480), i32(74736), v4+i32(64))
+			m._put(v4+i32(480), i32(74930), v4+i32(64))
 			mem = m.memory
 			if v1 == 0 {
 				goto l11
 			}
-			v7 = v2 + i32(75740)
+			v7 = v2 + i32(75932)
 			v2 = i32(0)
 		l12:
 			{
@@ -16242,11 +16242,11 @@ l0:
 			if v6 != i32(9) {
 				goto l13
 			}
-			store32(mem, uint64(uint32(v4))+60, uint32(i32(41532)))
-			store32(mem, uint64(uint32(v4))+56, uint32(i32(34025)))
-			store32(mem, uint64(uint32(v4))+52, uint32(i32(65090)))
-			store32(mem, uint64(uint32(v4))+48, uint32(i32(34025)))
-			m._put(v4+i32(480), i32(74736), v4+i32(48))
+			store32(mem, uint64(uint32(v4))+60, uint32(i32(41682)))
+			store32(mem, uint64(uint32(v4))+56, uint32(i32(34127)))
+			store32(mem, uint64(uint32(v4))+52, uint32(i32(65284)))
+			store32(mem, uint64(uint32(v4))+48, uint32(i32(34127)))
+			m._put(v4+i32(480), i32(74930), v4+i32(48))
 			mem = m.memory
 			v8 = v4 + i32(600)
 			v9 = i32(0)
@@ -16266,9 +16266,9 @@ l0:
 							if v2 != i32(19) {
 								goto l14
 							}
-							t57 := int32(mem[uint64(uint32(i32(0)))+43241])
+							t57 := int32(mem[uint64(uint32(i32(0)))+43391])
 							mem[uint64(uint32(v4))+772] = byte(t57)
-							t58 := int32(load32(mem, uint64(uint32(i32(0)))+43237))
+							t58 := int32(load32(mem, uint64(uint32(i32(0)))+43387))
 							store32(mem, uint64(uint32(v4))+768, uint32(t58))
 							goto l15
 						}
@@ -16279,12 +16279,12 @@ l0:
 						v6 = t60
 						store32(mem, uint64(uint32(t59))+32, uint32(v6))
 						store32(mem, uint64(uint32(v4))+36, uint32(v7-v6*i32(1000000)))
-						_ = m._snprintf(v4+i32(768), i32(24), i32(27240), v4+i32(32))
+						_ = m._snprintf(v4+i32(768), i32(24), i32(27342), v4+i32(32))
 						mem = m.memory
 					}
 				l15:
 					t62 := int32(load32(mem, uint64(uint32(v4))+504))
-					m._line(v4+i32(480), i32(29565), t62, i32(47225), v4+i32(768), v5)
+					m._line(v4+i32(480), i32(29667), t62, i32(47438), v4+i32(768), v5)
 					mem = m.memory
 					v3 = v3 + i32(8)
 					v2 = v2 + i32(1)
@@ -16292,7 +16292,7 @@ l0:
 						goto l16
 					}
 				}
-				m._put(v4+i32(480), i32(41277), i32(0))
+				m._put(v4+i32(480), i32(41427), i32(0))
 				mem = m.memory
 				t63 := int32(load32(mem, uint64(uint32(v4))+504))
 				m._put_labels(v4+i32(480), t63, i32(0), i32(0))
@@ -16304,10 +16304,10 @@ l0:
 				v11 = t66
 				store64(mem, uint64(uint32(t65))+16, uint64(v11))
 				store64(mem, uint64(uint32(v4))+24, uint64(v10-v11*i64(1000000)))
-				m._put(v4+i32(480), i32(74717), v4+i32(16))
+				m._put(v4+i32(480), i32(74911), v4+i32(16))
 				mem = m.memory
 				t67 := int32(load32(mem, uint64(uint32(v4))+504))
-				m._line(v4+i32(480), i32(28241), t67, i32(0), i32(0), v5)
+				m._line(v4+i32(480), i32(28343), t67, i32(0), i32(0), v5)
 				mem = m.memory
 				v9 = v9 + i32(1)
 				if v9 != v1 {
@@ -16321,11 +16321,11 @@ l0:
 				goto l13
 			}
 		}
-		store32(mem, uint64(uint32(v4))+12, uint32(i32(41532)))
-		store32(mem, uint64(uint32(v4))+8, uint32(i32(34025)))
-		store32(mem, uint64(uint32(v4))+4, uint32(i32(65090)))
-		store32(mem, uint32(v4), uint32(i32(34025)))
-		m._put(v4+i32(480), i32(74736), v4)
+		store32(mem, uint64(uint32(v4))+12, uint32(i32(41682)))
+		store32(mem, uint64(uint32(v4))+8, uint32(i32(34127)))
+		store32(mem, uint64(uint32(v4))+4, uint32(i32(65284)))
+		store32(mem, uint32(v4), uint32(i32(34127)))
+		m._put(v4+i32(480), i32(74930), v4)
 		mem = m.memory
 	}
 l1:
@@ -16402,7 +16402,7 @@ func (m *Module) _line(v0, v1, v2, v3, v4 int32, v5 int64) {
 			p6 = v8
 		}
 		v8 = p6
-		memory_copy(mem, uint32(t5), uint32(i32(52019)), uint32(v8))
+		memory_copy(mem, uint32(t5), uint32(i32(52314)), uint32(v8))
 		t7 := int32(load32(mem, uint32(v0)))
 		t8 := int32(load32(mem, uint64(uint32(v0))+8))
 		mem[uint32(t7+(t8+v8))] = byte(i32(0))
@@ -16453,7 +16453,7 @@ l1:
 	m._put_labels(v0, v2, v3, v4)
 	mem = m.memory
 	store64(mem, uint32(v6), uint64(v5))
-	m._put(v0, i32(74730), v6)
+	m._put(v0, i32(74924), v6)
 	m.___stack_pointer = v6 + i32(16)
 }
 func (m *Module) _put_labels(v0, v1, v2, v3 int32) {
@@ -16463,15 +16463,15 @@ func (m *Module) _put_labels(v0, v1, v2, v3 int32) {
 	m.___stack_pointer = v4
 	mem := m.memory
 	store32(mem, uint32(v4+i32(20)), uint32(v3))
-	store32(mem, uint32(v4), uint32(i32(28779)))
+	store32(mem, uint32(v4), uint32(i32(28881)))
 	store32(mem, uint64(uint32(v4))+16, uint32(v2))
 	store32(mem, uint64(uint32(v4))+12, uint32(v1))
-	store32(mem, uint64(uint32(v4))+8, uint32(i32(47709)))
+	store32(mem, uint64(uint32(v4))+8, uint32(i32(47922)))
 	t1 := int32(load32(mem, uint64(uint32(v0))+12))
 	t2 := v4
 	v5 = t1
 	store32(mem, uint64(uint32(t2))+4, uint32(v5))
-	v6 = i32(16857)
+	v6 = i32(16949)
 	v1 = i32(0)
 l10:
 	{
@@ -16561,7 +16561,7 @@ l10:
 				p31 = v2
 			}
 			v2 = p31
-			memory_copy(mem, uint32(t30), uint32(i32(74338)), uint32(v2))
+			memory_copy(mem, uint32(t30), uint32(i32(74532)), uint32(v2))
 			t32 := int32(load32(mem, uint32(v0)))
 			t33 := int32(load32(mem, uint64(uint32(v0))+8))
 			mem[uint32(t32+(t33+v2))] = byte(i32(0))
@@ -16659,7 +16659,7 @@ l10:
 				p63 = 1
 			}
 			v2 = p63
-			memory_copy(mem, uint32(t62), uint32(i32(74339)), uint32(v2))
+			memory_copy(mem, uint32(t62), uint32(i32(74533)), uint32(v2))
 			t64 := int32(load32(mem, uint32(v0)))
 			t65 := int32(load32(mem, uint64(uint32(v0))+8))
 			mem[uint32(t64+(t65+v2))] = byte(i32(0))
@@ -16674,7 +16674,7 @@ l10:
 			p68 = v2
 		}
 		store32(mem, uint64(uint32(t67))+8, uint32(p68))
-		v6 = i32(65825)
+		v6 = i32(66019)
 	}
 l0:
 	{
@@ -16709,9 +16709,9 @@ l9:
 		}
 		t76 := int32(load32(mem, uint32(v0)))
 		t78 := t76 + v1
-		p77 := i32(74715)
+		p77 := i32(74909)
 		if v3 != 0 {
-			p77 = i32(74341)
+			p77 = i32(74535)
 		}
 		t79 := v2
 		v1 = v6 + (v1 ^ i32(-1))
@@ -16796,7 +16796,7 @@ func (m *Module) _put_value(v0, v1 int32) {
 					if v5&i32(192) != i32(128) {
 						goto l1
 					}
-					t3 := int32(mem[uint32(v8<<3+i32(75697))])
+					t3 := int32(mem[uint32(v8<<3+i32(75889))])
 					v5 = v5&i32(63) | v3&(t3^i32(255))<<6
 					if v6 != 0 {
 						goto l8
@@ -16827,7 +16827,7 @@ func (m *Module) _put_value(v0, v1 int32) {
 				if uint32(v5) > uint32(i32(1114111)) {
 					goto l1
 				}
-				t6 := int32(load32(mem, uint32(v8<<3+i32(75700))))
+				t6 := int32(load32(mem, uint32(v8<<3+i32(75892))))
 				if uint32(v5) < uint32(t6) {
 					goto l1
 				}
@@ -16881,9 +16881,9 @@ func (m *Module) _put_value(v0, v1 int32) {
 				}
 				mem[uint64(uint32(v2))+13] = byte(i32(120))
 				store16(mem, uint64(uint32(v2))+11, uint16(i32(23644)))
-				t22 := int32(mem[uint32(v3&i32(15)+i32(75664))])
+				t22 := int32(mem[uint32(v3&i32(15)+i32(75856))])
 				mem[uint64(uint32(v2))+15] = byte(t22)
-				t23 := int32(mem[uint32(int32(uint32(v3)>>4)+i32(75664))])
+				t23 := int32(mem[uint32(int32(uint32(v3)>>4)+i32(75856))])
 				mem[uint64(uint32(v2))+14] = byte(t23)
 				{
 					t24 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -16917,14 +16917,14 @@ func (m *Module) _put_value(v0, v1 int32) {
 				goto l13
 			}
 		l11:
-			v6 = i32(41203)
+			v6 = i32(41353)
 			switch v3 {
 			case 0:
 				goto l13
 			default:
-				p34 := i32(52459)
+				p34 := i32(52754)
 				if v8 == i32(34) {
-					p34 = i32(74335)
+					p34 = i32(74529)
 				}
 				v6 = p34
 				fallthrough
@@ -16979,14 +16979,14 @@ func (m *Module) _rlk_tls_warn_if_unused(v0, v1 int32) {
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(1056)
 	m.___stack_pointer = v2
-	v3 = i32(31989)
+	v3 = i32(32091)
 	mem := m.memory
 	{
 		t1 := int32(mem[uint64(uint32(v0))+72725])
 		if t1 != 0 {
 			goto l0
 		}
-		v3 = i32(46542)
+		v3 = i32(46755)
 		t2 := int32(load32(mem, uint32(v0+i32(204))))
 		if t2 != 0 {
 			goto l0
@@ -16994,7 +16994,7 @@ func (m *Module) _rlk_tls_warn_if_unused(v0, v1 int32) {
 		t3 := int32(load32(mem, uint32(v0+i32(208))))
 		p4 := i32(0)
 		if t3 != 0 {
-			p4 = i32(46511)
+			p4 = i32(46724)
 		}
 		v3 = p4
 	}
@@ -17008,7 +17008,7 @@ l0:
 			goto l1
 		}
 		store32(mem, uint64(uint32(v2))+16, uint32(v3))
-		_ = m._rlk_error(v2+i32(24), i32(0), i32(49945), v2+i32(16))
+		_ = m._rlk_error(v2+i32(24), i32(0), i32(50076), v2+i32(16))
 		mem = m.memory
 		if v1 == 0 {
 			goto l2
@@ -17017,7 +17017,7 @@ l0:
 		mem = m.memory
 	l2:
 		store32(mem, uint32(v2), uint32(v2+i32(24)|i32(4)))
-		m._rlk_warn(v0+i32(57168), i32(4), i64(0), v3, i32(36275), v2)
+		m._rlk_warn(v0+i32(57168), i32(4), i64(0), v3, i32(36377), v2)
 	}
 l1:
 	m.___stack_pointer = v2 + i32(1056)
@@ -17075,7 +17075,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 					goto l4
 				}
 				v5 = i32(0)
-				v6 = i32(82784)
+				v6 = i32(83072)
 			l7:
 				{
 					t8 := m._rlk_option_text(v5, v7)
@@ -17095,7 +17095,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 							if t10 != 0 {
 								goto l6
 							}
-							t11 := m._strstr(v4, i32(74487))
+							t11 := m._strstr(v4, i32(74681))
 							mem = m.memory
 							if t11 == 0 {
 								goto l5
@@ -17109,12 +17109,12 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 						v5 = t13
 						store32(mem, uint64(uint32(v3))+16, uint32(v6))
 						t15 := v3
-						p14 := i32(30381)
+						p14 := i32(30483)
 						if v5 != 0 {
-							p14 = i32(55856)
+							p14 = i32(56151)
 						}
 						store32(mem, uint64(uint32(t15))+20, uint32(p14))
-						_ = m._snprintf(v3+i32(32), i32(1024), i32(35376), v3+i32(16))
+						_ = m._snprintf(v3+i32(32), i32(1024), i32(35478), v3+i32(16))
 						mem = m.memory
 						goto l4
 					}
@@ -17134,7 +17134,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 				goto l8
 			}
 			store32(mem, uint32(v3), uint32(v3+i32(32)))
-			t17 := m._rlk_error(v2, v8, i32(36275), v3)
+			t17 := m._rlk_error(v2, v8, i32(36377), v3)
 			mem = m.memory
 			v9 = t17
 			goto l8
@@ -17235,7 +17235,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 		if v7&i32(1) == 0 {
 			goto l8
 		}
-		t32 := m._rlk_error(v2, i32(-1), i32(40435), i32(0))
+		t32 := m._rlk_error(v2, i32(-1), i32(40585), i32(0))
 		v9 = t32
 	}
 l8:
@@ -17285,7 +17285,7 @@ func (m *Module) _rlk_tls_check_change(v0, v1, v2, v3 int32) int32 {
 			}
 			t5 := int32(mem[uint32(v1+v6+i32(221712))])
 			store32(mem, uint32(v4), uint32(t5))
-			t6 := m._rlk_error(v3, i32(-1), i32(45894), v4)
+			t6 := m._rlk_error(v3, i32(-1), i32(46107), v4)
 			mem = m.memory
 			v8 = t6
 			goto l4
@@ -17386,7 +17386,7 @@ func (m *Module) _rlk_tls_check_change(v0, v1, v2, v3 int32) int32 {
 		if v9&i32(1) == 0 {
 			goto l4
 		}
-		t21 := m._rlk_error(v3, i32(-1), i32(40435), i32(0))
+		t21 := m._rlk_error(v3, i32(-1), i32(40585), i32(0))
 		v8 = t21
 	}
 l4:
@@ -17421,7 +17421,7 @@ func (m *Module) _rlk_environment_warning(v0, v1 int32) int32 {
 	v3 = i32(0)
 	mem := m.memory
 	mem[uint32(v0)] = byte(i32(0))
-	v4 = i32(82784)
+	v4 = i32(83072)
 l7:
 	{
 		t1 := int32(load32(mem, uint32(v4+i32(4))))
@@ -17471,13 +17471,13 @@ l7:
 			mem = m.memory
 			t9 := v2
 			v5 = t8
-			p10 := i32(74924)
+			p10 := i32(75118)
 			if v5 != 0 {
-				p10 = i32(74714)
+				p10 = i32(74908)
 			}
 			store32(mem, uint64(uint32(t9))+48, uint32(p10))
 			store32(mem, uint64(uint32(v2))+52, uint32(v2+i32(128)))
-			_ = m._snprintf(v0+v5, i32(640)-v5, i32(34875), v2+i32(48))
+			_ = m._snprintf(v0+v5, i32(640)-v5, i32(34977), v2+i32(48))
 			mem = m.memory
 		}
 	l1:
@@ -17493,7 +17493,7 @@ l7:
 		if t14 == 0 {
 			goto l0
 		}
-		t15 := m._memcmp(v2+i32(64), i32(54151), i32(15))
+		t15 := m._memcmp(v2+i32(64), i32(54446), i32(15))
 		mem = m.memory
 		if t15 == 0 {
 			goto l0
@@ -17510,7 +17510,7 @@ l7:
 				goto l4
 			}
 			store32(mem, uint64(uint32(v2))+32, uint32(v5))
-			_ = m._snprintf(v2+i32(192), i32(32), i32(31531), v2+i32(32))
+			_ = m._snprintf(v2+i32(192), i32(32), i32(31633), v2+i32(32))
 			mem = m.memory
 			v5 = v2 + i32(192)
 		}
@@ -17547,13 +17547,13 @@ l7:
 		mem = m.memory
 		t24 := v2
 		v5 = t23
-		p25 := i32(74924)
+		p25 := i32(75118)
 		if v5 != 0 {
-			p25 = i32(74714)
+			p25 = i32(74908)
 		}
 		store32(mem, uint64(uint32(t24))+16, uint32(p25))
 		store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(64)))
-		_ = m._snprintf(v0+v5, i32(640)-v5, i32(34875), v2+i32(16))
+		_ = m._snprintf(v0+v5, i32(640)-v5, i32(34977), v2+i32(16))
 		mem = m.memory
 	}
 l0:
@@ -17575,14 +17575,14 @@ l0:
 		t28 := m._strlen(v0)
 		mem = m.memory
 		v4 = t28
-		store32(mem, uint64(uint32(v2))+4, uint32(i32(51008)))
+		store32(mem, uint64(uint32(v2))+4, uint32(i32(51139)))
 		t30 := v2
-		p29 := i32(74924)
+		p29 := i32(75118)
 		if v4 != 0 {
-			p29 = i32(74698)
+			p29 = i32(74892)
 		}
 		store32(mem, uint32(t30), uint32(p29))
-		_ = m._snprintf(v0+v4, i32(640)-v4, i32(34875), v2)
+		_ = m._snprintf(v0+v4, i32(640)-v4, i32(34977), v2)
 	}
 l9:
 	m.___stack_pointer = v2 + i32(368)
@@ -17595,7 +17595,7 @@ func (m *Module) _look_up(v0, v1 int32) int32 {
 	m.___stack_pointer = v2
 	mem := m.memory
 	store32(mem, uint32(v2), uint32(v1))
-	_ = m._snprintf(v0, i32(64), i32(0x88cc), v2)
+	_ = m._snprintf(v0, i32(64), i32(35122), v2)
 	mem = m.memory
 	v1 = v0
 l2:
@@ -17667,7 +17667,7 @@ func (m *Module) _redlock_options_init_sized(v0, v1 int32) {
 		if uint32(v1) < uint32(i32(136)) {
 			p0 = v1
 		}
-		memory_copy(mem, uint32(t1), uint32(i32(84224)), uint32(p0))
+		memory_copy(mem, uint32(t1), uint32(i32(84512)), uint32(p0))
 		store32(mem, uint32(v0), uint32(v1))
 	}
 }
@@ -17716,7 +17716,7 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 	v2 = t0 - i32(176)
 	m.___stack_pointer = v2
 	v3 = i32(0)
-	v4 = i32(82784)
+	v4 = i32(83072)
 	mem := m.memory
 	{
 	l3:
@@ -17731,7 +17731,7 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 			memory_zero(mem, uint32(v0), uint32(i32(128)))
 			store32(mem, uint64(uint32(v0))+128, uint32(v1))
 			store32(mem, uint64(uint32(v2))+32, uint32(v2+i32(48)))
-			_ = m._snprintf(v0, i32(128), i32(36275), v2+i32(32))
+			_ = m._snprintf(v0, i32(128), i32(36377), v2+i32(32))
 			mem = m.memory
 			store32(mem, uint64(uint32(v0))+132, uint32(v3))
 			goto l1
@@ -17762,13 +17762,13 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 				goto l2
 			}
 			store32(mem, uint64(uint32(v2))+16, uint32(v5))
-			_ = m._snprintf(v2+i32(48), i32(128), i32(31803), v2+i32(16))
+			_ = m._snprintf(v2+i32(48), i32(128), i32(31905), v2+i32(16))
 			mem = m.memory
 			memory_zero(mem, uint32(v0), uint32(i32(128)))
-			t11 := int32(load32(mem, uint64(uint32(i32(82784)))+360))
+			t11 := int32(load32(mem, uint64(uint32(i32(83072)))+360))
 			store32(mem, uint64(uint32(v0))+128, uint32(t11))
 			store32(mem, uint32(v2), uint32(v2+i32(48)))
-			_ = m._snprintf(v0, i32(128), i32(36275), v2)
+			_ = m._snprintf(v0, i32(128), i32(36377), v2)
 			mem = m.memory
 			store32(mem, uint64(uint32(v0))+132, uint32(i32(6)))
 			goto l1
@@ -17821,23 +17821,23 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 				}
 			}
 		l4:
-			t16 := int32(load32(mem, uint64(uint32(i32(0)))+82784))
+			t16 := int32(load32(mem, uint64(uint32(i32(0)))+83072))
 			store32(mem, uint64(uint32(v0))+128, uint32(t16))
 			memory_zero(mem, uint32(v0+i32(52)), uint32(i32(76)))
 			store32(mem, uint64(uint32(v0))+132, uint32(i32(0)))
-			t17 := int32(load32(mem, uint64(uint32(i32(0)))+66390))
+			t17 := int32(load32(mem, uint64(uint32(i32(0)))+66584))
 			store32(mem, uint32(v0+i32(48)), uint32(t17))
-			t18 := int64(load64(mem, uint64(uint32(i32(0)))+66382))
+			t18 := int64(load64(mem, uint64(uint32(i32(0)))+66576))
 			store64(mem, uint32(v0+i32(40)), uint64(t18))
-			t19 := int64(load64(mem, uint64(uint32(i32(0)))+66374))
+			t19 := int64(load64(mem, uint64(uint32(i32(0)))+66568))
 			store64(mem, uint32(v0+i32(32)), uint64(t19))
-			t20 := int64(load64(mem, uint64(uint32(i32(0)))+66366))
+			t20 := int64(load64(mem, uint64(uint32(i32(0)))+66560))
 			store64(mem, uint32(v0+i32(24)), uint64(t20))
-			t21 := int64(load64(mem, uint64(uint32(i32(0)))+66358))
+			t21 := int64(load64(mem, uint64(uint32(i32(0)))+66552))
 			store64(mem, uint32(v0+i32(16)), uint64(t21))
-			t22 := int64(load64(mem, uint64(uint32(i32(0)))+66350))
+			t22 := int64(load64(mem, uint64(uint32(i32(0)))+66544))
 			store64(mem, uint32(v0+i32(8)), uint64(t22))
-			t23 := int64(load64(mem, uint64(uint32(i32(0)))+66342))
+			t23 := int64(load64(mem, uint64(uint32(i32(0)))+66536))
 			store64(mem, uint32(v0), uint64(t23))
 			goto l1
 		}
@@ -17848,19 +17848,19 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 			if uint32(t24) < uint32(i32(1025)) {
 				goto l10
 			}
-			t25 := int32(load32(mem, uint64(uint32(i32(0)))+82784))
+			t25 := int32(load32(mem, uint64(uint32(i32(0)))+83072))
 			store32(mem, uint64(uint32(v0))+128, uint32(t25))
 			memory_zero(mem, uint32(v0+i32(34)), uint32(i32(94)))
 			store32(mem, uint64(uint32(v0))+132, uint32(i32(0)))
-			t26 := int32(load16(mem, uint64(uint32(i32(0)))+32251))
+			t26 := int32(load16(mem, uint64(uint32(i32(0)))+32353))
 			store16(mem, uint32(v0+i32(32)), uint16(t26))
-			t27 := int64(load64(mem, uint64(uint32(i32(0)))+32243))
+			t27 := int64(load64(mem, uint64(uint32(i32(0)))+32345))
 			store64(mem, uint32(v0+i32(24)), uint64(t27))
-			t28 := int64(load64(mem, uint64(uint32(i32(0)))+32235))
+			t28 := int64(load64(mem, uint64(uint32(i32(0)))+32337))
 			store64(mem, uint32(v0+i32(16)), uint64(t28))
-			t29 := int64(load64(mem, uint64(uint32(i32(0)))+32227))
+			t29 := int64(load64(mem, uint64(uint32(i32(0)))+32329))
 			store64(mem, uint32(v0+i32(8)), uint64(t29))
-			t30 := int64(load64(mem, uint64(uint32(i32(0)))+32219))
+			t30 := int64(load64(mem, uint64(uint32(i32(0)))+32321))
 			store64(mem, uint32(v0), uint64(t30))
 			goto l1
 		}
@@ -17907,15 +17907,15 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 				}
 			l14:
 				store32(mem, uint64(uint32(v0))+132, uint32(i32(24)))
-				store32(mem, uint64(uint32(v0))+128, uint32(i32(36311)))
+				store32(mem, uint64(uint32(v0))+128, uint32(i32(36413)))
 				memory_zero(mem, uint32(v0+i32(32)), uint32(i32(96)))
-				t37 := int64(load64(mem, uint64(uint32(i32(0)))+50877))
+				t37 := int64(load64(mem, uint64(uint32(i32(0)))+51008))
 				store64(mem, uint32(v0+i32(24)), uint64(t37))
-				t38 := int64(load64(mem, uint64(uint32(i32(0)))+50869))
+				t38 := int64(load64(mem, uint64(uint32(i32(0)))+51000))
 				store64(mem, uint32(v0+i32(16)), uint64(t38))
-				t39 := int64(load64(mem, uint64(uint32(i32(0)))+50861))
+				t39 := int64(load64(mem, uint64(uint32(i32(0)))+50992))
 				store64(mem, uint32(v0+i32(8)), uint64(t39))
-				t40 := int64(load64(mem, uint64(uint32(i32(0)))+50853))
+				t40 := int64(load64(mem, uint64(uint32(i32(0)))+50984))
 				store64(mem, uint32(v0), uint64(t40))
 				goto l1
 			}
@@ -17937,33 +17937,33 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 					goto l1
 				}
 				store32(mem, uint64(uint32(v0))+132, uint32(i32(24)))
-				store32(mem, uint64(uint32(v0))+128, uint32(i32(46483)))
+				store32(mem, uint64(uint32(v0))+128, uint32(i32(46696)))
 				memory_zero(mem, uint32(v0+i32(20)), uint32(i32(108)))
-				t45 := int32(load32(mem, uint64(uint32(i32(0)))+39536))
+				t45 := int32(load32(mem, uint64(uint32(i32(0)))+39686))
 				store32(mem, uint32(v0+i32(16)), uint32(t45))
-				t46 := int64(load64(mem, uint64(uint32(i32(0)))+39528))
+				t46 := int64(load64(mem, uint64(uint32(i32(0)))+39678))
 				store64(mem, uint32(v0+i32(8)), uint64(t46))
-				t47 := int64(load64(mem, uint64(uint32(i32(0)))+39520))
+				t47 := int64(load64(mem, uint64(uint32(i32(0)))+39670))
 				store64(mem, uint32(v0), uint64(t47))
 				goto l1
 			}
 		}
 	l11:
-		t48 := int32(load32(mem, uint64(uint32(i32(82784)))+480))
+		t48 := int32(load32(mem, uint64(uint32(i32(83072)))+480))
 		store32(mem, uint64(uint32(v0))+128, uint32(t48))
 		memory_zero(mem, uint32(v0+i32(45)), uint32(i32(83)))
 		store32(mem, uint64(uint32(v0))+132, uint32(i32(8)))
-		t49 := int64(load64(mem, uint64(uint32(i32(0)))+34017))
+		t49 := int64(load64(mem, uint64(uint32(i32(0)))+34119))
 		store64(mem, uint32(v0+i32(37)), uint64(t49))
-		t50 := int64(load64(mem, uint64(uint32(i32(0)))+34012))
+		t50 := int64(load64(mem, uint64(uint32(i32(0)))+34114))
 		store64(mem, uint32(v0+i32(32)), uint64(t50))
-		t51 := int64(load64(mem, uint64(uint32(i32(0)))+34004))
+		t51 := int64(load64(mem, uint64(uint32(i32(0)))+34106))
 		store64(mem, uint32(v0+i32(24)), uint64(t51))
-		t52 := int64(load64(mem, uint64(uint32(i32(0)))+33996))
+		t52 := int64(load64(mem, uint64(uint32(i32(0)))+34098))
 		store64(mem, uint32(v0+i32(16)), uint64(t52))
-		t53 := int64(load64(mem, uint64(uint32(i32(0)))+33988))
+		t53 := int64(load64(mem, uint64(uint32(i32(0)))+34090))
 		store64(mem, uint32(v0+i32(8)), uint64(t53))
-		t54 := int64(load64(mem, uint64(uint32(i32(0)))+33980))
+		t54 := int64(load64(mem, uint64(uint32(i32(0)))+34082))
 		store64(mem, uint32(v0), uint64(t54))
 	}
 l1:
@@ -17972,7 +17972,7 @@ l1:
 func (m *Module) _rlk_options_copy(v0, v1, v2 int32) int32 {
 	var v3, v4 int32
 	mem := m.memory
-	memory_copy(mem, uint32(v0), uint32(i32(84224)), uint32(i32(136)))
+	memory_copy(mem, uint32(v0), uint32(i32(84512)), uint32(i32(136)))
 	v3 = i32(0)
 	{
 		if v1 == 0 {
@@ -18014,7 +18014,7 @@ func (m *Module) _rlk_options_copy(v0, v1, v2 int32) int32 {
 			}
 		}
 	l1:
-		t5 := m._rlk_error(v2, i32(-1), i32(17115), i32(0))
+		t5 := m._rlk_error(v2, i32(-1), i32(17207), i32(0))
 		v3 = t5
 	}
 l0:
@@ -18026,7 +18026,7 @@ func (m *Module) _rlk_options_import(v0, v1, v2 int32) int32 {
 	v3 = t0 - i32(144)
 	m.___stack_pointer = v3
 	mem := m.memory
-	memory_copy(mem, uint32(v0), uint32(i32(84224)), uint32(i32(136)))
+	memory_copy(mem, uint32(v0), uint32(i32(84512)), uint32(i32(136)))
 	{
 		{
 			if v1 == 0 {
@@ -18068,7 +18068,7 @@ func (m *Module) _rlk_options_import(v0, v1, v2 int32) int32 {
 				}
 			}
 		l1:
-			t6 := m._rlk_error(v2, i32(-1), i32(17115), i32(0))
+			t6 := m._rlk_error(v2, i32(-1), i32(17207), i32(0))
 			mem = m.memory
 			v1 = t6
 			if v1 != 0 {
@@ -18100,7 +18100,7 @@ func (m *Module) _rlk_options_import(v0, v1, v2 int32) int32 {
 		t9 := int32(load32(mem, uint64(uint32(v3))+136))
 		store32(mem, uint32(v3), uint32(t9))
 		store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(8)))
-		t10 := m._rlk_error(v2, i32(-1), i32(35981), v3)
+		t10 := m._rlk_error(v2, i32(-1), i32(36083), v3)
 		v1 = t10
 	}
 l3:
@@ -18166,7 +18166,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 				}
 				t9 := int32(load32(mem, uint64(uint32(p7))+56))
 				store32(mem, uint64(uint32(t8))+56, uint32(t9))
-				v3 = i32(17185)
+				v3 = i32(17277)
 				goto l4
 			}
 		l0:
@@ -18176,7 +18176,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 				if v4 == 0 {
 					goto l5
 				}
-				v3 = i32(32189)
+				v3 = i32(32291)
 				t11 := int32(load32(mem, uint64(uint32(v0))+32))
 				v1 = t11
 				if uint32(v1+i32(-65)) < uint32(i32(-64)) {
@@ -18186,16 +18186,16 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 					if v1 != i32(14) {
 						goto l6
 					}
-					t12 := m._memcmp(v4, i32(50483), i32(14))
+					t12 := m._memcmp(v4, i32(50614), i32(14))
 					mem = m.memory
 					if t12 != 0 {
 						goto l6
 					}
-					v3 = i32(39354)
+					v3 = i32(39504)
 					goto l4
 				}
 			l6:
-				v3 = i32(39418)
+				v3 = i32(39568)
 				t13 := int32(mem[uint64(uint32(v0))+60])
 				if t13 != 0 {
 					goto l4
@@ -18207,7 +18207,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 			if t14 == 0 {
 				goto l7
 			}
-			v3 = i32(39540)
+			v3 = i32(39690)
 			t15 := int32(mem[uint64(uint32(v0))+25])
 			if t15 == 0 {
 				goto l7
@@ -18217,7 +18217,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 		t16 := int32(load32(mem, uint64(uint32(v0))+56))
 		v4 = t16
 		store32(mem, uint32(v2), uint32(v3))
-		t17 := m._rlk_error(v4, i32(-1), i32(36275), v2)
+		t17 := m._rlk_error(v4, i32(-1), i32(36377), v2)
 		v4 = t17
 	}
 l7:
@@ -18240,7 +18240,7 @@ func (m *Module) _rlk_lock_ttl_check(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(v3))+4, uint32(v4))
 			store32(mem, uint32(v3), uint32(v1))
-			t2 := m._rlk_error(v2, i32(-1), i32(33848), v3)
+			t2 := m._rlk_error(v2, i32(-1), i32(33950), v3)
 			mem = m.memory
 			v4 = t2
 			goto l1
@@ -18272,7 +18272,7 @@ func (m *Module) _rlk_lock_ttl_check(v0, v1, v2 int32) int32 {
 		}
 	l2:
 		store32(mem, uint64(uint32(v3))+16, uint32(v1))
-		t8 := m._rlk_error(v2, i32(-1), i32(31795), v3+i32(16))
+		t8 := m._rlk_error(v2, i32(-1), i32(31897), v3+i32(16))
 		v4 = t8
 	}
 l1:
@@ -18305,16 +18305,16 @@ func (m *Module) _rlk_settings_place(v0, v1 int32) {
 			t3 := int32(load32(mem, uint64(uint32(v2))+44))
 			store32(mem, uint64(uint32(v2))+40, uint32(t3))
 			store32(mem, uint64(uint32(v2))+32, uint32(v5))
-			t4 := int32(load32(mem, uint64(uint32(i32(82784)+v4*i32(60)))+4))
+			t4 := int32(load32(mem, uint64(uint32(i32(83072)+v4*i32(60)))+4))
 			store32(mem, uint64(uint32(v2))+36, uint32(t4))
-			_ = m._snprintf(v2+i32(48), i32(1024), i32(35947), v2+i32(32))
+			_ = m._snprintf(v2+i32(48), i32(1024), i32(36049), v2+i32(32))
 			mem = m.memory
 			t6 := int32(load32(mem, uint32(v1)))
 			v4 = t6
 			t7 := int32(load32(mem, uint32(v0+i32(1228))))
 			store32(mem, uint64(uint32(v2))+16, uint32(t7))
 			store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(48)))
-			_ = m._rlk_error(v1, v4, i32(35981), v2+i32(16))
+			_ = m._rlk_error(v1, v4, i32(36083), v2+i32(16))
 			mem = m.memory
 			goto l0
 		}
@@ -18325,7 +18325,7 @@ func (m *Module) _rlk_settings_place(v0, v1 int32) {
 		t10 := int32(load32(mem, uint32(v1)))
 		v0 = t10
 		store32(mem, uint32(v2), uint32(v2+i32(48)))
-		_ = m._rlk_error(v1, v0, i32(36275), v2)
+		_ = m._rlk_error(v1, v0, i32(36377), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(1072)
@@ -18341,7 +18341,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 			if v0 != 0 {
 				goto l0
 			}
-			t1 := m._rlk_error(v2, i32(-1), i32(56055), i32(0))
+			t1 := m._rlk_error(v2, i32(-1), i32(56350), i32(0))
 			mem = m.memory
 			v1 = t1
 			goto l1
@@ -18393,7 +18393,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 			{
 				{
 					{
-						t10 := m._rlk_environment_get(i32(56521))
+						t10 := m._rlk_environment_get(i32(56816))
 						mem = m.memory
 						v1 = t10
 						if v1 != 0 {
@@ -18402,12 +18402,12 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							if t11 != 0 {
 								goto l5
 							}
-							t12 := m._rlk_error(v2, i32(-1), i32(46989), i32(0))
+							t12 := m._rlk_error(v2, i32(-1), i32(47202), i32(0))
 							mem = m.memory
 							v1 = t12
 							goto l6
 						}
-						v6 = i32(43214)
+						v6 = i32(43364)
 						goto l5
 					}
 				l5:
@@ -18429,7 +18429,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 					t16 := m._open(v6, i32(0x4000000), i32(0))
 					mem = m.memory
 					v5 = t16
-					t17 := int32(load32(mem, uint32(m.___tls_base+i32(91096))))
+					t17 := int32(load32(mem, uint32(m.___tls_base+i32(91384))))
 					v6 = t17
 					{
 						var p18 int32
@@ -18452,7 +18452,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						if v7 != 0 {
 							goto l10
 						}
-						v1 = i32(41542)
+						v1 = i32(41692)
 						{
 							if v6 == i32(2) {
 								goto l11
@@ -18468,7 +18468,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						v6 = t21
 						store32(mem, uint64(uint32(v3))+68, uint32(v1))
 						store32(mem, uint64(uint32(v3))+64, uint32(v6))
-						t22 := m._rlk_error(v2, i32(-1), i32(35981), v3+i32(64))
+						t22 := m._rlk_error(v2, i32(-1), i32(36083), v3+i32(64))
 						mem = m.memory
 						v1 = t22
 						goto l6
@@ -18489,9 +18489,9 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						t26 := m._rlk_path_shown(v3+i32(832), v6)
 						mem = m.memory
 						v1 = t26
-						store32(mem, uint64(uint32(v3))+180, uint32(i32(42442)))
+						store32(mem, uint64(uint32(v3))+180, uint32(i32(42592)))
 						store32(mem, uint64(uint32(v3))+176, uint32(v1))
-						t27 := m._rlk_error(v2, i32(-1), i32(35981), v3+i32(176))
+						t27 := m._rlk_error(v2, i32(-1), i32(36083), v3+i32(176))
 						mem = m.memory
 						v1 = t27
 						goto l13
@@ -18518,7 +18518,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							if v1 > i32(-1) {
 								goto l15
 							}
-							t31 := int32(load32(mem, uint32(m.___tls_base+i32(91096))))
+							t31 := int32(load32(mem, uint32(m.___tls_base+i32(91384))))
 							t32 := m._strerror(t31)
 							mem = m.memory
 							v1 = t32
@@ -18528,7 +18528,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							v7 = t34
 							store32(mem, uint64(uint32(v3))+84, uint32(v1))
 							store32(mem, uint64(uint32(v3))+80, uint32(v7))
-							t35 := m._rlk_error(v2, i32(-1), i32(35981), v3+i32(80))
+							t35 := m._rlk_error(v2, i32(-1), i32(36083), v3+i32(80))
 							mem = m.memory
 							v1 = t35
 							goto l16
@@ -18542,9 +18542,9 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							t37 := m._rlk_path_shown(v3+i32(832), t36)
 							mem = m.memory
 							v1 = t37
-							store32(mem, uint64(uint32(v3))+100, uint32(i32(58461)))
+							store32(mem, uint64(uint32(v3))+100, uint32(i32(58756)))
 							store32(mem, uint64(uint32(v3))+96, uint32(v1))
-							t38 := m._rlk_error(v2, i32(-1), i32(35981), v3+i32(96))
+							t38 := m._rlk_error(v2, i32(-1), i32(36083), v3+i32(96))
 							mem = m.memory
 							v1 = t38
 							goto l16
@@ -18561,7 +18561,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							mem = m.memory
 							store32(mem, uint64(uint32(v3))+160, uint32(t41))
 							store32(mem, uint64(uint32(v3))+164, uint32(v3+i32(320)))
-							t42 := m._rlk_error(v2, i32(-1), i32(35981), v3+i32(160))
+							t42 := m._rlk_error(v2, i32(-1), i32(36083), v3+i32(160))
 							mem = m.memory
 							v1 = t42
 							goto l16
@@ -18592,10 +18592,10 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 									goto l20
 								}
 								store32(mem, uint64(uint32(v3))+144, uint32(v7))
-								t47 := int32(load32(mem, uint64(uint32(i32(82784)+v1*i32(60)))+4))
+								t47 := int32(load32(mem, uint64(uint32(i32(83072)+v1*i32(60)))+4))
 								store32(mem, uint64(uint32(v3))+148, uint32(t47))
 								store32(mem, uint64(uint32(v3))+152, uint32(v3+i32(184)))
-								_ = m._snprintf(v3+i32(320), i32(512), i32(35947), v3+i32(144))
+								_ = m._snprintf(v3+i32(320), i32(512), i32(36049), v3+i32(144))
 								mem = m.memory
 								goto l21
 							}
@@ -18603,7 +18603,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							t49 := int32(load32(mem, uint64(uint32(v3))+312))
 							store32(mem, uint64(uint32(v3))+128, uint32(t49))
 							store32(mem, uint64(uint32(v3))+132, uint32(v3+i32(184)))
-							_ = m._snprintf(v3+i32(320), i32(512), i32(35981), v3+i32(128))
+							_ = m._snprintf(v3+i32(320), i32(512), i32(36083), v3+i32(128))
 							mem = m.memory
 						}
 					l21:
@@ -18612,7 +18612,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						mem = m.memory
 						store32(mem, uint64(uint32(v3))+112, uint32(t52))
 						store32(mem, uint64(uint32(v3))+116, uint32(v3+i32(320)))
-						t53 := m._rlk_error(v2, i32(-1), i32(35981), v3+i32(112))
+						t53 := m._rlk_error(v2, i32(-1), i32(36083), v3+i32(112))
 						mem = m.memory
 						v1 = t53
 					}
@@ -18672,7 +18672,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 					goto l25
 				}
 			l9:
-				t62 := m._rlk_environment_get(i32(54296))
+				t62 := m._rlk_environment_get(i32(54591))
 				mem = m.memory
 				v1 = t62
 				store32(mem, uint64(uint32(v4))+1224, uint32(v4+i32(32)))
@@ -18685,7 +18685,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						if v1 == 0 {
 							goto l26
 						}
-						store32(mem, uint32(v4+i32(960)), uint32(i32(54296)))
+						store32(mem, uint32(v4+i32(960)), uint32(i32(54591)))
 						t65 := v4
 						v6 = v4 + i32(692)
 						store32(mem, uint64(uint32(t65))+1224, uint32(v6))
@@ -18701,7 +18701,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 								if t67 != 0 {
 									goto l28
 								}
-								v1 = i32(65730)
+								v1 = i32(65924)
 								goto l27
 							}
 						l28:
@@ -18714,7 +18714,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						}
 					l27:
 						store32(mem, uint64(uint32(v3))+48, uint32(v1))
-						t69 := m._rlk_error(v2, i32(-1), i32(36260), v3+i32(48))
+						t69 := m._rlk_error(v2, i32(-1), i32(36362), v3+i32(48))
 						mem = m.memory
 						v1 = t69
 						goto l30
@@ -18733,16 +18733,16 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						if t72 != 0 {
 							goto l31
 						}
-						store32(mem, uint64(uint32(v3))+32, uint32(i32(33110)))
-						t73 := m._rlk_error(v2, i32(-1), i32(46905), v3+i32(32))
+						store32(mem, uint64(uint32(v3))+32, uint32(i32(33212)))
+						t73 := m._rlk_error(v2, i32(-1), i32(47118), v3+i32(32))
 						mem = m.memory
 						v1 = t73
 						goto l30
 					}
 				l31:
 					store32(mem, uint64(uint32(v3))+20, uint32(v6))
-					store32(mem, uint64(uint32(v3))+16, uint32(i32(33110)))
-					t74 := m._rlk_error(v2, i32(-1), i32(54170), v3+i32(16))
+					store32(mem, uint64(uint32(v3))+16, uint32(i32(33212)))
+					t74 := m._rlk_error(v2, i32(-1), i32(54465), v3+i32(16))
 					mem = m.memory
 					v1 = t74
 				}
@@ -18790,7 +18790,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 				store32(mem, uint64(uint32(v3))+4, uint32(v6))
 				store32(mem, uint32(v3), uint32(v8))
 				v1 = i32(-1)
-				_ = m._rlk_error(v2, i32(-1), i32(35742), v3)
+				_ = m._rlk_error(v2, i32(-1), i32(35844), v3)
 				mem = m.memory
 				m._rlk_settings_place(v4, v2)
 				mem = m.memory
@@ -18939,7 +18939,7 @@ func (m *Module) _rlk_settings_for(v0, v1, v2 int32) int32 {
 			store32(mem, uint64(uint32(v3))+8, uint32(v4))
 			store32(mem, uint64(uint32(v3))+4, uint32(v6))
 			store32(mem, uint32(v3), uint32(v5))
-			t15 := m._rlk_error(v2, i32(-1), i32(33733), v3)
+			t15 := m._rlk_error(v2, i32(-1), i32(33835), v3)
 			mem = m.memory
 			v1 = t15
 			if v1 == 0 {
@@ -18973,7 +18973,7 @@ l0:
 	m.___stack_pointer = v3 + i32(160)
 	return v1
 }
-func (m *Module) _hand_out_list(v0, v1, v2, v3, v4 int32) int32 {
+func (m *Module) _export_list(v0, v1, v2, v3, v4 int32) int32 {
 	var v5, v6, v7, v8, v9, v10 int32
 	t0 := m.___stack_pointer
 	v5 = t0 - i32(16)
@@ -18990,7 +18990,7 @@ func (m *Module) _hand_out_list(v0, v1, v2, v3, v4 int32) int32 {
 					if t1 != 0 {
 						goto l1
 					}
-					v3 = i32(47700)
+					v3 = i32(47913)
 					goto l0
 				}
 			l1:
@@ -19004,7 +19004,7 @@ func (m *Module) _hand_out_list(v0, v1, v2, v3, v4 int32) int32 {
 		l0:
 			store32(mem, uint64(uint32(v5))+4, uint32(v3))
 			store32(mem, uint32(v5), uint32(v2))
-			t3 := m._rlk_error(v4, i32(-1), i32(35981), v5)
+			t3 := m._rlk_error(v4, i32(-1), i32(36083), v5)
 			mem = m.memory
 			v3 = t3
 			goto l3
@@ -19108,18 +19108,18 @@ func (m *Module) _redlock_nodes_parse(v0, v1, v2 int32) int32 {
 			}
 		l0:
 			t2 := v3
-			p1 := i32(33956)
+			p1 := i32(34058)
 			if v0 != 0 {
-				p1 = i32(27396)
+				p1 = i32(27498)
 			}
 			store32(mem, uint32(t2), uint32(p1))
-			t3 := m._rlk_error(v2, i32(-1), i32(56070), v3)
+			t3 := m._rlk_error(v2, i32(-1), i32(56365), v3)
 			v0 = t3
 			goto l2
 		}
 	l1:
 		t4 := m._rlk_node_list_add(v3+i32(8), v1)
-		t5 := m._hand_out_list(v0, v3+i32(8), i32(33956), t4, v2)
+		t5 := m._export_list(v0, v3+i32(8), i32(34058), t4, v2)
 		v0 = t5
 	}
 l2:
@@ -19141,7 +19141,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			goto l0
 		}
 		v1 = i32(0)
-		_ = m._snprintf(v3, v4, i32(27362), i32(0))
+		_ = m._snprintf(v3, v4, i32(27464), i32(0))
 		mem = m.memory
 		goto l1
 	l0:
@@ -19160,7 +19160,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 				{
 					if v1 == 0 {
 						v1 = i32(0)
-						_ = m._snprintf(v3, v4, i32(17087), i32(0))
+						_ = m._snprintf(v3, v4, i32(17179), i32(0))
 						mem = m.memory
 						goto l1
 					}
@@ -19169,9 +19169,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 					v9 = v0 + i32(540)
 					v10 = v0 + i32(640)
 					v11 = v0 + i32(636)
-					t8 := int32(load32(mem, uint32(i32(82784)+i32(328))))
+					t8 := int32(load32(mem, uint32(i32(83072)+i32(328))))
 					v12 = t8
-					v13 = i32(82784) + i32(4)
+					v13 = i32(83072) + i32(4)
 					v14 = i32(0)
 					v15 = i32(0)
 				l88:
@@ -19230,7 +19230,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											v2 = i32(0)
 											v19 = i32(0)
 											{
-												t17 := m._strncmp(v1, i32(27919), i32(6))
+												t17 := m._strncmp(v1, i32(28021), i32(6))
 												mem = m.memory
 												if t17 != 0 {
 													goto l10
@@ -19262,7 +19262,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											}
 										l10:
 											v1 = v1 + v19
-											t22 := m._strncmp(v1, i32(65806), i32(2))
+											t22 := m._strncmp(v1, i32(66000), i32(2))
 											mem = m.memory
 											t23 := v1
 											var p24 int32
@@ -19328,7 +19328,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																			if t31 != i32(58) {
 																				goto l21
 																			}
-																			t32 := m._rlk_block_sign(v18)
+																			t32 := m._rlk_yaml_indicator(v18)
 																			mem = m.memory
 																			v16 = t32
 																		}
@@ -19344,7 +19344,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																				goto l22
 																			}
 																			if v19 == 0 {
-																				t35 := m._strncmp(v20, i32(65787), i32(8))
+																				t35 := m._strncmp(v20, i32(65981), i32(8))
 																				mem = m.memory
 																				t36 := v20
 																				var p37 int32
@@ -19411,9 +19411,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										goto l26
 									case 3:
 										t39 := int32(mem[uint64(uint32(v0))+273])
-										p40 := i32(64174)
+										p40 := i32(64368)
 										if t39 != 0 {
-											p40 = i32(64380)
+											p40 = i32(64574)
 										}
 										v1 = p40
 										goto l30
@@ -19422,14 +19422,14 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										if t41 == 0 {
 											goto l31
 										}
-										v1 = i32(64380)
+										v1 = i32(64574)
 									}
 								l30:
 									store32(mem, uint64(uint32(v5))+268, uint32(v1))
-									store32(mem, uint64(uint32(v5))+264, uint32(i32(74924)))
-									store32(mem, uint64(uint32(v5))+260, uint32(i32(74924)))
+									store32(mem, uint64(uint32(v5))+264, uint32(i32(75118)))
+									store32(mem, uint64(uint32(v5))+260, uint32(i32(75118)))
 									store32(mem, uint64(uint32(v5))+256, uint32(v15))
-									_ = m._snprintf(v3, v4, i32(34735), v5+i32(256))
+									_ = m._snprintf(v3, v4, i32(34837), v5+i32(256))
 									mem = m.memory
 									v1 = i32(0)
 									goto l1
@@ -19443,11 +19443,11 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 								case 2:
 									goto l32
 								default:
-									store32(mem, uint64(uint32(v5))+12, uint32(i32(35096)))
-									store32(mem, uint64(uint32(v5))+8, uint32(i32(74924)))
-									store32(mem, uint64(uint32(v5))+4, uint32(i32(74924)))
+									store32(mem, uint64(uint32(v5))+12, uint32(i32(35198)))
+									store32(mem, uint64(uint32(v5))+8, uint32(i32(75118)))
+									store32(mem, uint64(uint32(v5))+4, uint32(i32(75118)))
 									store32(mem, uint32(v5), uint32(v15))
-									_ = m._snprintf(v3, v4, i32(34735), v5)
+									_ = m._snprintf(v3, v4, i32(34837), v5)
 									mem = m.memory
 									v1 = i32(0)
 									goto l1
@@ -19471,9 +19471,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											goto l36
 										}
 									l34:
-										p44 := i32(47709)
+										p44 := i32(47922)
 										if v1 == i32(24) {
-											p44 = i32(33956)
+											p44 = i32(34058)
 										}
 										v20 = p44
 									}
@@ -19556,7 +19556,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 															case 0, 2:
 																goto l55
 															default:
-																v17 = i32(43734)
+																v17 = i32(43925)
 																v19 = v16 + v2
 																t62 := int32(mem[uint32(v19)])
 																if t62 == 0 {
@@ -19629,7 +19629,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																		if v2 == i32(59) {
 																			goto l65
 																		}
-																		v17 = i32(43756)
+																		v17 = i32(43947)
 																		goto l57
 																	}
 																	v2 = v2 + v18
@@ -19688,7 +19688,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																if t79 != 0 {
 																	goto l69
 																}
-																v17 = i32(43404)
+																v17 = i32(43595)
 																goto l57
 															}
 														l69:
@@ -19765,7 +19765,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																				}
 																			}
 																		l76:
-																			v17 = i32(46554)
+																			v17 = i32(46767)
 																			if v1 != i32(92) {
 																				goto l72
 																			}
@@ -19775,11 +19775,11 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																			}
 																			goto l72
 																		}
-																		v17 = i32(42572)
+																		v17 = i32(42722)
 																		goto l72
 																	}
 																}
-																v17 = i32(27538)
+																v17 = i32(27640)
 																goto l72
 															}
 														l70:
@@ -19800,7 +19800,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 															}
 														l77:
 															{
-																t102 := int32(load32(mem, uint64(uint32(i32(82784)+v21*i32(60)))+8))
+																t102 := int32(load32(mem, uint64(uint32(i32(83072)+v21*i32(60)))+8))
 																if t102 != i32(6) {
 																	goto l78
 																}
@@ -19830,7 +19830,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																			}
 																		}
 																	l80:
-																		v17 = i32(46554)
+																		v17 = i32(46767)
 																		if v2 != i32(92) {
 																			goto l57
 																		}
@@ -19840,7 +19840,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																		}
 																		goto l26
 																	}
-																	v17 = i32(42572)
+																	v17 = i32(42722)
 																	goto l57
 																}
 															}
@@ -19854,14 +19854,14 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 															goto l81
 														}
 													l72:
-														t108 := int32(load32(mem, uint64(uint32(i32(82784)+v21*i32(60)))+4))
+														t108 := int32(load32(mem, uint64(uint32(i32(83072)+v21*i32(60)))+4))
 														v1 = t108
 														goto l82
 													}
 												l81:
-													p109 := i32(47709)
+													p109 := i32(47922)
 													if v21 == i32(24) {
-														p109 = i32(33956)
+														p109 = i32(34058)
 													}
 													v1 = p109
 												}
@@ -19872,12 +19872,12 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 												store32(mem, uint64(uint32(v5))+196, uint32(v1))
 												store32(mem, uint64(uint32(v5))+192, uint32(v15))
 												t112 := v5
-												p111 := i32(74924)
+												p111 := i32(75118)
 												if v2 != 0 {
-													p111 = i32(74698)
+													p111 = i32(74892)
 												}
 												store32(mem, uint64(uint32(t112))+200, uint32(p111))
-												_ = m._snprintf(v3, v4, i32(34735), v5+i32(192))
+												_ = m._snprintf(v3, v4, i32(34837), v5+i32(192))
 												mem = m.memory
 												v1 = i32(0)
 												goto l1
@@ -19935,20 +19935,20 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											store32(mem, uint64(uint32(v5))+188, uint32(v18))
 											store32(mem, uint64(uint32(v5))+176, uint32(v15))
 											t55 := v5
-											p54 := i32(47709)
+											p54 := i32(47922)
 											if v21 == i32(24) {
-												p54 = i32(33956)
+												p54 = i32(34058)
 											}
 											v1 = p54
 											store32(mem, uint64(uint32(t55))+180, uint32(v1))
 											t56 := int32(mem[uint32(v1)])
 											t58 := v5
-											p57 := i32(74924)
+											p57 := i32(75118)
 											if t56 != 0 {
-												p57 = i32(74698)
+												p57 = i32(74892)
 											}
 											store32(mem, uint64(uint32(t58))+184, uint32(p57))
-											_ = m._snprintf(v3, v4, i32(34735), v5+i32(176))
+											_ = m._snprintf(v3, v4, i32(34837), v5+i32(176))
 											mem = m.memory
 											v1 = i32(0)
 											goto l1
@@ -19965,11 +19965,11 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 								goto l39
 							l32:
 								if v1 == 0 {
-									store32(mem, uint64(uint32(v5))+236, uint32(i32(55862)))
-									store32(mem, uint64(uint32(v5))+232, uint32(i32(74924)))
-									store32(mem, uint64(uint32(v5))+228, uint32(i32(74924)))
+									store32(mem, uint64(uint32(v5))+236, uint32(i32(56157)))
+									store32(mem, uint64(uint32(v5))+232, uint32(i32(75118)))
+									store32(mem, uint64(uint32(v5))+228, uint32(i32(75118)))
 									store32(mem, uint64(uint32(v5))+224, uint32(v15))
-									_ = m._snprintf(v3, v4, i32(34735), v5+i32(224))
+									_ = m._snprintf(v3, v4, i32(34837), v5+i32(224))
 									mem = m.memory
 									v1 = i32(0)
 									goto l1
@@ -20026,10 +20026,10 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 									goto l26
 								}
 								store32(mem, uint64(uint32(v5))+252, uint32(v18))
-								store32(mem, uint64(uint32(v5))+248, uint32(i32(74698)))
-								store32(mem, uint64(uint32(v5))+244, uint32(i32(33956)))
+								store32(mem, uint64(uint32(v5))+248, uint32(i32(74892)))
+								store32(mem, uint64(uint32(v5))+244, uint32(i32(34058)))
 								store32(mem, uint64(uint32(v5))+240, uint32(v15))
-								_ = m._snprintf(v3, v4, i32(34735), v5+i32(240))
+								_ = m._snprintf(v3, v4, i32(34837), v5+i32(240))
 								mem = m.memory
 								v1 = i32(0)
 								goto l1
@@ -20064,23 +20064,23 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 								}
 								t126 := int32(load32(mem, uint32(t125+p124+i32(540))))
 								v1 = t126
-								store32(mem, uint64(uint32(v5))+92, uint32(i32(52849)))
+								store32(mem, uint64(uint32(v5))+92, uint32(i32(53144)))
 								store32(mem, uint64(uint32(v5))+80, uint32(v1))
 								t128 := v5
-								p127 := i32(47709)
+								p127 := i32(47922)
 								if v2 != 0 {
-									p127 = i32(33956)
+									p127 = i32(34058)
 								}
 								v1 = p127
 								store32(mem, uint64(uint32(t128))+84, uint32(v1))
 								t129 := int32(mem[uint32(v1)])
 								t131 := v5
-								p130 := i32(74924)
+								p130 := i32(75118)
 								if t129 != 0 {
-									p130 = i32(74698)
+									p130 = i32(74892)
 								}
 								store32(mem, uint64(uint32(t131))+88, uint32(p130))
-								_ = m._snprintf(v3, v4, i32(34735), v5+i32(80))
+								_ = m._snprintf(v3, v4, i32(34837), v5+i32(80))
 								mem = m.memory
 								v1 = i32(0)
 								goto l1
@@ -20099,22 +20099,22 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											if v2 == 0 {
 												goto l93
 											}
-											t143 := int32(load32(mem, uint32(i32(82784)+i32(184))))
+											t143 := int32(load32(mem, uint32(i32(83072)+i32(184))))
 											v1 = t143
 											t144 := int32(mem[uint32(v1)])
 											v2 = t144
 											t145 := int32(load32(mem, uint32(v0+i32(552))))
 											v19 = t145
-											store32(mem, uint64(uint32(v5))+44, uint32(i32(40130)))
+											store32(mem, uint64(uint32(v5))+44, uint32(i32(40280)))
 											store32(mem, uint64(uint32(v5))+36, uint32(v1))
 											store32(mem, uint64(uint32(v5))+32, uint32(v19))
 											t147 := v5
-											p146 := i32(74924)
+											p146 := i32(75118)
 											if v2 != 0 {
-												p146 = i32(74698)
+												p146 = i32(74892)
 											}
 											store32(mem, uint64(uint32(t147))+40, uint32(p146))
-											_ = m._snprintf(v3, v4, i32(34735), v5+i32(32))
+											_ = m._snprintf(v3, v4, i32(34837), v5+i32(32))
 											mem = m.memory
 											v1 = i32(0)
 											goto l1
@@ -20122,22 +20122,22 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										if v2 != 0 {
 											goto l93
 										}
-										t137 := int32(load32(mem, uint32(i32(82784)+i32(124))))
+										t137 := int32(load32(mem, uint32(i32(83072)+i32(124))))
 										v1 = t137
 										t138 := int32(mem[uint32(v1)])
 										v2 = t138
 										t139 := int32(load32(mem, uint32(v0+i32(548))))
 										v19 = t139
-										store32(mem, uint64(uint32(v5))+60, uint32(i32(40111)))
+										store32(mem, uint64(uint32(v5))+60, uint32(i32(40261)))
 										store32(mem, uint64(uint32(v5))+52, uint32(v1))
 										store32(mem, uint64(uint32(v5))+48, uint32(v19))
 										t141 := v5
-										p140 := i32(74924)
+										p140 := i32(75118)
 										if v2 != 0 {
-											p140 = i32(74698)
+											p140 = i32(74892)
 										}
 										store32(mem, uint64(uint32(t141))+56, uint32(p140))
-										_ = m._snprintf(v3, v4, i32(34735), v5+i32(48))
+										_ = m._snprintf(v3, v4, i32(34837), v5+i32(48))
 										mem = m.memory
 										v1 = i32(0)
 										goto l1
@@ -20154,26 +20154,26 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										if v2 == 0 {
 											goto l94
 										}
-										t152 := int32(load32(mem, uint32(i32(82784)+i32(364))))
+										t152 := int32(load32(mem, uint32(i32(83072)+i32(364))))
 										v1 = t152
 										t153 := int32(mem[uint32(v1)])
 										v19 = t153
 										t154 := int32(load32(mem, uint32(v0+i32(560))))
 										t156 := v5
-										p155 := i32(28826)
+										p155 := i32(28928)
 										if t154 != 0 {
-											p155 = i32(41627)
+											p155 = i32(41777)
 										}
 										store32(mem, uint64(uint32(t156))+28, uint32(p155))
 										store32(mem, uint64(uint32(v5))+20, uint32(v1))
 										store32(mem, uint64(uint32(v5))+16, uint32(v2))
 										t158 := v5
-										p157 := i32(74924)
+										p157 := i32(75118)
 										if v19 != 0 {
-											p157 = i32(74698)
+											p157 = i32(74892)
 										}
 										store32(mem, uint64(uint32(t158))+24, uint32(p157))
-										_ = m._snprintf(v3, v4, i32(34735), v5+i32(16))
+										_ = m._snprintf(v3, v4, i32(34837), v5+i32(16))
 										mem = m.memory
 										v1 = i32(0)
 										goto l1
@@ -20185,7 +20185,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 									goto l1
 								}
 								store32(mem, uint64(uint32(v5))+64, uint32(v2))
-								_ = m._snprintf(v3, v4, i32(36275), v5+i32(64))
+								_ = m._snprintf(v3, v4, i32(36377), v5+i32(64))
 								mem = m.memory
 								v1 = i32(0)
 								goto l1
@@ -20196,25 +20196,25 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 					}
 				}
 			l46:
-				p161 := i32(47709)
+				p161 := i32(47922)
 				if v19 == i32(24) {
-					p161 = i32(33956)
+					p161 = i32(34058)
 				}
 				v1 = p161
 			}
 		l47:
 			t162 := int32(mem[uint32(v1)])
 			v2 = t162
-			store32(mem, uint64(uint32(v5))+220, uint32(i32(46019)))
+			store32(mem, uint64(uint32(v5))+220, uint32(i32(46232)))
 			store32(mem, uint64(uint32(v5))+212, uint32(v1))
 			store32(mem, uint64(uint32(v5))+208, uint32(v15))
 			t164 := v5
-			p163 := i32(74924)
+			p163 := i32(75118)
 			if v2 != 0 {
-				p163 = i32(74698)
+				p163 = i32(74892)
 			}
 			store32(mem, uint64(uint32(t164))+216, uint32(p163))
-			_ = m._snprintf(v3, v4, i32(34735), v5+i32(208))
+			_ = m._snprintf(v3, v4, i32(34837), v5+i32(208))
 			mem = m.memory
 			v1 = i32(0)
 			goto l1
@@ -20233,15 +20233,15 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 						if uint32(v1) < uint32(i32(24)) {
 							goto l95
 						}
-						p167 := i32(47709)
+						p167 := i32(47922)
 						if v1 == i32(24) {
-							p167 = i32(33956)
+							p167 = i32(34058)
 						}
 						v9 = p167
 						goto l96
 					}
 				l95:
-					t168 := int32(load32(mem, uint64(uint32(i32(82784)+v1*i32(60)))+4))
+					t168 := int32(load32(mem, uint64(uint32(i32(83072)+v1*i32(60)))+4))
 					v9 = t168
 					if v9 == 0 {
 						goto l97
@@ -20387,20 +20387,20 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			if v8 != i32(26) {
 				goto l108
 			}
-			memory_copy(mem, uint32(v5+i32(272)), uint32(i32(75872)), uint32(i32(384)))
+			memory_copy(mem, uint32(v5+i32(272)), uint32(i32(76064)), uint32(i32(384)))
 			goto l109
 		l99:
-			memory_copy(mem, uint32(v5+i32(272)), uint32(i32(75872)), uint32(i32(384)))
+			memory_copy(mem, uint32(v5+i32(272)), uint32(i32(76064)), uint32(i32(384)))
 			if v9 != 0 {
 				goto l110
 			}
 		l109:
-			v20 = i32(33956)
-			v0 = i32(74924)
+			v20 = i32(34058)
+			v0 = i32(75118)
 			v1 = i32(4)
 		l112:
 			{
-				t188 := int32(load32(mem, uint32(i32(82784)+v1)))
+				t188 := int32(load32(mem, uint32(i32(83072)+v1)))
 				v19 = t188
 				if v19 == 0 {
 					goto l111
@@ -20410,9 +20410,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 				v2 = t189
 				store32(mem, uint64(uint32(v5))+132, uint32(v20))
 				store32(mem, uint64(uint32(v5))+128, uint32(v0))
-				_ = m._snprintf(v2+(v5+i32(272)), i32(384)-v2, i32(34875), v5+i32(128))
+				_ = m._snprintf(v2+(v5+i32(272)), i32(384)-v2, i32(34977), v5+i32(128))
 				mem = m.memory
-				v0 = i32(74714)
+				v0 = i32(74908)
 				v20 = v19
 			}
 		l111:
@@ -20424,33 +20424,33 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			mem = m.memory
 			v1 = t191
 			store32(mem, uint64(uint32(v5))+112, uint32(v20))
-			_ = m._snprintf(v1+(v5+i32(272)), i32(384)-v1, i32(35734), v5+i32(112))
+			_ = m._snprintf(v1+(v5+i32(272)), i32(384)-v1, i32(35836), v5+i32(112))
 			mem = m.memory
-			store32(mem, uint64(uint32(v5))+104, uint32(i32(74924)))
-			store32(mem, uint64(uint32(v5))+100, uint32(i32(74924)))
+			store32(mem, uint64(uint32(v5))+104, uint32(i32(75118)))
+			store32(mem, uint64(uint32(v5))+100, uint32(i32(75118)))
 			store32(mem, uint64(uint32(v5))+96, uint32(v15))
 			store32(mem, uint64(uint32(v5))+108, uint32(v5+i32(272)))
-			_ = m._snprintf(v3, v4, i32(34735), v5+i32(96))
+			_ = m._snprintf(v3, v4, i32(34837), v5+i32(96))
 			mem = m.memory
 			v1 = i32(0)
 			goto l1
 		}
 	l110:
 		store32(mem, uint64(uint32(v5))+160, uint32(v9))
-		_ = m._snprintf(v5+i32(272), i32(384), i32(58643), v5+i32(160))
+		_ = m._snprintf(v5+i32(272), i32(384), i32(58938), v5+i32(160))
 		mem = m.memory
 		t195 := int32(mem[uint32(v17)])
 		v1 = t195
 		store32(mem, uint64(uint32(v5))+148, uint32(v17))
 		store32(mem, uint64(uint32(v5))+144, uint32(v15))
 		t197 := v5
-		p196 := i32(74924)
+		p196 := i32(75118)
 		if v1 != 0 {
-			p196 = i32(74698)
+			p196 = i32(74892)
 		}
 		store32(mem, uint64(uint32(t197))+152, uint32(p196))
 		store32(mem, uint64(uint32(v5))+156, uint32(v5+i32(272)))
-		_ = m._snprintf(v3, v4, i32(34735), v5+i32(144))
+		_ = m._snprintf(v3, v4, i32(34837), v5+i32(144))
 		v1 = i32(0)
 	}
 l1:
@@ -21360,256 +21360,6 @@ l6:
 	store32(mem, uint32(v0), uint32(v10))
 	m.___stack_pointer = v3 + i32(16)
 }
-func (m *Module) _rlk_admission_is_full(v0 int32) int32 {
-	var v1, v2, v3, v4, v5, v6, v7, v8 int32
-	var v9 int64
-	t0 := m.___stack_pointer
-	v1 = t0 - i32(16)
-	m.___stack_pointer = v1
-	mem := m.memory
-	{
-		{
-			t1 := int32(load32(mem, uint64(uint32(v0))+64))
-			v2 = t1
-			if v2 != 0 {
-				goto l0
-			}
-			v3 = i32(0)
-			goto l1
-		}
-	l0:
-		v4 = v2 & i32(1)
-		t2 := int32(load32(mem, uint32(v0+i32(48))))
-		v5 = t2
-		t3 := int32(load32(mem, uint64(uint32(v0))+60))
-		v6 = t3
-		if v2 != i32(1) {
-			goto l2
-		}
-		v2 = i32(0)
-		v7 = i32(0)
-		goto l3
-	l2:
-		v3 = v6 + i32(1856)
-		v8 = v2 & i32(-2)
-		v2 = i32(0)
-		v7 = i32(0)
-	l6:
-		{
-			{
-				t4 := int32(load32(mem, uint32(v3+i32(-1760))))
-				if uint32(t4) < uint32(v5) {
-					goto l4
-				}
-				t5 := int32(mem[uint32(v3+i32(-1843))])
-				if t5 != 0 {
-					goto l4
-				}
-				v7 = i32_shl(i32(1), v2) | v7
-			}
-		l4:
-			{
-				t6 := int32(load32(mem, uint32(v3)))
-				if uint32(t6) < uint32(v5) {
-					goto l5
-				}
-				t7 := int32(mem[uint32(v3+i32(-83))])
-				if t7 != 0 {
-					goto l5
-				}
-				v7 = i32_shl(i32(1), v2+i32(1)) | v7
-			}
-		l5:
-			v3 = v3 + i32(3520)
-			t8 := v8
-			v2 = v2 + i32(2)
-			if t8 != v2 {
-				goto l6
-			}
-		}
-	l3:
-		{
-			if v4 == 0 {
-				goto l7
-			}
-			v3 = v6 + v2*i32(1760)
-			t9 := int32(load32(mem, uint64(uint32(v3))+96))
-			if uint32(t9) < uint32(v5) {
-				goto l7
-			}
-			t10 := int32(mem[uint64(uint32(v3))+13])
-			if t10 != 0 {
-				goto l7
-			}
-			v7 = i32_shl(i32(1), v2) | v7
-		}
-	l7:
-		v3 = i32(0)
-		if v7 == 0 {
-			goto l1
-		}
-		t11 := int32(load32(mem, uint64(uint32(v0))+4))
-		t12 := int32(load32(mem, uint32(v0)))
-		t13 := int32(load32(mem, uint32(t12)))
-		t14 := m.t0[uint(t13)].(func(int32) int64)(t11)
-		mem = m.memory
-		t15 := v1
-		t16 := v0
-		v9 = t14
-		m._rlk_early_needed(t15, t16, v9)
-		mem = m.memory
-		t17 := int32(mem[uint32(v1+i32(9))])
-		v4 = t17
-		t18 := int32(load32(mem, uint64(uint32(v1))+4))
-		v8 = t18
-		t19 := int32(mem[uint64(uint32(v1))+8])
-		v2 = t19
-		v3 = i32(1)
-		t20 := int32(load32(mem, uint32(v1)))
-		t21 := m._rlk_nodes_voters(v0, v9)
-		v7 = t21 & (v7 ^ i32(-1))
-		v5 = t20 & v7
-		v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
-		v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
-		if uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) < uint32(v2) {
-			goto l1
-		}
-		v3 = i32(0)
-		if v8 == 0 {
-			goto l1
-		}
-		v3 = v7 & v8
-		v3 = v3 - int32(uint32(v3)>>1)&i32(0x55555555)
-		v3 = int32(uint32(v3)>>2)&i32(0x33333333) + v3&i32(0x33333333)
-		var p22 int32
-		if uint32(int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24)) < uint32(v4) {
-			p22 = 1
-		}
-		v3 = p22
-	}
-l1:
-	m.___stack_pointer = v1 + i32(16)
-	return v3
-}
-func (m *Module) _rlk_admission_leave(v0 int32) {
-	var v1, v2 int32
-	mem := m.memory
-	{
-		t0 := int32(mem[uint32(v0+i32(166))])
-		if t0 == 0 {
-			return
-		}
-		t1 := int32(load32(mem, uint64(uint32(v0))+216))
-		v1 = t1
-		mem[uint64(uint32(v0))+166] = byte(i32(0))
-		t2 := int32(load32(mem, uint64(uint32(v0))+28))
-		v2 = t2
-		p3 := v1 + i32(340)
-		if v2 != 0 {
-			p3 = v2 + i32(32)
-		}
-		t4 := int32(load32(mem, uint64(uint32(v0))+32))
-		store32(mem, uint32(p3), uint32(t4))
-		t5 := int32(load32(mem, uint64(uint32(v0))+32))
-		v2 = t5
-		p6 := v1 + i32(344)
-		if v2 != 0 {
-			p6 = v2 + i32(28)
-		}
-		t7 := int32(load32(mem, uint64(uint32(v0))+28))
-		store32(mem, uint32(p6), uint32(t7))
-		store64(mem, uint64(uint32(v0))+28, uint64(i64(0)))
-		t8 := int32(load32(mem, uint64(uint32(v1))+340))
-		if t8 != 0 {
-			return
-		}
-		m._rlk_timer_stop(v1+i32(96), v1+i32(352))
-	}
-}
-func (m *Module) _rlk_admission_rearm(v0 int32, v1 int64) {
-	mem := m.memory
-	{
-		t0 := int32(load32(mem, uint64(uint32(v0))+340))
-		if t0 == 0 {
-			return
-		}
-		t1 := int32(mem[uint32(v0+i32(376))])
-		if t1 != 0 {
-			return
-		}
-		t3 := v0 + i32(96)
-		t4 := v0 + i32(352)
-		p2 := v1 + i64(1000)
-		if uint64(v1) > uint64(i64(-1001)) {
-			p2 = i64(-1)
-		}
-		m._rlk_timer_set(t3, t4, p2)
-	}
-}
-func (m *Module) _rlk_admission_wait(v0 int32) int32 {
-	var v1, v2, v3 int32
-	var v4 int64
-	mem := m.memory
-	{
-		t0 := int32(mem[uint32(v0+i32(166))])
-		if t0 != 0 {
-			goto l0
-		}
-		{
-			t1 := int32(load32(mem, uint64(uint32(v0))+216))
-			v1 = t1
-			t2 := int32(load32(mem, uint64(uint32(v1))+340))
-			if t2 != 0 {
-				goto l1
-			}
-			v2 = i32(0)
-			t3 := m._rlk_admission_is_full(v1)
-			mem = m.memory
-			if t3 == 0 {
-				goto l2
-			}
-		}
-	l1:
-		mem[uint64(uint32(v0))+166] = byte(i32(1))
-		t4 := v0
-		v3 = v1 + i32(344)
-		t5 := int32(load32(mem, uint32(v3)))
-		v2 = t5
-		store32(mem, uint64(uint32(t4))+28, uint32(v2))
-		p6 := v1 + i32(340)
-		if v2 != 0 {
-			p6 = v2 + i32(32)
-		}
-		store32(mem, uint32(p6), uint32(v0))
-		store32(mem, uint32(v3), uint32(v0))
-		t7 := int32(load32(mem, uint64(uint32(v1))+4))
-		t8 := int32(load32(mem, uint32(v1)))
-		t9 := int32(load32(mem, uint32(t8)))
-		t10 := m.t0[uint(t9)].(func(int32) int64)(t7)
-		mem = m.memory
-		v4 = t10
-		t11 := int32(load32(mem, uint64(uint32(v1))+340))
-		if t11 == 0 {
-			goto l0
-		}
-		t12 := int32(mem[uint32(v1+i32(376))])
-		if t12 != 0 {
-			goto l0
-		}
-		t14 := v1 + i32(96)
-		t15 := v1 + i32(352)
-		p13 := v4 + i64(1000)
-		if uint64(v4) > uint64(i64(-1001)) {
-			p13 = i64(-1)
-		}
-		m._rlk_timer_set(t14, t15, p13)
-	}
-l0:
-	m._rlk_lock_wake_at(v0, i64(-1))
-	v2 = i32(1)
-l2:
-	return v2
-}
 func (m *Module) _rlk_attempt_new(v0, v1, v2, v3, v4 int32) int32 {
 	var v5, v6, v7 int32
 	mem := m.memory
@@ -21646,7 +21396,7 @@ l1:
 		}
 		memory_zero(mem, uint32(v7), uint32(v6))
 		store32(mem, uint64(uint32(v7))+40, uint32(v0))
-		store32(mem, uint32(v7), uint32(i32(76256)))
+		store32(mem, uint32(v7), uint32(i32(76448)))
 		store32(mem, uint64(uint32(v7))+96, uint32(v7+v5))
 		t8 := int64(load64(mem, uint64(uint32(v0))+84))
 		store64(mem, uint64(uint32(v7))+68, uint64(t8))
@@ -21820,7 +21570,7 @@ l0:
 		v6 = v0 + v1*i32(40)
 		t12 := int32(mem[uint32(v6+i32(121))])
 		if t12 != 0 {
-			m.___assert_fail(i32(49913), i32(51635), i32(404), i32(42365))
+			m.___assert_fail(i32(50044), i32(51725), i32(404), i32(42515))
 			panic("unreachable")
 		}
 		t13 := int32(load32(mem, uint64(uint32(v0))+40))
@@ -22195,7 +21945,7 @@ l0:
 		t16 := int32(load32(mem, uint64(uint32(v0))+32))
 		v4 = t16
 		if v4 == 0 {
-			m.___assert_fail(i32(31509), i32(51635), i32(50), i32(40974))
+			m.___assert_fail(i32(31611), i32(51725), i32(50), i32(41124))
 			panic("unreachable")
 		}
 		t17 := v0
@@ -22319,7 +22069,7 @@ func (m *Module) _rlk_attempt_abandon(v0 int32) {
 					}
 					t19 := int32(mem[uint32(v2+i32(-5))])
 					if t19 != 0 {
-						m.___assert_fail(i32(49913), i32(51635), i32(404), i32(42365))
+						m.___assert_fail(i32(50044), i32(51725), i32(404), i32(42515))
 						panic("unreachable")
 					}
 					t20 := int32(load32(mem, uint64(uint32(v0))+32))
@@ -22346,7 +22096,7 @@ func (m *Module) _rlk_attempt_abandon(v0 int32) {
 		t27 := int32(load32(mem, uint64(uint32(v0))+32))
 		v2 = t27
 		if v2 == 0 {
-			m.___assert_fail(i32(31509), i32(51635), i32(50), i32(40974))
+			m.___assert_fail(i32(31611), i32(51725), i32(50), i32(41124))
 			panic("unreachable")
 		}
 		t28 := v0
@@ -22565,7 +22315,7 @@ l0:
 				t14 := int32(load32(mem, uint64(uint32(v4))+4))
 				v5 = t14
 				t15 := int32(load32(mem, uint32(v5)))
-				if t15 != i32(76256) {
+				if t15 != i32(76448) {
 					goto l5
 				}
 				t16 := int32(mem[uint64(uint32(v5))+37])
@@ -22815,7 +22565,7 @@ l1:
 		t13 := int32(load32(mem, uint32(v1+i32(-72))))
 		v0 = t13
 		if v0 == 0 {
-			m.___assert_fail(i32(31509), i32(51635), i32(50), i32(40974))
+			m.___assert_fail(i32(31611), i32(51725), i32(50), i32(41124))
 			panic("unreachable")
 		}
 		v1 = v1 + i32(-104)
@@ -23522,7 +23272,7 @@ l22:
 		}
 		v6 = p45
 		if uint32(t46) < uint32(v6) {
-			m.___assert_fail(i32(31509), i32(51635), i32(50), i32(40974))
+			m.___assert_fail(i32(31611), i32(51725), i32(50), i32(41124))
 			panic("unreachable")
 		}
 		t47 := v0
@@ -23694,840 +23444,6 @@ l0:
 	}
 l2:
 	return v5 + v4
-}
-func (m *Module) _rlk_change_plan(v0, v1 int32) int32 {
-	var v2, v3, v4, v5, v6, v7, v8, v9 int32
-	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(v0))+68))
-	t1 := int32(load32(mem, uint64(uint32(v0))+64))
-	t2 := v1
-	v2 = t1
-	v3 = t0 - v2
-	store32(mem, uint64(uint32(t2))+272, uint32(v3))
-	{
-		if v2 == 0 {
-			goto l0
-		}
-		v4 = v2 & i32(3)
-		t3 := int32(load32(mem, uint64(uint32(v0))+60))
-		v5 = t3
-		if uint32(v2+i32(-1)) >= uint32(i32(3)) {
-			goto l1
-		}
-		v6 = i32(0)
-		goto l2
-	l1:
-		v7 = v5 + i32(3664)
-		v8 = v2 & i32(-4)
-		v6 = i32(0)
-	l3:
-		{
-			t4 := int32(mem[uint32(v7+i32(-3520))])
-			t5 := int32(mem[uint32(v7+i32(-1760))])
-			t6 := int32(mem[uint32(v7)])
-			t7 := int32(mem[uint32(v7+i32(1760))])
-			v3 = v3 + t4 + t5 + t6 + t7
-			v7 = v7 + i32(7040)
-			t8 := v8
-			v6 = v6 + i32(4)
-			if t8 != v6 {
-				goto l3
-			}
-		}
-	l2:
-		if v4 == 0 {
-			goto l4
-		}
-		v7 = v5 + v6*i32(1760) + i32(144)
-	l5:
-		{
-			t9 := int32(mem[uint32(v7)])
-			v3 = v3 + t9
-			v7 = v7 + i32(1760)
-			v4 = v4 + i32(-1)
-			if v4 != 0 {
-				goto l5
-			}
-		}
-	l4:
-		store32(mem, uint64(uint32(v1))+272, uint32(v3))
-	}
-l0:
-	v8 = i32(0)
-	store32(mem, uint64(uint32(v1))+268, uint32(i32(0)))
-	v7 = i32(0)
-	{
-		t10 := int32(load32(mem, uint32(v1)))
-		if t10 == 0 {
-			goto l6
-		}
-		v5 = i32(0)
-		v6 = i32(0)
-	l14:
-		v8 = v1 + v6<<2
-		{
-			{
-				if v2 == 0 {
-					goto l7
-				}
-				t11 := int32(load32(mem, uint32(v8+i32(12))))
-				v4 = t11
-				v7 = i32(0)
-				v3 = i32(144)
-			l10:
-				{
-					{
-						if i32_shr_u(v4, v7)&i32(1) == 0 {
-							goto l8
-						}
-						t12 := int32(load32(mem, uint64(uint32(v0))+60))
-						t13 := int32(mem[uint32(t12+v3)])
-						if t13 == 0 {
-							goto l9
-						}
-					}
-				l8:
-					v3 = v3 + i32(1760)
-					t14 := v2
-					v7 = v7 + i32(1)
-					if t14 != v7 {
-						goto l10
-					}
-				}
-			}
-		l7:
-			v3 = v8 + i32(140)
-			store32(mem, uint32(v3), uint32(i32(32)))
-			goto l11
-		l9:
-			v3 = v8 + i32(140)
-			store32(mem, uint32(v3), uint32(v7))
-			if v7 != i32(32) {
-				goto l12
-			}
-		l11:
-			t15 := m._rlk_cluster_find_place(v0, v5)
-			mem = m.memory
-			store32(mem, uint32(v3), uint32(t15))
-			t16 := int32(load32(mem, uint64(uint32(v1))+268))
-			store32(mem, uint64(uint32(v1))+268, uint32(t16|i32_shl(i32(1), v6)))
-			t17 := int32(load32(mem, uint32(v3)))
-			v5 = t17 + i32(1)
-		}
-	l12:
-		{
-			v6 = v6 + i32(1)
-			t18 := int32(load32(mem, uint32(v1)))
-			t19 := v6
-			v8 = t18
-			if uint32(t19) >= uint32(v8) {
-				goto l13
-			}
-			t20 := int32(load32(mem, uint64(uint32(v0))+64))
-			v2 = t20
-			goto l14
-		}
-	l13:
-		t21 := int32(load32(mem, uint64(uint32(v1))+272))
-		v3 = t21
-		t22 := int32(load32(mem, uint64(uint32(v1))+268))
-		v7 = t22
-	}
-l6:
-	v2 = i32(1)
-	{
-		v7 = v7 - int32(uint32(v7)>>1)&i32(0x55555555)
-		v7 = int32(uint32(v7)>>2)&i32(0x33333333) + v7&i32(0x33333333)
-		if uint32(int32(uint32((int32(uint32(v7)>>4)+v7)&i32(252645135)*i32(16843009))>>24)) > uint32(v3) {
-			goto l15
-		}
-		if v8 != 0 {
-			v6 = v8 & i32(3)
-			t23 := int32(load32(mem, uint64(uint32(v1))+4))
-			v2 = t23
-			v9 = v8 + i32(-1)
-			if uint32(v9) >= uint32(i32(3)) {
-				goto l18
-			}
-			v4 = i32(0)
-			v7 = i32(0)
-			goto l19
-		l18:
-			v3 = v1 + i32(152)
-			v5 = v8 & i32(-4)
-			v4 = i32(0)
-			v7 = i32(0)
-		l20:
-			{
-				t24 := int32(load32(mem, uint32(v3)))
-				t25 := int32(load32(mem, uint32(v3+i32(-4))))
-				t26 := int32(load32(mem, uint32(v3+i32(-8))))
-				t27 := int32(load32(mem, uint32(v3+i32(-12))))
-				v4 = i32_shl(i32_shr_u(v2, v7+i32(3))&i32(1), t24) | (i32_shl(i32_shr_u(v2, v7+i32(2))&i32(1), t25) | (i32_shl(i32_shr_u(v2, v7+i32(1))&i32(1), t26) | (i32_shl(i32_shr_u(v2, v7)&i32(1), t27) | v4)))
-				v3 = v3 + i32(16)
-				v7 = v7 + i32(4)
-				if v7 != v5 {
-					goto l20
-				}
-			}
-		l19:
-			if v6 == 0 {
-				goto l21
-			}
-			v3 = v7<<2 + v1 + i32(140)
-		l22:
-			{
-				t28 := int32(load32(mem, uint32(v3)))
-				v4 = i32_shl(i32_shr_u(v2, v7)&i32(1), t28) | v4
-				v3 = v3 + i32(4)
-				v7 = v7 + i32(1)
-				v6 = v6 + i32(-1)
-				if v6 != 0 {
-					goto l22
-				}
-			}
-		l21:
-			store32(mem, uint64(uint32(v1))+276, uint32(v4))
-			if v4 != 0 {
-				goto l23
-			}
-			v7 = i32(0)
-			goto l24
-		l23:
-			v7 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
-			v7 = int32(uint32(v7)>>2)&i32(0x33333333) + v7&i32(0x33333333)
-			v7 = int32(uint32((int32(uint32(v7)>>4)+v7)&i32(252645135)*i32(16843009))>>25) + i32(1)
-		l24:
-			mem[uint32(v1+i32(284))] = byte(v7)
-			if v8 == 0 {
-				goto l17
-			}
-			v6 = v8 & i32(3)
-			t29 := int32(load32(mem, uint32(v1+i32(8))))
-			v2 = t29
-			if uint32(v9) >= uint32(i32(3)) {
-				goto l25
-			}
-			v4 = i32(0)
-			v7 = i32(0)
-			goto l26
-		l25:
-			v3 = v1 + i32(152)
-			v8 = v8 & i32(-4)
-			v4 = i32(0)
-			v7 = i32(0)
-		l27:
-			{
-				t30 := int32(load32(mem, uint32(v3)))
-				t31 := int32(load32(mem, uint32(v3+i32(-4))))
-				t32 := int32(load32(mem, uint32(v3+i32(-8))))
-				t33 := int32(load32(mem, uint32(v3+i32(-12))))
-				v4 = i32_shl(i32_shr_u(v2, v7+i32(3))&i32(1), t30) | (i32_shl(i32_shr_u(v2, v7+i32(2))&i32(1), t31) | (i32_shl(i32_shr_u(v2, v7+i32(1))&i32(1), t32) | (i32_shl(i32_shr_u(v2, v7)&i32(1), t33) | v4)))
-				v3 = v3 + i32(16)
-				v7 = v7 + i32(4)
-				if v7 != v8 {
-					goto l27
-				}
-			}
-		l26:
-			if v6 == 0 {
-				goto l28
-			}
-			v3 = v7<<2 + v1 + i32(140)
-		l29:
-			{
-				t34 := int32(load32(mem, uint32(v3)))
-				v4 = i32_shl(i32_shr_u(v2, v7)&i32(1), t34) | v4
-				v3 = v3 + i32(4)
-				v7 = v7 + i32(1)
-				v6 = v6 + i32(-1)
-				if v6 != 0 {
-					goto l29
-				}
-			}
-		l28:
-			store32(mem, uint32(v1+i32(280)), uint32(v4))
-			if v4 != 0 {
-				v7 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
-				v7 = int32(uint32(v7)>>2)&i32(0x33333333) + v7&i32(0x33333333)
-				v7 = int32(uint32((int32(uint32(v7)>>4)+v7)&i32(252645135)*i32(16843009))>>25) + i32(1)
-				goto l31
-			}
-			v7 = i32(0)
-			goto l31
-		}
-		store32(mem, uint64(uint32(v1))+276, uint32(i32(0)))
-		mem[uint32(v1+i32(284))] = byte(i32(0))
-		goto l17
-	l17:
-		v7 = i32(0)
-		store32(mem, uint32(v1+i32(280)), uint32(i32(0)))
-	l31:
-		mem[uint32(v1+i32(285))] = byte(v7)
-		t35 := m._rlk_lists_fit(v0+i32(72), v1+i32(276))
-		p36 := i32(2)
-		if t35 != 0 {
-			p36 = i32(0)
-		}
-		v2 = p36
-	}
-l15:
-	return v2
-}
-func (m *Module) _rlk_lists_fit(v0, v1 int32) int32 {
-	var v2, v3, v4, v5, v6, v7 int32
-	v2 = i32(0)
-	v3 = i32(1)
-	mem := m.memory
-l3:
-	{
-		{
-			t0 := v0
-			v4 = v2
-			t1 := int32(load32(mem, uint32(t0+v4)))
-			v2 = t1
-			if v2 == 0 {
-				goto l0
-			}
-			v5 = v2 - int32(uint32(v2)>>1)&i32(0x55555555)
-			v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
-			v6 = int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>25) + i32(2)
-			{
-				t2 := int32(load32(mem, uint32(v1)))
-				v5 = t2
-				if v5 == 0 {
-					goto l1
-				}
-				t3 := v6
-				v7 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
-				v7 = int32(uint32(v7)>>2)&i32(0x33333333) + v7&i32(0x33333333)
-				t4 := t3 + int32(uint32((int32(uint32(v7)>>4)+v7)&i32(252645135)*i32(16843009))>>25)
-				v5 = v5 | v2
-				v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
-				v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
-				if uint32(t4) > uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) {
-					goto l2
-				}
-			}
-		l1:
-			t5 := int32(load32(mem, uint64(uint32(v1))+4))
-			v5 = t5
-			if v5 == 0 {
-				goto l0
-			}
-			t6 := v6
-			v7 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
-			v7 = int32(uint32(v7)>>2)&i32(0x33333333) + v7&i32(0x33333333)
-			t7 := t6 + int32(uint32((int32(uint32(v7)>>4)+v7)&i32(252645135)*i32(16843009))>>25)
-			v2 = v5 | v2
-			v2 = v2 - int32(uint32(v2)>>1)&i32(0x55555555)
-			v2 = int32(uint32(v2)>>2)&i32(0x33333333) + v2&i32(0x33333333)
-			if uint32(t7) > uint32(int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009))>>24)) {
-				goto l2
-			}
-		}
-	l0:
-		;
-		var p8 int32
-		if v4 == 0 {
-			p8 = 1
-		}
-		v3 = p8
-		v2 = v4 + i32(4)
-		if v2 != i32(8) {
-			goto l3
-		}
-	}
-l2:
-	return v3 & i32(1)
-}
-func (m *Module) _rlk_change_begin(v0, v1, v2 int32) {
-	var v3, v4, v5, v6 int32
-	var v7 int64
-	var v8, v9 int32
-	var v10 int64
-	mem := m.memory
-	{
-		t0 := int32(load32(mem, uint32(v2)))
-		v3 = t0
-		if v3 == 0 {
-			goto l0
-		}
-		v4 = v2 + i32(140)
-		v5 = i32(0)
-	l2:
-		{
-			t1 := int32(load32(mem, uint64(uint32(v2))+268))
-			if i32_shr_u(t1, v5)&i32(1) == 0 {
-				goto l1
-			}
-			t2 := int32(load32(mem, uint32(v4)))
-			m._rlk_cluster_add_node(v0, t2)
-			mem = m.memory
-			t3 := int32(load32(mem, uint32(v2)))
-			v3 = t3
-		}
-	l1:
-		v4 = v4 + i32(4)
-		v5 = v5 + i32(1)
-		if uint32(v5) < uint32(v3) {
-			goto l2
-		}
-	}
-l0:
-	t4 := int32(load32(mem, uint32(v0+i32(76))))
-	v5 = t4
-	t5 := int32(load32(mem, uint64(uint32(v0))+72))
-	v4 = t5
-	t6 := int32(load32(mem, uint64(uint32(v2))+276))
-	v3 = t6
-	t7 := int32(load32(mem, uint32(v2+i32(280))))
-	v6 = t7
-	t8 := int32(load32(mem, uint64(uint32(v0))+4))
-	t9 := int32(load32(mem, uint32(v0)))
-	t10 := int32(load32(mem, uint32(t9)))
-	t11 := m.t0[uint(t10)].(func(int32) int64)(t8)
-	mem = m.memory
-	v7 = t11
-	{
-		t12 := int32(load32(mem, uint64(uint32(v0))+64))
-		v8 = t12
-		if v8 == 0 {
-			goto l3
-		}
-		v9 = v5 | v4 | v3 | v6
-		t13 := int64(load32(mem, uint64(uint32(v0))+8))
-		v10 = t13
-		t14 := int64(load32(mem, uint32(v0+i32(12))))
-		t15 := int64(uint64(t14*v10+i64(999)) / uint64(i64(1000)))
-		v10 = v10*i64(1000) + t15 + v7 + i64(2000)
-		p16 := v10
-		if uint64(v10) < uint64(v7) {
-			p16 = i64(-1)
-		}
-		v7 = p16
-		v5 = i32(0)
-		v4 = i32(144)
-	l6:
-		{
-			t17 := int32(load32(mem, uint64(uint32(v0))+60))
-			v6 = t17 + v4
-			v3 = v6 + i32(-8)
-			{
-				if i32_shr_u(v9, v5)&i32(1) == 0 {
-					goto l4
-				}
-				store64(mem, uint32(v3), uint64(i64(-1)))
-				goto l5
-			l4:
-				t18 := int64(load64(mem, uint32(v3)))
-				if t18 != i64(-1) {
-					goto l5
-				}
-				t19 := int32(mem[uint32(v6)])
-				if t19 != 0 {
-					goto l5
-				}
-				store64(mem, uint32(v3), uint64(v7))
-				m._rlk_node_wake_by(v6+i32(-144), v7)
-				mem = m.memory
-				t20 := int32(load32(mem, uint64(uint32(v0))+64))
-				v8 = t20
-			}
-		l5:
-			v4 = v4 + i32(1760)
-			v5 = v5 + i32(1)
-			if uint32(v5) < uint32(v8) {
-				goto l6
-			}
-		}
-	}
-l3:
-	v5 = v2 + i32(276)
-	{
-		t21 := int32(load32(mem, uint64(uint32(v0))+192))
-		v4 = t21
-		if v4 == 0 {
-			goto l7
-		}
-		mem[uint64(uint32(v4))+48] = byte(i32(1))
-	}
-l7:
-	store32(mem, uint64(uint32(v1))+28, uint32(i32(53)))
-	t22 := int64(load64(mem, uint32(v5)))
-	store64(mem, uint64(uint32(v1))+36, uint64(t22))
-	t23 := int32(load32(mem, uint32(v5+i32(8))))
-	store32(mem, uint32(v1+i32(44)), uint32(t23))
-	t24 := int32(load32(mem, uint64(uint32(v0))+192))
-	store32(mem, uint64(uint32(v1))+32, uint32(t24))
-	store32(mem, uint64(uint32(v0))+192, uint32(v1))
-}
-func fn257(v0 int32, v1 int64) {
-}
-func (m *Module) _rlk_change_obstacle(v0, v1 int32) int32 {
-	var v2, v3, v4, v5, v6, v7 int32
-	var v8 int64
-	t0 := m.___stack_pointer
-	v2 = t0 - i32(16)
-	m.___stack_pointer = v2
-	m._rlk_guard_lists(v2, v0, v1+i32(36))
-	v3 = i32(0)
-	v4 = i32(0)
-	mem := m.memory
-	{
-		t1 := int32(load32(mem, uint64(uint32(v0))+64))
-		if t1 == 0 {
-			goto l0
-		}
-		v4 = i32(0)
-		v5 = i32(1560)
-		v6 = i32(0)
-	l2:
-		{
-			{
-				t2 := int32(load32(mem, uint64(uint32(v1))+40))
-				t3 := int32(load32(mem, uint64(uint32(v1))+36))
-				if i32_shr_u(t2|t3, v6)&i32(1) == 0 {
-					goto l1
-				}
-				t4 := int32(load32(mem, uint64(uint32(v0))+60))
-				v7 = t4 + v5
-				t5 := int32(load32(mem, uint32(v7)))
-				if t5 == 0 {
-					goto l1
-				}
-				t6 := int32(mem[uint32(v7+i32(-1544))])
-				if t6 == 0 {
-					goto l1
-				}
-				t7 := int32(load32(mem, uint64(uint32(v0))+4))
-				t8 := int32(load32(mem, uint32(v0)))
-				t9 := int32(load32(mem, uint32(t8)))
-				t10 := m.t0[uint(t9)].(func(int32) int64)(t7)
-				mem = m.memory
-				v8 = t10
-				t11 := int64(load64(mem, uint32(v7+i32(-1496))))
-				if uint64(t11) <= uint64(v8) {
-					goto l1
-				}
-				t12 := int32(load32(mem, uint32(v7+i32(-1540))))
-				v4 = i32_shl(i32(1), t12) | v4
-			}
-		l1:
-			v5 = v5 + i32(1760)
-			v6 = v6 + i32(1)
-			t13 := int32(load32(mem, uint64(uint32(v0))+64))
-			if uint32(v6) < uint32(t13) {
-				goto l2
-			}
-		}
-	}
-l0:
-	t14 := int32(load32(mem, uint64(uint32(v0))+4))
-	t15 := int32(load32(mem, uint32(v0)))
-	t16 := int32(load32(mem, uint32(t15)))
-	t17 := m.t0[uint(t16)].(func(int32) int64)(t14)
-	mem = m.memory
-	v8 = t17
-	{
-		t18 := int32(load32(mem, uint64(uint32(v0))+64))
-		if t18 == 0 {
-			goto l3
-		}
-		v3 = i32(0)
-		v6 = i32(64)
-		v5 = i32(0)
-	l5:
-		{
-			v1 = i32(0)
-			{
-				t19 := int32(load32(mem, uint64(uint32(v0))+60))
-				v7 = t19 + v6
-				t20 := int32(load32(mem, uint32(v7+i32(-56))))
-				if t20 != i32(2) {
-					goto l4
-				}
-				v1 = i32(0)
-				t21 := m._rlk_node_may_vote(v7+i32(-64), v8)
-				mem = m.memory
-				if t21 == 0 {
-					goto l4
-				}
-				t22 := int64(load64(mem, uint32(v7)))
-				var p23 int32
-				if uint64(t22) <= uint64(v8) {
-					p23 = 1
-				}
-				v1 = p23
-			}
-		l4:
-			v6 = v6 + i32(1760)
-			v3 = i32_shl(v1, v5) | v3
-			v5 = v5 + i32(1)
-			t24 := int32(load32(mem, uint64(uint32(v0))+64))
-			if uint32(v5) < uint32(t24) {
-				goto l5
-			}
-		}
-	}
-l3:
-	v5 = i32(1)
-	{
-		t25 := int32(load32(mem, uint32(v2)))
-		v1 = v3 & (v4 ^ i32(-1))
-		v6 = t25 & v1
-		v6 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
-		v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
-		t26 := int32(mem[uint64(uint32(v2))+8])
-		if uint32(int32(uint32((int32(uint32(v6)>>4)+v6)&i32(252645135)*i32(16843009))>>24)) < uint32(t26) {
-			goto l6
-		}
-		{
-			t27 := int32(load32(mem, uint64(uint32(v2))+4))
-			v6 = t27
-			if v6 == 0 {
-				goto l7
-			}
-			v5 = i32(1)
-			v6 = v6 & v1
-			v6 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
-			v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
-			t28 := int32(mem[uint32(v2+i32(9))])
-			if uint32(int32(uint32((int32(uint32(v6)>>4)+v6)&i32(252645135)*i32(16843009))>>24)) < uint32(t28) {
-				goto l6
-			}
-		}
-	l7:
-		v5 = i32(0)
-		t29 := int32(load32(mem, uint64(uint32(v0))+328))
-		v0 = t29
-		if v0 == 0 {
-			goto l6
-		}
-	l13:
-		{
-			{
-				{
-					{
-						t30 := int32(mem[uint64(uint32(v0))+228])
-						switch t30 + i32(-2) {
-						default:
-							goto l9
-						case 4:
-							t31 := int64(load64(mem, uint64(uint32(v0))+208))
-							if t31 != i64(0) {
-								goto l9
-							}
-							fallthrough
-						case 0:
-							v6 = v0 + i32(268)
-							goto l11
-						}
-					}
-				l9:
-					t32 := int64(load64(mem, uint64(uint32(v0))+208))
-					if t32 == 0 {
-						goto l12
-					}
-					t33 := int32(load32(mem, uint64(uint32(v0))+224))
-					v6 = t33 + i32(68)
-				}
-			l11:
-				t34 := m._rlk_lists_fit(v6, v2)
-				mem = m.memory
-				if t34 != 0 {
-					goto l12
-				}
-				v5 = i32(2)
-				goto l6
-			}
-		l12:
-			t35 := int32(load32(mem, uint64(uint32(v0))+20))
-			v0 = t35
-			if v0 != 0 {
-				goto l13
-			}
-		}
-	}
-l6:
-	m.___stack_pointer = v2 + i32(16)
-	return v5
-}
-func (m *Module) _rlk_changes_look(v0, v1 int32) int32 {
-	var v2, v3, v4, v5, v6, v7, v8, v9 int32
-	var v10, v11 int64
-	var v12, v13, v14, v15 int32
-	t0 := m.___stack_pointer
-	v2 = t0 - i32(16)
-	m.___stack_pointer = v2
-	mem := m.memory
-	t1 := int32(load32(mem, uint64(uint32(v0))+192))
-	v3 = t1
-	v4 = i32(0)
-	store32(mem, uint64(uint32(v0))+192, uint32(i32(0)))
-	if v3 == 0 {
-		goto l0
-	}
-	v5 = v0 + i32(84)
-	v6 = v0 + i32(72)
-	v7 = v0 + i32(96)
-	v4 = i32(0)
-l10:
-	{
-		t2 := int32(load32(mem, uint64(uint32(v3))+32))
-		v8 = t2
-		v9 = v1
-		{
-			{
-				if v1 != 0 {
-					goto l1
-				}
-				v9 = i32(-9)
-				t3 := int32(mem[uint64(uint32(v3))+48])
-				if t3 != 0 {
-					goto l1
-				}
-				{
-					t4 := m._rlk_change_obstacle(v0, v3)
-					mem = m.memory
-					if t4 == 0 {
-						goto l2
-					}
-					store32(mem, uint64(uint32(v0))+192, uint32(v3))
-					store32(mem, uint64(uint32(v3))+32, uint32(i32(0)))
-					t5 := int32(load32(mem, uint64(uint32(v0))+4))
-					t6 := int32(load32(mem, uint32(v0)))
-					t7 := int32(load32(mem, uint32(t6)))
-					t8 := m.t0[uint(t7)].(func(int32) int64)(t5)
-					mem = m.memory
-					t9 := v7
-					t10 := v3
-					v10 = t8
-					v11 = v10 + i64(20000)
-					p11 := v11
-					if uint64(v11) < uint64(v10) {
-						p11 = i64(-1)
-					}
-					m._rlk_timer_set(t9, t10, p11)
-					mem = m.memory
-					goto l3
-				}
-			l2:
-				t12 := int32(load32(mem, uint64(uint32(v0))+4))
-				t13 := int32(load32(mem, uint32(v0)))
-				t14 := int32(load32(mem, uint32(t13)))
-				t15 := m.t0[uint(t14)].(func(int32) int64)(t12)
-				mem = m.memory
-				v10 = t15
-				t16 := int32(load32(mem, uint32(v3+i32(44))))
-				store32(mem, uint32(v6+i32(8)), uint32(t16))
-				t17 := int64(load64(mem, uint64(uint32(v3))+36))
-				store64(mem, uint32(v6), uint64(t17))
-				m._rlk_guard_lists(v2, v0, v3+i32(36))
-				mem = m.memory
-				t18 := int32(load32(mem, uint32(v2+i32(8))))
-				store32(mem, uint32(v5+i32(8)), uint32(t18))
-				t19 := int64(load64(mem, uint32(v2)))
-				store64(mem, uint32(v5), uint64(t19))
-				m._rlk_stand_ins_update(v0, v10)
-				mem = m.memory
-				{
-					t20 := int32(load32(mem, uint64(uint32(v0))+64))
-					v12 = t20
-					if v12 == 0 {
-						goto l4
-					}
-					t21 := int32(load32(mem, uint32(v3+i32(40))))
-					t22 := int32(load32(mem, uint64(uint32(v3))+36))
-					v13 = t21 | t22
-					t23 := int64(load32(mem, uint64(uint32(v0))+8))
-					v11 = t23
-					t24 := int64(load32(mem, uint64(uint32(v0))+12))
-					t25 := int64(uint64(t24*v11+i64(999)) / uint64(i64(1000)))
-					v11 = v11*i64(1000) + t25 + v10 + i64(2000)
-					p26 := v11
-					if uint64(v11) < uint64(v10) {
-						p26 = i64(-1)
-					}
-					v11 = p26
-					v4 = i32(0)
-					v9 = i32(144)
-				l7:
-					{
-						t27 := int32(load32(mem, uint64(uint32(v0))+60))
-						v14 = t27 + v9
-						v15 = v14 + i32(-8)
-						{
-							if i32_shr_u(v13, v4)&i32(1) == 0 {
-								goto l5
-							}
-							store64(mem, uint32(v15), uint64(i64(-1)))
-							goto l6
-						l5:
-							t28 := int64(load64(mem, uint32(v15)))
-							if t28 != i64(-1) {
-								goto l6
-							}
-							t29 := int32(mem[uint32(v14)])
-							if t29 != 0 {
-								goto l6
-							}
-							store64(mem, uint32(v15), uint64(v11))
-							m._rlk_node_wake_by(v14+i32(-144), v11)
-							mem = m.memory
-							t30 := int32(load32(mem, uint64(uint32(v0))+64))
-							v12 = t30
-						}
-					l6:
-						v9 = v9 + i32(1760)
-						v4 = v4 + i32(1)
-						if uint32(v4) < uint32(v12) {
-							goto l7
-						}
-					}
-				}
-			l4:
-				v9 = i32(0)
-				t31 := int32(load32(mem, uint64(uint32(v0))+328))
-				v4 = t31
-				if v4 == 0 {
-					goto l1
-				}
-			l9:
-				{
-					{
-						t32 := int32(mem[uint64(uint32(v4))+228])
-						if uint32((t32+i32(-3))&i32(255)) > uint32(i32(1)) {
-							goto l8
-						}
-						m._rlk_timer_set(v7, v4+i32(40), v10)
-						mem = m.memory
-					}
-				l8:
-					t33 := int32(load32(mem, uint64(uint32(v4))+20))
-					v4 = t33
-					if v4 != 0 {
-						goto l9
-					}
-				}
-			}
-		l1:
-			m._rlk_timer_stop(v7, v3)
-			mem = m.memory
-			t34 := int32(load32(mem, uint64(uint32(v3))+52))
-			m.t0[uint(t34)].(func(int32, int32, int32))(v0, v3, v9)
-			mem = m.memory
-			v4 = i32(1)
-		}
-	l3:
-		v3 = v8
-		if v8 != 0 {
-			goto l10
-		}
-	}
-l0:
-	m.___stack_pointer = v2 + i32(16)
-	return v4 & i32(1)
 }
 func (m *Module) _rlk_node_up(v0, v1 int32) {
 	var v2 int32
@@ -24712,7 +23628,7 @@ func (m *Module) _rlk_cluster_init(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 	mem := m.memory
 	{
 		if v6 == i64(0) {
-			m.___assert_fail(i32(63943), i32(51689), i32(124), i32(28876))
+			m.___assert_fail(i32(64137), i32(51779), i32(124), i32(28978))
 			panic("unreachable")
 		}
 		v8 = i32(0)
@@ -24764,7 +23680,7 @@ func (m *Module) _rlk_cluster_init(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 		t13 := m._rlk_random(v3)
 		mem = m.memory
 		store64(mem, uint32(v7), uint64(int64(uint64(t13)>>16)))
-		_ = m._snprintf(v0+i32(312), i32(13), i32(26949), v7)
+		_ = m._snprintf(v0+i32(312), i32(13), i32(27051), v7)
 		mem = m.memory
 		m._rlk_locks_init(v0)
 		mem = m.memory
@@ -24784,7 +23700,7 @@ func (m *Module) _rlk_cluster_init(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 				mem = m.memory
 				t16 := int32(load32(mem, uint64(uint32(v0))+60))
 				v1 = t16
-				store32(mem, uint32(v1+v3+i32(300)), uint32(i32(54)))
+				store32(mem, uint32(v1+v3+i32(300)), uint32(i32(53)))
 				v3 = v3 + i32(1760)
 				t17 := v5
 				v8 = v8 + i32(1)
@@ -24873,7 +23789,7 @@ l3:
 	}
 l4:
 	{
-		t14 := m._rlk_leave_if_over(v2, v1)
+		t14 := m._rlk_node_remove_if_due(v2, v1)
 		mem = m.memory
 		if t14 == 0 {
 			goto l5
@@ -25013,7 +23929,7 @@ func (m *Module) _rlk_cluster_add_node(v0, v1 int32) {
 			mem = m.memory
 			t3 := int32(load32(mem, uint64(uint32(v0))+60))
 			v2 = t3
-			store32(mem, uint32(v2+v3+i32(300)), uint32(i32(54)))
+			store32(mem, uint32(v2+v3+i32(300)), uint32(i32(53)))
 			goto l1
 		}
 	l0:
@@ -25030,7 +23946,7 @@ func (m *Module) _rlk_cluster_add_node(v0, v1 int32) {
 		store64(mem, uint64(uint32(v2))+100, uint64(v4))
 		t7 := int32(load32(mem, uint64(uint32(v0))+60))
 		v2 = t7
-		store32(mem, uint32(v2+v3+i32(300)), uint32(i32(54)))
+		store32(mem, uint32(v2+v3+i32(300)), uint32(i32(53)))
 	}
 l1:
 	{
@@ -25120,7 +24036,7 @@ func (m *Module) _rlk_cluster_fini(v0 int32) {
 		if t0 == 0 {
 			goto l0
 		}
-		m.___assert_fail(i32(55998), i32(51689), i32(210), i32(42375))
+		m.___assert_fail(i32(56293), i32(51779), i32(210), i32(42525))
 		panic("unreachable")
 	}
 l0:
@@ -25544,7 +24460,7 @@ func (m *Module) _rlk_copies_heard(v0, v1, v2 int32) int32 {
 							}
 						l4:
 							v4 = i32(1)
-							t19 := m.fn276(v0+i32(232), v6)
+							t19 := m.fn266(v0+i32(232), v6)
 							mem = m.memory
 							if t19 != 0 {
 								goto l6
@@ -25589,7 +24505,7 @@ func (m *Module) _rlk_copies_heard(v0, v1, v2 int32) int32 {
 						goto l10
 					l8:
 						v4 = i32(0)
-						t27 := m.fn276(v0+i32(232), v5)
+						t27 := m.fn266(v0+i32(232), v5)
 						mem = m.memory
 						if t27 != 0 {
 							goto l6
@@ -25629,7 +24545,7 @@ func (m *Module) _rlk_copies_heard(v0, v1, v2 int32) int32 {
 				}
 			l11:
 				v4 = i32(3)
-				t34 := m.fn276(v0+i32(232), v3)
+				t34 := m.fn266(v0+i32(232), v3)
 				mem = m.memory
 				if t34 == 0 {
 					goto l6
@@ -25729,7 +24645,7 @@ func (m *Module) _rlk_copies_heard(v0, v1, v2 int32) int32 {
 l0:
 	return v3
 }
-func (m *Module) fn276(v0, v1 int32) int32 {
+func (m *Module) fn266(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	t0 := int32(mem[uint32(v0+i32(45))])
@@ -28578,7 +27494,7 @@ func (m *Module) _rlk_group_answered(v0, v1, v2, v3, v4 int32) {
 		mem[uint64(uint32(v1))+566] = byte(i32(0))
 		t1 := int32(load32(mem, uint64(uint32(v1))+568))
 		store32(mem, uint64(uint32(v1))+568, uint32(t1+i32(1)))
-		memory_copy(mem, uint32(v1+i32(572)), uint32(i32(76264)), uint32(i32(196)))
+		memory_copy(mem, uint32(v1+i32(572)), uint32(i32(76456)), uint32(i32(196)))
 		m._rlk_term_wake(v0)
 		mem = m.memory
 		return
@@ -28619,7 +27535,7 @@ func (m *Module) _rlk_group_init(v0, v1, v2 int32, v3 int64, v4 int32) {
 	store32(mem, uint32(v0), uint32(v1))
 	store32(mem, uint64(uint32(v0))+24, uint32(v1))
 	store64(mem, uint64(uint32(v0))+3752, uint64(i64(-1)))
-	store32(mem, uint32(v0+i32(3748)), uint32(i32(55)))
+	store32(mem, uint32(v0+i32(3748)), uint32(i32(54)))
 	t0 := int32(load32(mem, uint32(v2)))
 	store32(mem, uint32(v0+i32(28)), uint32(t0))
 }
@@ -29042,7 +27958,7 @@ l1:
 						mem = m.memory
 					}
 				l26:
-					m._rlk_node_down(v10, i32(76460))
+					m._rlk_node_down(v10, i32(76652))
 					mem = m.memory
 					goto l27
 				}
@@ -29051,7 +27967,7 @@ l1:
 				if t81 == 0 {
 					goto l27
 				}
-				m._log_in_again(v10, i32(76656))
+				m._log_in_again(v10, i32(76848))
 				mem = m.memory
 			}
 		l27:
@@ -29100,10 +28016,10 @@ l1:
 							store32(mem, uint32(v2), uint32(v18+i32(1)))
 							store32(mem, uint64(uint32(v2))+4, uint32(v13+i32(44)))
 							store32(mem, uint64(uint32(v2))+8, uint32(v16))
-							m._rlk_trace(v17, i32(27192), v2)
+							m._rlk_trace(v17, i32(27294), v2)
 							mem = m.memory
 							store64(mem, uint32(v10+i32(1600)), uint64(i64(0)))
-							m._log_in_again(v10, i32(76852))
+							m._log_in_again(v10, i32(77044))
 							mem = m.memory
 							goto l31
 						}
@@ -29519,7 +28435,7 @@ l1:
 					t180 := v9
 					v8 = t179 + i32(1)
 					store32(mem, uint64(uint32(t180))+568, uint32(v8))
-					memory_copy(mem, uint32(v9+i32(572)), uint32(i32(77048)), uint32(i32(196)))
+					memory_copy(mem, uint32(v9+i32(572)), uint32(i32(77240)), uint32(i32(196)))
 				}
 			l57:
 				v4 = i64(1)
@@ -29845,7 +28761,7 @@ l1:
 				v15 = t242
 			}
 		l78:
-			memory_copy(mem, uint32(v2+i32(24)), uint32(i32(77048)), uint32(i32(196)))
+			memory_copy(mem, uint32(v2+i32(24)), uint32(i32(77240)), uint32(i32(196)))
 			{
 				if uint64(v15) > uint64(v1) {
 					goto l80
@@ -30779,7 +29695,7 @@ func (m *Module) _rlk_overlap_bars(v0, v1 int32) int32 {
 		}
 		store32(mem, uint32(v1), uint32(i32(35)))
 		store32(mem, uint32(v2), uint32(v12))
-		_ = m._snprintf(v1+i32(4), i32(192), i32(27839), v2)
+		_ = m._snprintf(v1+i32(4), i32(192), i32(27941), v2)
 		v8 = i32(1)
 	}
 l20:
@@ -32507,7 +31423,7 @@ func (m *Module) _rlk_term_screen(v0, v1, v2 int32, v3 int64) int32 {
 		if uint64(v5) < uint64(v6) {
 			p6 = t5
 		}
-		p7 := i32(77296)
+		p7 := i32(77488)
 		if uint64(p6) > uint64(v3) {
 			p7 = t2
 		}
@@ -34522,15 +33438,15 @@ l8:
 		v6 = t78
 		t79 := int64(load64(mem, uint64(uint32(v0))+72))
 		t81 := v3 + i32(16)
-		p80 := i32(74924)
+		p80 := i32(75118)
 		if uint64(t79) < uint64(v4) {
-			p80 = i32(17330)
+			p80 = i32(17422)
 		}
 		store32(mem, uint32(t81), uint32(p80))
 		t82 := int64(uint64(v4-v2) / uint64(i64(1000)))
 		store64(mem, uint64(uint32(v3))+8, uint64(t82))
 		store32(mem, uint32(v3), uint32(v6+i32(1)))
-		m._rlk_trace(v1, i32(34361), v3)
+		m._rlk_trace(v1, i32(34463), v3)
 		mem = m.memory
 		mem[uint64(uint32(v0))+168] = byte(i32(0))
 		v4 = i64(-1)
@@ -34669,12 +33585,12 @@ func (m *Module) _rlk_guard_rechecked(v0, v1 int32) int32 {
 		t17 := int32(load32(mem, uint64(uint32(v0))+4))
 		store32(mem, uint32(v2), uint32(t17+i32(1)))
 		t19 := v2
-		p18 := i32(32253)
+		p18 := i32(32355)
 		if uint64(v5) < uint64(v6) {
-			p18 = i32(74924)
+			p18 = i32(75118)
 		}
 		store32(mem, uint64(uint32(t19))+4, uint32(p18))
-		m._rlk_trace(v3, i32(34996), v2)
+		m._rlk_trace(v3, i32(35098), v2)
 		mem = m.memory
 		store64(mem, uint64(uint32(v0))+160, uint64(i64(-1)))
 		{
@@ -34780,7 +33696,7 @@ func (m *Module) _rlk_guard_withdraw(v0 int32, v1 int64) {
 }
 func (m *Module) _rlk_guard_lost(v0 int32, v1 int64) {
 	m._find_moved(v0, v1)
-	m._free_duplicates(v0)
+	m._unbar_former_duplicates(v0)
 	m._rlk_stand_ins_update(v0, v1)
 }
 func (m *Module) _find_moved(v0 int32, v1 int64) {
@@ -34917,7 +33833,7 @@ func (m *Module) _find_moved(v0 int32, v1 int64) {
 		}
 	}
 }
-func (m *Module) _free_duplicates(v0 int32) {
+func (m *Module) _unbar_former_duplicates(v0 int32) {
 	var v1, v2, v3, v4, v5, v6, v7, v8, v9, v10, v11 int32
 	mem := m.memory
 	{
@@ -35084,7 +34000,7 @@ l1:
 	store32(mem, uint32(v0+i32(92)), uint32(v2))
 	store32(mem, uint32(v0+i32(88)), uint32(v3))
 }
-func (m *Module) _rlk_guard_admit(v0, v1 int32, v2 int64) {
+func (m *Module) _rlk_guard_logged_in(v0, v1 int32, v2 int64) {
 	var v3, v4, v5, v6, v7 int32
 	t0 := m.___stack_pointer
 	v3 = t0 - i32(144)
@@ -35100,7 +34016,7 @@ func (m *Module) _rlk_guard_admit(v0, v1 int32, v2 int64) {
 	t3 := v0
 	v5 = t2
 	mem[uint64(uint32(t3))+15] = byte(v5)
-	v4 = i32(74924)
+	v4 = i32(75118)
 	{
 		if v5 != 0 {
 			goto l0
@@ -35127,13 +34043,13 @@ l0:
 		v5 = t8
 		store32(mem, uint64(uint32(v3))+64, uint32(v4))
 		store32(mem, uint64(uint32(v3))+68, uint32(v5+i32(1)))
-		_ = m._snprintf(v3+i32(80), i32(64), i32(27262), v3+i32(64))
+		_ = m._snprintf(v3+i32(80), i32(64), i32(27364), v3+i32(64))
 		mem = m.memory
 		goto l2
 	}
 l1:
 	store32(mem, uint64(uint32(v3))+48, uint32(v4))
-	_ = m._snprintf(v3+i32(80), i32(64), i32(36275), v3+i32(48))
+	_ = m._snprintf(v3+i32(80), i32(64), i32(36377), v3+i32(48))
 	mem = m.memory
 l2:
 	v6 = v0 + i32(528)
@@ -35177,7 +34093,7 @@ l2:
 	}
 l3:
 	store32(mem, uint64(uint32(v3))+32, uint32(v3+i32(80)))
-	_ = m._snprintf(v6, i32(64), i32(36275), v3+i32(32))
+	_ = m._snprintf(v6, i32(64), i32(36377), v3+i32(32))
 	mem = m.memory
 	t24 := int32(load32(mem, uint32(v0)))
 	m._find_moved(t24, v2)
@@ -35247,7 +34163,7 @@ l5:
 			t34 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v0))+656, uint32(t34))
 			store32(mem, uint64(uint32(v3))+16, uint32(v4))
-			_ = m._snprintf(v0+i32(660), i32(192), i32(36275), v3+i32(16))
+			_ = m._snprintf(v0+i32(660), i32(192), i32(36377), v3+i32(16))
 			mem = m.memory
 			goto l11
 		}
@@ -35262,12 +34178,12 @@ l5:
 		v4 = t36
 		store32(mem, uint64(uint32(t37))+20, uint32(v4))
 		store32(mem, uint32(v3), uint32(v4+i32(1)))
-		_ = m._snprintf(v0+i32(660), i32(192), i32(27804), v3)
+		_ = m._snprintf(v0+i32(660), i32(192), i32(27906), v3)
 		mem = m.memory
 	}
 l11:
 	t39 := int32(load32(mem, uint32(v0)))
-	m._free_duplicates(t39)
+	m._unbar_former_duplicates(t39)
 	m.___stack_pointer = v3 + i32(144)
 }
 func (m *Module) _rlk_history_age_us(v0 int32, v1 int64) int64 {
@@ -35507,7 +34423,7 @@ func (m *Module) _rlk_holder_unknown(v0 int32) int32 {
 		return i32(-1)
 	}
 }
-func (m *Module) _rlk_holder_witnesses(v0 int32) int32 {
+func (m *Module) _rlk_holder_intact_nodes(v0 int32) int32 {
 	var v1, v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	{
@@ -35813,11 +34729,11 @@ func (m *Module) _rlk_query_start(v0, v1, v2 int32) int32 {
 		}
 	l2:
 		mem[uint64(uint32(v3))+111] = byte(v5)
-		store32(mem, uint64(uint32(v3))+124, uint32(i32(56)))
-		store32(mem, uint64(uint32(v3))+120, uint32(i32(57)))
+		store32(mem, uint64(uint32(v3))+124, uint32(i32(55)))
+		store32(mem, uint64(uint32(v3))+120, uint32(i32(56)))
 		t10 := int32(mem[uint32(v2)])
 		t12 := v3
-		p11 := i32(58)
+		p11 := i32(57)
 		if t10 != 0 {
 			p11 = i32(0)
 		}
@@ -35920,11 +34836,11 @@ func (m *Module) _done(v0, v1 int32) {
 		}
 	l4:
 		mem[uint64(uint32(v1))+111] = byte(v0)
-		store32(mem, uint64(uint32(v1))+124, uint32(i32(56)))
-		store32(mem, uint64(uint32(v1))+120, uint32(i32(57)))
+		store32(mem, uint64(uint32(v1))+124, uint32(i32(55)))
+		store32(mem, uint64(uint32(v1))+120, uint32(i32(56)))
 		t18 := int32(mem[uint32(v3)])
 		t20 := v1
-		p19 := i32(58)
+		p19 := i32(57)
 		if t18 != 0 {
 			p19 = i32(0)
 		}
@@ -35934,7 +34850,7 @@ func (m *Module) _done(v0, v1 int32) {
 l3:
 	m.___stack_pointer = v2 + i32(112)
 }
-func (m *Module) fn364(v0, v1, v2 int32) {
+func (m *Module) fn354(v0, v1, v2 int32) {
 	var v3 int32
 	t0 := m.___stack_pointer
 	v3 = t0 - i32(112)
@@ -36573,7 +35489,7 @@ func (m *Module) _judge(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(768)
 }
-func (m *Module) _rlk_late_run(v0 int32, v1, v2 int64, v3 int32) {
+func (m *Module) _rlk_late_turn_run(v0 int32, v1, v2 int64, v3 int32) {
 	var v4, v5, v6 int32
 	var v7 int64
 	var v8, v9, v10, v11 int32
@@ -36947,7 +35863,7 @@ l1:
 	}
 	t10 := int64(uint64(p9) / uint64(i64(1000)))
 	store64(mem, uint32(t8), uint64(t10))
-	m._rlk_trace(v5, i32(31696), v2)
+	m._rlk_trace(v5, i32(31798), v2)
 	m.___stack_pointer = v2 + i32(16)
 }
 func (m *Module) _rlk_lease_is_long_enough(v0 int32, v1 int64) int32 {
@@ -38296,7 +37212,7 @@ func (m *Module) _rlk_lease_decide(v0, v1 int32) {
 										goto l10
 									}
 								l8:
-									t16 := m.fn379(v1+i32(232), v5)
+									t16 := m.fn369(v1+i32(232), v5)
 									mem = m.memory
 									if t16 != 0 {
 										goto l7
@@ -38340,7 +37256,7 @@ func (m *Module) _rlk_lease_decide(v0, v1 int32) {
 				}
 			}
 		l11:
-			t49 := m.fn379(v1+i32(232), v5)
+			t49 := m.fn369(v1+i32(232), v5)
 			mem = m.memory
 			if t49 == 0 {
 				goto l7
@@ -38394,7 +37310,7 @@ func (m *Module) _rlk_lease_decide(v0, v1 int32) {
 				goto l2
 			}
 		l28:
-			t59 := m.fn379(v1+i32(232), v5)
+			t59 := m.fn369(v1+i32(232), v5)
 			mem = m.memory
 			if t59 == 0 {
 				goto l2
@@ -38439,7 +37355,7 @@ l2:
 	store32(mem, uint64(uint32(v0))+4, uint32(v3))
 	store32(mem, uint32(v0), uint32(v2))
 }
-func (m *Module) fn379(v0, v1 int32) int32 {
+func (m *Module) fn369(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	t0 := int32(mem[uint32(v0+i32(45))])
@@ -38511,235 +37427,6 @@ l1:
 	}
 l4:
 	return v5
-}
-func (m *Module) _rlk_leave_if_over(v0 int32, v1 int64) int32 {
-	var v2, v3, v4, v5, v6, v7, v8, v9, v10, v11, v12, v13 int32
-	t0 := m.___stack_pointer
-	v2 = t0 - i32(16)
-	m.___stack_pointer = v2
-	v3 = i32(0)
-	mem := m.memory
-	{
-		t1 := int64(load64(mem, uint64(uint32(v0))+136))
-		if uint64(t1) > uint64(v1) {
-			goto l0
-		}
-		v4 = i32(32)
-		{
-			{
-				t2 := int32(load32(mem, uint32(v0)))
-				v3 = t2
-				t3 := int32(load32(mem, uint64(uint32(v3))+64))
-				v5 = t3
-				if v5 != 0 {
-					goto l1
-				}
-				v6 = i32(1)
-				goto l2
-			}
-		l1:
-			t4 := int32(load32(mem, uint64(uint32(v3))+60))
-			v3 = t4 + i32(20)
-			v7 = i32(0)
-		l5:
-			{
-				{
-					t5 := int32(load32(mem, uint32(v3+i32(-12))))
-					if t5 != i32(2) {
-						goto l3
-					}
-					t6 := int32(mem[uint32(v3+i32(-4))])
-					if t6 == 0 {
-						goto l3
-					}
-					t7 := int32(load32(mem, uint32(v3)))
-					t8 := int32(load32(mem, uint64(uint32(v0))+4))
-					if t7 == t8 {
-						goto l4
-					}
-				}
-			l3:
-				v3 = v3 + i32(1760)
-				v6 = i32(1)
-				t9 := v5
-				v7 = v7 + i32(1)
-				if t9 != v7 {
-					goto l5
-				}
-				goto l2
-			}
-		l4:
-			v4 = i32(32)
-			v6 = i32(1)
-			if v7 == i32(32) {
-				goto l2
-			}
-			v6 = i32(0)
-			{
-				t10 := int32(load32(mem, uint64(uint32(v0))+8))
-				if t10 != i32(2) {
-					goto l6
-				}
-				t11 := int32(mem[uint64(uint32(v0))+13])
-				if t11 != 0 {
-					goto l6
-				}
-				v4 = v7
-				t12 := int32(load32(mem, uint64(uint32(v0))+96))
-				if t12 == 0 {
-					goto l2
-				}
-				store64(mem, uint64(uint32(v0))+136, uint64(v1+i64(1000)))
-				v3 = i32(0)
-				goto l0
-			}
-		l6:
-			v4 = v7
-		}
-	l2:
-		mem[uint64(uint32(v0))+144] = byte(i32(1))
-		store64(mem, uint64(uint32(v0))+136, uint64(i64(-1)))
-		m._rlk_debts_broken(v0)
-		mem = m.memory
-		m._rlk_node_stop(v0)
-		mem = m.memory
-		m._rlk_debts_leave(v0, v1)
-		mem = m.memory
-		t13 := int32(load32(mem, uint32(v0)))
-		m._rlk_guard_lost(t13, v1)
-		mem = m.memory
-		mem[uint64(uint32(v0))+528] = byte(i32(0))
-		mem[uint64(uint32(v0))+592] = byte(i32(0))
-		{
-			t14 := int32(load32(mem, uint32(v0)))
-			t15 := int32(load32(mem, uint64(uint32(t14))+328))
-			v8 = t15
-			if v8 == 0 {
-				goto l7
-			}
-			v9 = i32_shl(i32(1), v4)
-		l14:
-			{
-				t16 := int32(load32(mem, uint64(uint32(v0))+4))
-				t17 := v8
-				v10 = t16
-				v3 = t17 + v10<<4
-				store64(mem, uint32(v3+i32(288)), uint64(i64(0)))
-				store64(mem, uint32(v3+i32(296)), uint64(i64(-1)))
-				{
-					t18 := int32(load32(mem, uint64(uint32(v8))+224))
-					v11 = t18
-					if v11 == 0 {
-						goto l8
-					}
-					{
-						v12 = v11 + v10*i32(40)
-						v13 = v12 + i32(120)
-						t19 := int32(mem[uint32(v13)])
-						v4 = t19
-						if v4 == 0 {
-							goto l9
-						}
-						t20 := int32(load32(mem, uint64(uint32(v11))+40))
-						t21 := int32(load32(mem, uint64(uint32(t20))+60))
-						t22 := int32(load32(mem, uint32(t21+v10*i32(1760)+i32(1740))))
-						v3 = t22
-						if v3 == 0 {
-							goto l9
-						}
-						v7 = v11 + i32(120)
-					l11:
-						{
-							{
-								if v3&i32(1) == 0 {
-									goto l10
-								}
-								t23 := int32(mem[uint32(v7)])
-								if t23 != 0 {
-									goto l10
-								}
-								mem[uint32(v7)] = byte(i32(1))
-								t24 := int32(mem[uint32(v13)])
-								v4 = t24
-							}
-						l10:
-							if v4&i32(255) == 0 {
-								goto l9
-							}
-							v7 = v7 + i32(40)
-							var p25 int32
-							if uint32(v3) > uint32(i32(1)) {
-								p25 = 1
-							}
-							v5 = p25
-							v3 = int32(uint32(v3) >> 1)
-							if v5 != 0 {
-								goto l11
-							}
-						}
-					}
-				l9:
-					v3 = i32_rotl(i32(-2), v10)
-					{
-						t26 := int32(mem[uint32(v12+i32(121))])
-						if t26 != 0 {
-							goto l12
-						}
-						store64(mem, uint32(v12+i32(136)), uint64(i64(0)))
-						store64(mem, uint32(v12+i32(128)), uint64(i64(0)))
-						store64(mem, uint32(v13), uint64(i64(0)))
-						store64(mem, uint32(v12+i32(112)), uint64(i64(0)))
-						store64(mem, uint32(v12+i32(104)), uint64(i64(0)))
-						t27 := int32(load32(mem, uint64(uint32(v8))+224))
-						v11 = t27
-					}
-				l12:
-					t28 := int32(load32(mem, uint64(uint32(v11))+60))
-					store32(mem, uint64(uint32(v11))+60, uint32(t28&v3))
-					t29 := int32(load32(mem, uint64(uint32(v11))+64))
-					store32(mem, uint64(uint32(v11))+64, uint32(t29&v3))
-					if v6 != 0 {
-						goto l8
-					}
-					{
-						t30 := int32(load32(mem, uint64(uint32(v11))+68))
-						v5 = t30
-						t31 := v5
-						v7 = i32_shl(i32(1), v10)
-						if t31&v7 == 0 {
-							goto l13
-						}
-						store32(mem, uint64(uint32(v11))+68, uint32(v5&v3|v9))
-					}
-				l13:
-					t32 := int32(load32(mem, uint32(v11+i32(72))))
-					v5 = t32
-					if v5&v7 == 0 {
-						goto l8
-					}
-					store32(mem, uint64(uint32(v11))+72, uint32(v5&v3|v9))
-				}
-			l8:
-				t33 := int32(load32(mem, uint64(uint32(v8))+20))
-				v8 = t33
-				if v8 != 0 {
-					goto l14
-				}
-			}
-		}
-	l7:
-		m._rlk_overlap_forget(v0)
-		mem = m.memory
-		v3 = i32(1)
-		t34 := int32(load32(mem, uint32(v0)))
-		v7 = t34
-		t35 := int32(load32(mem, uint64(uint32(v0))+4))
-		store32(mem, uint32(v2), uint32(t35+i32(1)))
-		m._rlk_trace(v7, i32(27697), v2)
-	}
-l0:
-	m.___stack_pointer = v2 + i32(16)
-	return v3
 }
 func (m *Module) _rlk_local_queue_join(v0 int32) int32 {
 	var v1, v2, v3 int32
@@ -39901,7 +38588,7 @@ func (m *Module) _rlk_lock_free(v0 int32) {
 		if t1 == 0 {
 			goto l0
 		}
-		m.___assert_fail(i32(50840), i32(51708), i32(244), i32(47655))
+		m.___assert_fail(i32(50971), i32(51798), i32(244), i32(47868))
 		mem = m.memory
 		panic("unreachable")
 	}
@@ -40693,7 +39380,7 @@ func (m *Module) _rlk_names_free(v0 int32) {
 	{
 		t0 := int32(load32(mem, uint32(v0+i32(208))))
 		if t0 != 0 {
-			m.___assert_fail(i32(63917), i32(51672), i32(133), i32(47640))
+			m.___assert_fail(i32(64111), i32(51762), i32(133), i32(47853))
 			panic("unreachable")
 		}
 		{
@@ -41361,7 +40048,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 	{
 		t1 := int32(mem[uint64(uint32(v1))+23])
 		if t1&i32(1) == 0 {
-			m.___assert_fail(i32(28264), i32(51761), i32(322), i32(36384))
+			m.___assert_fail(i32(28366), i32(51851), i32(322), i32(36486))
 			panic("unreachable")
 		}
 		{
@@ -41445,7 +40132,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 				mem[uint64(uint32(v0))+13] = byte(i32(0))
 				t21 := int32(load32(mem, uint64(uint32(v0))+4))
 				store32(mem, uint64(uint32(v4))+32, uint32(t21+i32(1)))
-				m._rlk_trace(v8, i32(40984), v4+i32(32))
+				m._rlk_trace(v8, i32(41134), v4+i32(32))
 				mem = m.memory
 				if v3 == i64(-1) {
 					goto l4
@@ -41488,7 +40175,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 					store32(mem, uint64(uint32(v0))+1240, uint32(t28))
 					t29 := int64(load64(mem, uint64(uint32(v2))+44))
 					store64(mem, uint64(uint32(v4))+16, uint64(i64_rotl(t29, i64(32))))
-					_ = m._snprintf(v0+i32(1244), i32(192), i32(34246), v4+i32(16))
+					_ = m._snprintf(v0+i32(1244), i32(192), i32(34348), v4+i32(16))
 					mem = m.memory
 					goto l7
 				}
@@ -41512,7 +40199,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 				store32(mem, uint64(uint32(v0))+656, uint32(t34))
 				t35 := int64(load64(mem, uint64(uint32(v2))+44))
 				store64(mem, uint32(v4), uint64(i64_rotl(t35, i64(32))))
-				_ = m._snprintf(v0+i32(660), i32(192), i32(34246), v4)
+				_ = m._snprintf(v0+i32(660), i32(192), i32(34348), v4)
 				mem = m.memory
 				goto l10
 			}
@@ -41630,7 +40317,7 @@ func (m *Module) _rlk_node_connected(v0, v1 int32, v2 int64) {
 	v5 = v0 + i32(344)
 	t1 := int64(load64(mem, uint32(v5)))
 	store64(mem, uint32(v5), uint64(t1+i64(1)))
-	m._rlk_guard_admit(v0, v1, v2)
+	m._rlk_guard_logged_in(v0, v1, v2)
 	mem = m.memory
 	m._rlk_guard_set(v0, v1, v2)
 	mem = m.memory
@@ -41768,11 +40455,11 @@ l5:
 			if t26 != 0 {
 				goto l8
 			}
-			v5 = i32(74924)
+			v5 = i32(75118)
 			goto l9
 		}
 	l8:
-		v5 = i32(74639)
+		v5 = i32(74833)
 		t27 := int32(mem[uint64(uint32(v0))+16])
 		if t27 != 0 {
 			goto l9
@@ -41796,7 +40483,7 @@ l9:
 	store32(mem, uint64(uint32(v3))+8, uint32(v0+i32(660)))
 	store32(mem, uint64(uint32(v3))+4, uint32(v5))
 	store32(mem, uint32(v3), uint32(v4+i32(1)))
-	m._rlk_trace(v10, i32(34751), v3)
+	m._rlk_trace(v10, i32(34853), v3)
 	mem = m.memory
 	{
 		t32 := int32(mem[uint64(uint32(v1))+14])
@@ -42275,7 +40962,7 @@ func (m *Module) _rlk_node_lost(v0, v1 int32) {
 	v5 = t6
 	store32(mem, uint64(uint32(v2))+4, uint32(v1+i32(4)))
 	store32(mem, uint32(v2), uint32(v5+i32(1)))
-	m._rlk_trace(v3, i32(35988), v2)
+	m._rlk_trace(v3, i32(36090), v2)
 	mem = m.memory
 	v6 = i32(0)
 	{
@@ -42407,7 +41094,7 @@ l0:
 			v5 = t28
 			t29 := int32(load32(mem, uint32(v5)))
 			t30 := int32(load32(mem, uint64(uint32(t29))+4))
-			m.t0[uint(t30)].(func(int32, int32, int32, int32))(v5, v0, v1, i32(77352))
+			m.t0[uint(t30)].(func(int32, int32, int32, int32))(v5, v0, v1, i32(77544))
 			mem = m.memory
 			t31 := int32(mem[uint64(uint32(v1))+22])
 			v5 = v1 + (i32(0)-t31)*i32(24)
@@ -42550,7 +41237,7 @@ l0:
 			v2 = t13
 			t14 := int32(load32(mem, uint32(v2)))
 			t15 := int32(load32(mem, uint64(uint32(t14))+4))
-			m.t0[uint(t15)].(func(int32, int32, int32, int32))(v2, v0, v1, i32(77352))
+			m.t0[uint(t15)].(func(int32, int32, int32, int32))(v2, v0, v1, i32(77544))
 			mem = m.memory
 			t16 := int32(mem[uint64(uint32(v1))+22])
 			v2 = v1 + (i32(0)-t16)*i32(24)
@@ -42804,7 +41491,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 					v5 = t29
 					t30 := int32(load32(mem, uint32(v5)))
 					t31 := int32(load32(mem, uint64(uint32(t30))+4))
-					m.t0[uint(t31)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(77608))
+					m.t0[uint(t31)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(77800))
 					mem = m.memory
 					t32 := int32(mem[uint64(uint32(v3))+22])
 					v12 = v3 + (i32(0)-t32)*i32(24)
@@ -42858,7 +41545,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 					v14 = t45
 					store32(mem, uint64(uint32(v2))+4, uint32(v12))
 					store32(mem, uint32(v2), uint32(v14+i32(1)))
-					m._rlk_trace(v5, i32(31766), v2)
+					m._rlk_trace(v5, i32(31868), v2)
 					mem = m.memory
 					t46 := int32(load32(mem, uint32(v0)))
 					v5 = t46
@@ -42878,7 +41565,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 				v5 = t51
 				t52 := int32(load32(mem, uint32(v5)))
 				t53 := int32(load32(mem, uint64(uint32(t52))+4))
-				m.t0[uint(t53)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(77608))
+				m.t0[uint(t53)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(77800))
 				mem = m.memory
 			}
 		l8:
@@ -42906,7 +41593,7 @@ func (m *Module) _rlk_node_why_log_in_anew(v0 int32, v1 int64) int32 {
 			if t1 == 0 {
 				goto l1
 			}
-			v2 = i32(77408)
+			v2 = i32(77600)
 			t2 := int64(load64(mem, uint64(uint32(v0))+32))
 			if uint64(t2) <= uint64(v1) {
 				goto l0
@@ -43600,6 +42287,840 @@ func (m *Module) _rlk_node_init(v0, v1, v2 int32) {
 	store64(mem, uint64(uint32(v0))+176, uint64(v4))
 	store64(mem, uint32(v0+i32(184)), uint64(v3))
 }
+func (m *Module) _rlk_node_change_plan(v0, v1 int32) int32 {
+	var v2, v3, v4, v5, v6, v7, v8, v9 int32
+	mem := m.memory
+	t0 := int32(load32(mem, uint64(uint32(v0))+68))
+	t1 := int32(load32(mem, uint64(uint32(v0))+64))
+	t2 := v1
+	v2 = t1
+	v3 = t0 - v2
+	store32(mem, uint64(uint32(t2))+272, uint32(v3))
+	{
+		if v2 == 0 {
+			goto l0
+		}
+		v4 = v2 & i32(3)
+		t3 := int32(load32(mem, uint64(uint32(v0))+60))
+		v5 = t3
+		if uint32(v2+i32(-1)) >= uint32(i32(3)) {
+			goto l1
+		}
+		v6 = i32(0)
+		goto l2
+	l1:
+		v7 = v5 + i32(3664)
+		v8 = v2 & i32(-4)
+		v6 = i32(0)
+	l3:
+		{
+			t4 := int32(mem[uint32(v7+i32(-3520))])
+			t5 := int32(mem[uint32(v7+i32(-1760))])
+			t6 := int32(mem[uint32(v7)])
+			t7 := int32(mem[uint32(v7+i32(1760))])
+			v3 = v3 + t4 + t5 + t6 + t7
+			v7 = v7 + i32(7040)
+			t8 := v8
+			v6 = v6 + i32(4)
+			if t8 != v6 {
+				goto l3
+			}
+		}
+	l2:
+		if v4 == 0 {
+			goto l4
+		}
+		v7 = v5 + v6*i32(1760) + i32(144)
+	l5:
+		{
+			t9 := int32(mem[uint32(v7)])
+			v3 = v3 + t9
+			v7 = v7 + i32(1760)
+			v4 = v4 + i32(-1)
+			if v4 != 0 {
+				goto l5
+			}
+		}
+	l4:
+		store32(mem, uint64(uint32(v1))+272, uint32(v3))
+	}
+l0:
+	v8 = i32(0)
+	store32(mem, uint64(uint32(v1))+268, uint32(i32(0)))
+	v7 = i32(0)
+	{
+		t10 := int32(load32(mem, uint32(v1)))
+		if t10 == 0 {
+			goto l6
+		}
+		v5 = i32(0)
+		v6 = i32(0)
+	l14:
+		v8 = v1 + v6<<2
+		{
+			{
+				if v2 == 0 {
+					goto l7
+				}
+				t11 := int32(load32(mem, uint32(v8+i32(12))))
+				v4 = t11
+				v7 = i32(0)
+				v3 = i32(144)
+			l10:
+				{
+					{
+						if i32_shr_u(v4, v7)&i32(1) == 0 {
+							goto l8
+						}
+						t12 := int32(load32(mem, uint64(uint32(v0))+60))
+						t13 := int32(mem[uint32(t12+v3)])
+						if t13 == 0 {
+							goto l9
+						}
+					}
+				l8:
+					v3 = v3 + i32(1760)
+					t14 := v2
+					v7 = v7 + i32(1)
+					if t14 != v7 {
+						goto l10
+					}
+				}
+			}
+		l7:
+			v3 = v8 + i32(140)
+			store32(mem, uint32(v3), uint32(i32(32)))
+			goto l11
+		l9:
+			v3 = v8 + i32(140)
+			store32(mem, uint32(v3), uint32(v7))
+			if v7 != i32(32) {
+				goto l12
+			}
+		l11:
+			t15 := m._rlk_cluster_find_place(v0, v5)
+			mem = m.memory
+			store32(mem, uint32(v3), uint32(t15))
+			t16 := int32(load32(mem, uint64(uint32(v1))+268))
+			store32(mem, uint64(uint32(v1))+268, uint32(t16|i32_shl(i32(1), v6)))
+			t17 := int32(load32(mem, uint32(v3)))
+			v5 = t17 + i32(1)
+		}
+	l12:
+		{
+			v6 = v6 + i32(1)
+			t18 := int32(load32(mem, uint32(v1)))
+			t19 := v6
+			v8 = t18
+			if uint32(t19) >= uint32(v8) {
+				goto l13
+			}
+			t20 := int32(load32(mem, uint64(uint32(v0))+64))
+			v2 = t20
+			goto l14
+		}
+	l13:
+		t21 := int32(load32(mem, uint64(uint32(v1))+272))
+		v3 = t21
+		t22 := int32(load32(mem, uint64(uint32(v1))+268))
+		v7 = t22
+	}
+l6:
+	v2 = i32(1)
+	{
+		v7 = v7 - int32(uint32(v7)>>1)&i32(0x55555555)
+		v7 = int32(uint32(v7)>>2)&i32(0x33333333) + v7&i32(0x33333333)
+		if uint32(int32(uint32((int32(uint32(v7)>>4)+v7)&i32(252645135)*i32(16843009))>>24)) > uint32(v3) {
+			goto l15
+		}
+		if v8 != 0 {
+			v6 = v8 & i32(3)
+			t23 := int32(load32(mem, uint64(uint32(v1))+4))
+			v2 = t23
+			v9 = v8 + i32(-1)
+			if uint32(v9) >= uint32(i32(3)) {
+				goto l18
+			}
+			v4 = i32(0)
+			v7 = i32(0)
+			goto l19
+		l18:
+			v3 = v1 + i32(152)
+			v5 = v8 & i32(-4)
+			v4 = i32(0)
+			v7 = i32(0)
+		l20:
+			{
+				t24 := int32(load32(mem, uint32(v3)))
+				t25 := int32(load32(mem, uint32(v3+i32(-4))))
+				t26 := int32(load32(mem, uint32(v3+i32(-8))))
+				t27 := int32(load32(mem, uint32(v3+i32(-12))))
+				v4 = i32_shl(i32_shr_u(v2, v7+i32(3))&i32(1), t24) | (i32_shl(i32_shr_u(v2, v7+i32(2))&i32(1), t25) | (i32_shl(i32_shr_u(v2, v7+i32(1))&i32(1), t26) | (i32_shl(i32_shr_u(v2, v7)&i32(1), t27) | v4)))
+				v3 = v3 + i32(16)
+				v7 = v7 + i32(4)
+				if v7 != v5 {
+					goto l20
+				}
+			}
+		l19:
+			if v6 == 0 {
+				goto l21
+			}
+			v3 = v7<<2 + v1 + i32(140)
+		l22:
+			{
+				t28 := int32(load32(mem, uint32(v3)))
+				v4 = i32_shl(i32_shr_u(v2, v7)&i32(1), t28) | v4
+				v3 = v3 + i32(4)
+				v7 = v7 + i32(1)
+				v6 = v6 + i32(-1)
+				if v6 != 0 {
+					goto l22
+				}
+			}
+		l21:
+			store32(mem, uint64(uint32(v1))+276, uint32(v4))
+			if v4 != 0 {
+				goto l23
+			}
+			v7 = i32(0)
+			goto l24
+		l23:
+			v7 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
+			v7 = int32(uint32(v7)>>2)&i32(0x33333333) + v7&i32(0x33333333)
+			v7 = int32(uint32((int32(uint32(v7)>>4)+v7)&i32(252645135)*i32(16843009))>>25) + i32(1)
+		l24:
+			mem[uint32(v1+i32(284))] = byte(v7)
+			if v8 == 0 {
+				goto l17
+			}
+			v6 = v8 & i32(3)
+			t29 := int32(load32(mem, uint32(v1+i32(8))))
+			v2 = t29
+			if uint32(v9) >= uint32(i32(3)) {
+				goto l25
+			}
+			v4 = i32(0)
+			v7 = i32(0)
+			goto l26
+		l25:
+			v3 = v1 + i32(152)
+			v8 = v8 & i32(-4)
+			v4 = i32(0)
+			v7 = i32(0)
+		l27:
+			{
+				t30 := int32(load32(mem, uint32(v3)))
+				t31 := int32(load32(mem, uint32(v3+i32(-4))))
+				t32 := int32(load32(mem, uint32(v3+i32(-8))))
+				t33 := int32(load32(mem, uint32(v3+i32(-12))))
+				v4 = i32_shl(i32_shr_u(v2, v7+i32(3))&i32(1), t30) | (i32_shl(i32_shr_u(v2, v7+i32(2))&i32(1), t31) | (i32_shl(i32_shr_u(v2, v7+i32(1))&i32(1), t32) | (i32_shl(i32_shr_u(v2, v7)&i32(1), t33) | v4)))
+				v3 = v3 + i32(16)
+				v7 = v7 + i32(4)
+				if v7 != v8 {
+					goto l27
+				}
+			}
+		l26:
+			if v6 == 0 {
+				goto l28
+			}
+			v3 = v7<<2 + v1 + i32(140)
+		l29:
+			{
+				t34 := int32(load32(mem, uint32(v3)))
+				v4 = i32_shl(i32_shr_u(v2, v7)&i32(1), t34) | v4
+				v3 = v3 + i32(4)
+				v7 = v7 + i32(1)
+				v6 = v6 + i32(-1)
+				if v6 != 0 {
+					goto l29
+				}
+			}
+		l28:
+			store32(mem, uint32(v1+i32(280)), uint32(v4))
+			if v4 != 0 {
+				v7 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
+				v7 = int32(uint32(v7)>>2)&i32(0x33333333) + v7&i32(0x33333333)
+				v7 = int32(uint32((int32(uint32(v7)>>4)+v7)&i32(252645135)*i32(16843009))>>25) + i32(1)
+				goto l31
+			}
+			v7 = i32(0)
+			goto l31
+		}
+		store32(mem, uint64(uint32(v1))+276, uint32(i32(0)))
+		mem[uint32(v1+i32(284))] = byte(i32(0))
+		goto l17
+	l17:
+		v7 = i32(0)
+		store32(mem, uint32(v1+i32(280)), uint32(i32(0)))
+	l31:
+		mem[uint32(v1+i32(285))] = byte(v7)
+		t35 := m._rlk_lists_fit(v0+i32(72), v1+i32(276))
+		p36 := i32(2)
+		if t35 != 0 {
+			p36 = i32(0)
+		}
+		v2 = p36
+	}
+l15:
+	return v2
+}
+func (m *Module) _rlk_lists_fit(v0, v1 int32) int32 {
+	var v2, v3, v4, v5, v6, v7 int32
+	v2 = i32(0)
+	v3 = i32(1)
+	mem := m.memory
+l3:
+	{
+		{
+			t0 := v0
+			v4 = v2
+			t1 := int32(load32(mem, uint32(t0+v4)))
+			v2 = t1
+			if v2 == 0 {
+				goto l0
+			}
+			v5 = v2 - int32(uint32(v2)>>1)&i32(0x55555555)
+			v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
+			v6 = int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>25) + i32(2)
+			{
+				t2 := int32(load32(mem, uint32(v1)))
+				v5 = t2
+				if v5 == 0 {
+					goto l1
+				}
+				t3 := v6
+				v7 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
+				v7 = int32(uint32(v7)>>2)&i32(0x33333333) + v7&i32(0x33333333)
+				t4 := t3 + int32(uint32((int32(uint32(v7)>>4)+v7)&i32(252645135)*i32(16843009))>>25)
+				v5 = v5 | v2
+				v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
+				v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
+				if uint32(t4) > uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) {
+					goto l2
+				}
+			}
+		l1:
+			t5 := int32(load32(mem, uint64(uint32(v1))+4))
+			v5 = t5
+			if v5 == 0 {
+				goto l0
+			}
+			t6 := v6
+			v7 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
+			v7 = int32(uint32(v7)>>2)&i32(0x33333333) + v7&i32(0x33333333)
+			t7 := t6 + int32(uint32((int32(uint32(v7)>>4)+v7)&i32(252645135)*i32(16843009))>>25)
+			v2 = v5 | v2
+			v2 = v2 - int32(uint32(v2)>>1)&i32(0x55555555)
+			v2 = int32(uint32(v2)>>2)&i32(0x33333333) + v2&i32(0x33333333)
+			if uint32(t7) > uint32(int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009))>>24)) {
+				goto l2
+			}
+		}
+	l0:
+		;
+		var p8 int32
+		if v4 == 0 {
+			p8 = 1
+		}
+		v3 = p8
+		v2 = v4 + i32(4)
+		if v2 != i32(8) {
+			goto l3
+		}
+	}
+l2:
+	return v3 & i32(1)
+}
+func (m *Module) _rlk_node_change_begin(v0, v1, v2 int32) {
+	var v3, v4, v5, v6 int32
+	var v7 int64
+	var v8, v9 int32
+	var v10 int64
+	mem := m.memory
+	{
+		t0 := int32(load32(mem, uint32(v2)))
+		v3 = t0
+		if v3 == 0 {
+			goto l0
+		}
+		v4 = v2 + i32(140)
+		v5 = i32(0)
+	l2:
+		{
+			t1 := int32(load32(mem, uint64(uint32(v2))+268))
+			if i32_shr_u(t1, v5)&i32(1) == 0 {
+				goto l1
+			}
+			t2 := int32(load32(mem, uint32(v4)))
+			m._rlk_cluster_add_node(v0, t2)
+			mem = m.memory
+			t3 := int32(load32(mem, uint32(v2)))
+			v3 = t3
+		}
+	l1:
+		v4 = v4 + i32(4)
+		v5 = v5 + i32(1)
+		if uint32(v5) < uint32(v3) {
+			goto l2
+		}
+	}
+l0:
+	t4 := int32(load32(mem, uint32(v0+i32(76))))
+	v5 = t4
+	t5 := int32(load32(mem, uint64(uint32(v0))+72))
+	v4 = t5
+	t6 := int32(load32(mem, uint64(uint32(v2))+276))
+	v3 = t6
+	t7 := int32(load32(mem, uint32(v2+i32(280))))
+	v6 = t7
+	t8 := int32(load32(mem, uint64(uint32(v0))+4))
+	t9 := int32(load32(mem, uint32(v0)))
+	t10 := int32(load32(mem, uint32(t9)))
+	t11 := m.t0[uint(t10)].(func(int32) int64)(t8)
+	mem = m.memory
+	v7 = t11
+	{
+		t12 := int32(load32(mem, uint64(uint32(v0))+64))
+		v8 = t12
+		if v8 == 0 {
+			goto l3
+		}
+		v9 = v5 | v4 | v3 | v6
+		t13 := int64(load32(mem, uint64(uint32(v0))+8))
+		v10 = t13
+		t14 := int64(load32(mem, uint32(v0+i32(12))))
+		t15 := int64(uint64(t14*v10+i64(999)) / uint64(i64(1000)))
+		v10 = v10*i64(1000) + t15 + v7 + i64(2000)
+		p16 := v10
+		if uint64(v10) < uint64(v7) {
+			p16 = i64(-1)
+		}
+		v7 = p16
+		v5 = i32(0)
+		v4 = i32(144)
+	l6:
+		{
+			t17 := int32(load32(mem, uint64(uint32(v0))+60))
+			v6 = t17 + v4
+			v3 = v6 + i32(-8)
+			{
+				if i32_shr_u(v9, v5)&i32(1) == 0 {
+					goto l4
+				}
+				store64(mem, uint32(v3), uint64(i64(-1)))
+				goto l5
+			l4:
+				t18 := int64(load64(mem, uint32(v3)))
+				if t18 != i64(-1) {
+					goto l5
+				}
+				t19 := int32(mem[uint32(v6)])
+				if t19 != 0 {
+					goto l5
+				}
+				store64(mem, uint32(v3), uint64(v7))
+				m._rlk_node_wake_by(v6+i32(-144), v7)
+				mem = m.memory
+				t20 := int32(load32(mem, uint64(uint32(v0))+64))
+				v8 = t20
+			}
+		l5:
+			v4 = v4 + i32(1760)
+			v5 = v5 + i32(1)
+			if uint32(v5) < uint32(v8) {
+				goto l6
+			}
+		}
+	}
+l3:
+	v5 = v2 + i32(276)
+	{
+		t21 := int32(load32(mem, uint64(uint32(v0))+192))
+		v4 = t21
+		if v4 == 0 {
+			goto l7
+		}
+		mem[uint64(uint32(v4))+48] = byte(i32(1))
+	}
+l7:
+	store32(mem, uint64(uint32(v1))+28, uint32(i32(58)))
+	t22 := int64(load64(mem, uint32(v5)))
+	store64(mem, uint64(uint32(v1))+36, uint64(t22))
+	t23 := int32(load32(mem, uint32(v5+i32(8))))
+	store32(mem, uint32(v1+i32(44)), uint32(t23))
+	t24 := int32(load32(mem, uint64(uint32(v0))+192))
+	store32(mem, uint64(uint32(v1))+32, uint32(t24))
+	store32(mem, uint64(uint32(v0))+192, uint32(v1))
+}
+func fn437(v0 int32, v1 int64) {
+}
+func (m *Module) _rlk_node_change_obstacle(v0, v1 int32) int32 {
+	var v2, v3, v4, v5, v6, v7 int32
+	var v8 int64
+	t0 := m.___stack_pointer
+	v2 = t0 - i32(16)
+	m.___stack_pointer = v2
+	m._rlk_guard_lists(v2, v0, v1+i32(36))
+	v3 = i32(0)
+	v4 = i32(0)
+	mem := m.memory
+	{
+		t1 := int32(load32(mem, uint64(uint32(v0))+64))
+		if t1 == 0 {
+			goto l0
+		}
+		v4 = i32(0)
+		v5 = i32(1560)
+		v6 = i32(0)
+	l2:
+		{
+			{
+				t2 := int32(load32(mem, uint64(uint32(v1))+40))
+				t3 := int32(load32(mem, uint64(uint32(v1))+36))
+				if i32_shr_u(t2|t3, v6)&i32(1) == 0 {
+					goto l1
+				}
+				t4 := int32(load32(mem, uint64(uint32(v0))+60))
+				v7 = t4 + v5
+				t5 := int32(load32(mem, uint32(v7)))
+				if t5 == 0 {
+					goto l1
+				}
+				t6 := int32(mem[uint32(v7+i32(-1544))])
+				if t6 == 0 {
+					goto l1
+				}
+				t7 := int32(load32(mem, uint64(uint32(v0))+4))
+				t8 := int32(load32(mem, uint32(v0)))
+				t9 := int32(load32(mem, uint32(t8)))
+				t10 := m.t0[uint(t9)].(func(int32) int64)(t7)
+				mem = m.memory
+				v8 = t10
+				t11 := int64(load64(mem, uint32(v7+i32(-1496))))
+				if uint64(t11) <= uint64(v8) {
+					goto l1
+				}
+				t12 := int32(load32(mem, uint32(v7+i32(-1540))))
+				v4 = i32_shl(i32(1), t12) | v4
+			}
+		l1:
+			v5 = v5 + i32(1760)
+			v6 = v6 + i32(1)
+			t13 := int32(load32(mem, uint64(uint32(v0))+64))
+			if uint32(v6) < uint32(t13) {
+				goto l2
+			}
+		}
+	}
+l0:
+	t14 := int32(load32(mem, uint64(uint32(v0))+4))
+	t15 := int32(load32(mem, uint32(v0)))
+	t16 := int32(load32(mem, uint32(t15)))
+	t17 := m.t0[uint(t16)].(func(int32) int64)(t14)
+	mem = m.memory
+	v8 = t17
+	{
+		t18 := int32(load32(mem, uint64(uint32(v0))+64))
+		if t18 == 0 {
+			goto l3
+		}
+		v3 = i32(0)
+		v6 = i32(64)
+		v5 = i32(0)
+	l5:
+		{
+			v1 = i32(0)
+			{
+				t19 := int32(load32(mem, uint64(uint32(v0))+60))
+				v7 = t19 + v6
+				t20 := int32(load32(mem, uint32(v7+i32(-56))))
+				if t20 != i32(2) {
+					goto l4
+				}
+				v1 = i32(0)
+				t21 := m._rlk_node_may_vote(v7+i32(-64), v8)
+				mem = m.memory
+				if t21 == 0 {
+					goto l4
+				}
+				t22 := int64(load64(mem, uint32(v7)))
+				var p23 int32
+				if uint64(t22) <= uint64(v8) {
+					p23 = 1
+				}
+				v1 = p23
+			}
+		l4:
+			v6 = v6 + i32(1760)
+			v3 = i32_shl(v1, v5) | v3
+			v5 = v5 + i32(1)
+			t24 := int32(load32(mem, uint64(uint32(v0))+64))
+			if uint32(v5) < uint32(t24) {
+				goto l5
+			}
+		}
+	}
+l3:
+	v5 = i32(1)
+	{
+		t25 := int32(load32(mem, uint32(v2)))
+		v1 = v3 & (v4 ^ i32(-1))
+		v6 = t25 & v1
+		v6 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
+		v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
+		t26 := int32(mem[uint64(uint32(v2))+8])
+		if uint32(int32(uint32((int32(uint32(v6)>>4)+v6)&i32(252645135)*i32(16843009))>>24)) < uint32(t26) {
+			goto l6
+		}
+		{
+			t27 := int32(load32(mem, uint64(uint32(v2))+4))
+			v6 = t27
+			if v6 == 0 {
+				goto l7
+			}
+			v5 = i32(1)
+			v6 = v6 & v1
+			v6 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
+			v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
+			t28 := int32(mem[uint32(v2+i32(9))])
+			if uint32(int32(uint32((int32(uint32(v6)>>4)+v6)&i32(252645135)*i32(16843009))>>24)) < uint32(t28) {
+				goto l6
+			}
+		}
+	l7:
+		v5 = i32(0)
+		t29 := int32(load32(mem, uint64(uint32(v0))+328))
+		v0 = t29
+		if v0 == 0 {
+			goto l6
+		}
+	l13:
+		{
+			{
+				{
+					{
+						t30 := int32(mem[uint64(uint32(v0))+228])
+						switch t30 + i32(-2) {
+						default:
+							goto l9
+						case 4:
+							t31 := int64(load64(mem, uint64(uint32(v0))+208))
+							if t31 != i64(0) {
+								goto l9
+							}
+							fallthrough
+						case 0:
+							v6 = v0 + i32(268)
+							goto l11
+						}
+					}
+				l9:
+					t32 := int64(load64(mem, uint64(uint32(v0))+208))
+					if t32 == 0 {
+						goto l12
+					}
+					t33 := int32(load32(mem, uint64(uint32(v0))+224))
+					v6 = t33 + i32(68)
+				}
+			l11:
+				t34 := m._rlk_lists_fit(v6, v2)
+				mem = m.memory
+				if t34 != 0 {
+					goto l12
+				}
+				v5 = i32(2)
+				goto l6
+			}
+		l12:
+			t35 := int32(load32(mem, uint64(uint32(v0))+20))
+			v0 = t35
+			if v0 != 0 {
+				goto l13
+			}
+		}
+	}
+l6:
+	m.___stack_pointer = v2 + i32(16)
+	return v5
+}
+func (m *Module) _rlk_node_change_poll(v0, v1 int32) int32 {
+	var v2, v3, v4, v5, v6, v7, v8, v9 int32
+	var v10, v11 int64
+	var v12, v13, v14, v15 int32
+	t0 := m.___stack_pointer
+	v2 = t0 - i32(16)
+	m.___stack_pointer = v2
+	mem := m.memory
+	t1 := int32(load32(mem, uint64(uint32(v0))+192))
+	v3 = t1
+	v4 = i32(0)
+	store32(mem, uint64(uint32(v0))+192, uint32(i32(0)))
+	if v3 == 0 {
+		goto l0
+	}
+	v5 = v0 + i32(84)
+	v6 = v0 + i32(72)
+	v7 = v0 + i32(96)
+	v4 = i32(0)
+l10:
+	{
+		t2 := int32(load32(mem, uint64(uint32(v3))+32))
+		v8 = t2
+		v9 = v1
+		{
+			{
+				if v1 != 0 {
+					goto l1
+				}
+				v9 = i32(-9)
+				t3 := int32(mem[uint64(uint32(v3))+48])
+				if t3 != 0 {
+					goto l1
+				}
+				{
+					t4 := m._rlk_node_change_obstacle(v0, v3)
+					mem = m.memory
+					if t4 == 0 {
+						goto l2
+					}
+					store32(mem, uint64(uint32(v0))+192, uint32(v3))
+					store32(mem, uint64(uint32(v3))+32, uint32(i32(0)))
+					t5 := int32(load32(mem, uint64(uint32(v0))+4))
+					t6 := int32(load32(mem, uint32(v0)))
+					t7 := int32(load32(mem, uint32(t6)))
+					t8 := m.t0[uint(t7)].(func(int32) int64)(t5)
+					mem = m.memory
+					t9 := v7
+					t10 := v3
+					v10 = t8
+					v11 = v10 + i64(20000)
+					p11 := v11
+					if uint64(v11) < uint64(v10) {
+						p11 = i64(-1)
+					}
+					m._rlk_timer_set(t9, t10, p11)
+					mem = m.memory
+					goto l3
+				}
+			l2:
+				t12 := int32(load32(mem, uint64(uint32(v0))+4))
+				t13 := int32(load32(mem, uint32(v0)))
+				t14 := int32(load32(mem, uint32(t13)))
+				t15 := m.t0[uint(t14)].(func(int32) int64)(t12)
+				mem = m.memory
+				v10 = t15
+				t16 := int32(load32(mem, uint32(v3+i32(44))))
+				store32(mem, uint32(v6+i32(8)), uint32(t16))
+				t17 := int64(load64(mem, uint64(uint32(v3))+36))
+				store64(mem, uint32(v6), uint64(t17))
+				m._rlk_guard_lists(v2, v0, v3+i32(36))
+				mem = m.memory
+				t18 := int32(load32(mem, uint32(v2+i32(8))))
+				store32(mem, uint32(v5+i32(8)), uint32(t18))
+				t19 := int64(load64(mem, uint32(v2)))
+				store64(mem, uint32(v5), uint64(t19))
+				m._rlk_stand_ins_update(v0, v10)
+				mem = m.memory
+				{
+					t20 := int32(load32(mem, uint64(uint32(v0))+64))
+					v12 = t20
+					if v12 == 0 {
+						goto l4
+					}
+					t21 := int32(load32(mem, uint32(v3+i32(40))))
+					t22 := int32(load32(mem, uint64(uint32(v3))+36))
+					v13 = t21 | t22
+					t23 := int64(load32(mem, uint64(uint32(v0))+8))
+					v11 = t23
+					t24 := int64(load32(mem, uint64(uint32(v0))+12))
+					t25 := int64(uint64(t24*v11+i64(999)) / uint64(i64(1000)))
+					v11 = v11*i64(1000) + t25 + v10 + i64(2000)
+					p26 := v11
+					if uint64(v11) < uint64(v10) {
+						p26 = i64(-1)
+					}
+					v11 = p26
+					v4 = i32(0)
+					v9 = i32(144)
+				l7:
+					{
+						t27 := int32(load32(mem, uint64(uint32(v0))+60))
+						v14 = t27 + v9
+						v15 = v14 + i32(-8)
+						{
+							if i32_shr_u(v13, v4)&i32(1) == 0 {
+								goto l5
+							}
+							store64(mem, uint32(v15), uint64(i64(-1)))
+							goto l6
+						l5:
+							t28 := int64(load64(mem, uint32(v15)))
+							if t28 != i64(-1) {
+								goto l6
+							}
+							t29 := int32(mem[uint32(v14)])
+							if t29 != 0 {
+								goto l6
+							}
+							store64(mem, uint32(v15), uint64(v11))
+							m._rlk_node_wake_by(v14+i32(-144), v11)
+							mem = m.memory
+							t30 := int32(load32(mem, uint64(uint32(v0))+64))
+							v12 = t30
+						}
+					l6:
+						v9 = v9 + i32(1760)
+						v4 = v4 + i32(1)
+						if uint32(v4) < uint32(v12) {
+							goto l7
+						}
+					}
+				}
+			l4:
+				v9 = i32(0)
+				t31 := int32(load32(mem, uint64(uint32(v0))+328))
+				v4 = t31
+				if v4 == 0 {
+					goto l1
+				}
+			l9:
+				{
+					{
+						t32 := int32(mem[uint64(uint32(v4))+228])
+						if uint32((t32+i32(-3))&i32(255)) > uint32(i32(1)) {
+							goto l8
+						}
+						m._rlk_timer_set(v7, v4+i32(40), v10)
+						mem = m.memory
+					}
+				l8:
+					t33 := int32(load32(mem, uint64(uint32(v4))+20))
+					v4 = t33
+					if v4 != 0 {
+						goto l9
+					}
+				}
+			}
+		l1:
+			m._rlk_timer_stop(v7, v3)
+			mem = m.memory
+			t34 := int32(load32(mem, uint64(uint32(v3))+52))
+			m.t0[uint(t34)].(func(int32, int32, int32))(v0, v3, v9)
+			mem = m.memory
+			v4 = i32(1)
+		}
+	l3:
+		v3 = v8
+		if v8 != 0 {
+			goto l10
+		}
+	}
+l0:
+	m.___stack_pointer = v2 + i32(16)
+	return v4 & i32(1)
+}
 func (m *Module) _rlk_node_may_notify(v0 int32, v1 int64) int32 {
 	var v2 int32
 	v2 = i32(0)
@@ -43685,21 +43206,21 @@ func (m *Module) _rlk_node_unsubscribed(v0, v1, v2 int32) {
 	t2 := int32(load32(mem, uint64(uint32(v0))+4))
 	v5 = t2
 	t4 := v3
-	p3 := i32(27567)
+	p3 := i32(27669)
 	if v2 != 0 {
 		p3 = v2
 	}
 	store32(mem, uint64(uint32(t4))+20, uint32(p3))
 	store32(mem, uint64(uint32(v3))+16, uint32(v5+i32(1)))
-	m._rlk_trace(v4, i32(35891), v3+i32(16))
+	m._rlk_trace(v4, i32(35993), v3+i32(16))
 	mem = m.memory
 	t6 := v3
-	p5 := i32(74924)
+	p5 := i32(75118)
 	if v2 != 0 {
 		p5 = v2
 	}
 	store32(mem, uint32(t6), uint32(p5))
-	_ = m._snprintf(v0+i32(1048), i32(192), i32(36275), v3)
+	_ = m._snprintf(v0+i32(1048), i32(192), i32(36377), v3)
 	mem = m.memory
 	t9 := v0
 	p8 := i32(0)
@@ -44385,7 +43906,7 @@ func (m *Module) _rlk_node_queue_rejoin(v0, v1 int32) {
 				goto l0
 			}
 			t12 := int32(load32(mem, uint64(uint32(v1))+216))
-			m._rlk_trace(t12, i32(43143), i32(0))
+			m._rlk_trace(t12, i32(43293), i32(0))
 			mem = m.memory
 			v8 = i32(8)
 			goto l1
@@ -45011,7 +44532,7 @@ func (m *Module) _rlk_node_subscribed(v0 int32) {
 				v4 = v1 + t10<<4 + i32(289)
 				t11 := int32(mem[uint32(v4)])
 				mem[uint32(v4)] = byte(t11 | i32(64))
-				t12 := m._rlk_admission_wait(v1)
+				t12 := m._rlk_throttle_wait(v1)
 				mem = m.memory
 				if t12 != 0 {
 					goto l1
@@ -45314,7 +44835,7 @@ func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 				store64(mem, uint64(uint32(t16))+216, uint64(p17))
 				t18 := int64(load64(mem, uint64(uint32(v4))+44))
 				store64(mem, uint32(v5), uint64(i64_rotl(t18, i64(32))))
-				_ = m._snprintf(v7+i32(1048), i32(192), i32(34246), v5)
+				_ = m._snprintf(v7+i32(1048), i32(192), i32(34348), v5)
 				mem = m.memory
 				m._rlk_votes_note_failure(v1, v2, i32(6), v3)
 				mem = m.memory
@@ -45326,7 +44847,7 @@ func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 					goto l6
 				}
 				t22 := int32(load32(mem, uint64(uint32(v1))+216))
-				m._rlk_trace(t22, i32(43143), i32(0))
+				m._rlk_trace(t22, i32(43293), i32(0))
 				mem = m.memory
 				v8 = i64(8)
 				goto l6
@@ -46395,6 +45916,235 @@ l0:
 l6:
 	store64(mem, uint32(v0), uint64(i64(0)))
 }
+func (m *Module) _rlk_node_remove_if_due(v0 int32, v1 int64) int32 {
+	var v2, v3, v4, v5, v6, v7, v8, v9, v10, v11, v12, v13 int32
+	t0 := m.___stack_pointer
+	v2 = t0 - i32(16)
+	m.___stack_pointer = v2
+	v3 = i32(0)
+	mem := m.memory
+	{
+		t1 := int64(load64(mem, uint64(uint32(v0))+136))
+		if uint64(t1) > uint64(v1) {
+			goto l0
+		}
+		v4 = i32(32)
+		{
+			{
+				t2 := int32(load32(mem, uint32(v0)))
+				v3 = t2
+				t3 := int32(load32(mem, uint64(uint32(v3))+64))
+				v5 = t3
+				if v5 != 0 {
+					goto l1
+				}
+				v6 = i32(1)
+				goto l2
+			}
+		l1:
+			t4 := int32(load32(mem, uint64(uint32(v3))+60))
+			v3 = t4 + i32(20)
+			v7 = i32(0)
+		l5:
+			{
+				{
+					t5 := int32(load32(mem, uint32(v3+i32(-12))))
+					if t5 != i32(2) {
+						goto l3
+					}
+					t6 := int32(mem[uint32(v3+i32(-4))])
+					if t6 == 0 {
+						goto l3
+					}
+					t7 := int32(load32(mem, uint32(v3)))
+					t8 := int32(load32(mem, uint64(uint32(v0))+4))
+					if t7 == t8 {
+						goto l4
+					}
+				}
+			l3:
+				v3 = v3 + i32(1760)
+				v6 = i32(1)
+				t9 := v5
+				v7 = v7 + i32(1)
+				if t9 != v7 {
+					goto l5
+				}
+				goto l2
+			}
+		l4:
+			v4 = i32(32)
+			v6 = i32(1)
+			if v7 == i32(32) {
+				goto l2
+			}
+			v6 = i32(0)
+			{
+				t10 := int32(load32(mem, uint64(uint32(v0))+8))
+				if t10 != i32(2) {
+					goto l6
+				}
+				t11 := int32(mem[uint64(uint32(v0))+13])
+				if t11 != 0 {
+					goto l6
+				}
+				v4 = v7
+				t12 := int32(load32(mem, uint64(uint32(v0))+96))
+				if t12 == 0 {
+					goto l2
+				}
+				store64(mem, uint64(uint32(v0))+136, uint64(v1+i64(1000)))
+				v3 = i32(0)
+				goto l0
+			}
+		l6:
+			v4 = v7
+		}
+	l2:
+		mem[uint64(uint32(v0))+144] = byte(i32(1))
+		store64(mem, uint64(uint32(v0))+136, uint64(i64(-1)))
+		m._rlk_debts_broken(v0)
+		mem = m.memory
+		m._rlk_node_stop(v0)
+		mem = m.memory
+		m._rlk_debts_leave(v0, v1)
+		mem = m.memory
+		t13 := int32(load32(mem, uint32(v0)))
+		m._rlk_guard_lost(t13, v1)
+		mem = m.memory
+		mem[uint64(uint32(v0))+528] = byte(i32(0))
+		mem[uint64(uint32(v0))+592] = byte(i32(0))
+		{
+			t14 := int32(load32(mem, uint32(v0)))
+			t15 := int32(load32(mem, uint64(uint32(t14))+328))
+			v8 = t15
+			if v8 == 0 {
+				goto l7
+			}
+			v9 = i32_shl(i32(1), v4)
+		l14:
+			{
+				t16 := int32(load32(mem, uint64(uint32(v0))+4))
+				t17 := v8
+				v10 = t16
+				v3 = t17 + v10<<4
+				store64(mem, uint32(v3+i32(288)), uint64(i64(0)))
+				store64(mem, uint32(v3+i32(296)), uint64(i64(-1)))
+				{
+					t18 := int32(load32(mem, uint64(uint32(v8))+224))
+					v11 = t18
+					if v11 == 0 {
+						goto l8
+					}
+					{
+						v12 = v11 + v10*i32(40)
+						v13 = v12 + i32(120)
+						t19 := int32(mem[uint32(v13)])
+						v4 = t19
+						if v4 == 0 {
+							goto l9
+						}
+						t20 := int32(load32(mem, uint64(uint32(v11))+40))
+						t21 := int32(load32(mem, uint64(uint32(t20))+60))
+						t22 := int32(load32(mem, uint32(t21+v10*i32(1760)+i32(1740))))
+						v3 = t22
+						if v3 == 0 {
+							goto l9
+						}
+						v7 = v11 + i32(120)
+					l11:
+						{
+							{
+								if v3&i32(1) == 0 {
+									goto l10
+								}
+								t23 := int32(mem[uint32(v7)])
+								if t23 != 0 {
+									goto l10
+								}
+								mem[uint32(v7)] = byte(i32(1))
+								t24 := int32(mem[uint32(v13)])
+								v4 = t24
+							}
+						l10:
+							if v4&i32(255) == 0 {
+								goto l9
+							}
+							v7 = v7 + i32(40)
+							var p25 int32
+							if uint32(v3) > uint32(i32(1)) {
+								p25 = 1
+							}
+							v5 = p25
+							v3 = int32(uint32(v3) >> 1)
+							if v5 != 0 {
+								goto l11
+							}
+						}
+					}
+				l9:
+					v3 = i32_rotl(i32(-2), v10)
+					{
+						t26 := int32(mem[uint32(v12+i32(121))])
+						if t26 != 0 {
+							goto l12
+						}
+						store64(mem, uint32(v12+i32(136)), uint64(i64(0)))
+						store64(mem, uint32(v12+i32(128)), uint64(i64(0)))
+						store64(mem, uint32(v13), uint64(i64(0)))
+						store64(mem, uint32(v12+i32(112)), uint64(i64(0)))
+						store64(mem, uint32(v12+i32(104)), uint64(i64(0)))
+						t27 := int32(load32(mem, uint64(uint32(v8))+224))
+						v11 = t27
+					}
+				l12:
+					t28 := int32(load32(mem, uint64(uint32(v11))+60))
+					store32(mem, uint64(uint32(v11))+60, uint32(t28&v3))
+					t29 := int32(load32(mem, uint64(uint32(v11))+64))
+					store32(mem, uint64(uint32(v11))+64, uint32(t29&v3))
+					if v6 != 0 {
+						goto l8
+					}
+					{
+						t30 := int32(load32(mem, uint64(uint32(v11))+68))
+						v5 = t30
+						t31 := v5
+						v7 = i32_shl(i32(1), v10)
+						if t31&v7 == 0 {
+							goto l13
+						}
+						store32(mem, uint64(uint32(v11))+68, uint32(v5&v3|v9))
+					}
+				l13:
+					t32 := int32(load32(mem, uint32(v11+i32(72))))
+					v5 = t32
+					if v5&v7 == 0 {
+						goto l8
+					}
+					store32(mem, uint64(uint32(v11))+72, uint32(v5&v3|v9))
+				}
+			l8:
+				t33 := int32(load32(mem, uint64(uint32(v8))+20))
+				v8 = t33
+				if v8 != 0 {
+					goto l14
+				}
+			}
+		}
+	l7:
+		m._rlk_overlap_forget(v0)
+		mem = m.memory
+		v3 = i32(1)
+		t34 := int32(load32(mem, uint32(v0)))
+		v7 = t34
+		t35 := int32(load32(mem, uint64(uint32(v0))+4))
+		store32(mem, uint32(v2), uint32(t35+i32(1)))
+		m._rlk_trace(v7, i32(27799), v2)
+	}
+l0:
+	m.___stack_pointer = v2 + i32(16)
+	return v3
+}
 func (m *Module) _rlk_part_begin(v0, v1 int32) int32 {
 	store32(m.memory, uint32(v0), uint32(v1))
 	return v0 + i32(4)
@@ -47265,7 +47015,7 @@ func (m *Module) _rlk_probe_waits(v0 int32) int32 {
 				goto l3
 			}
 		l2:
-			t26 := m.fn477(v0+i32(232), v2)
+			t26 := m.fn473(v0+i32(232), v2)
 			mem = m.memory
 			if t26 != 0 {
 				goto l1
@@ -47316,7 +47066,7 @@ l1:
 l4:
 	return v2
 }
-func (m *Module) fn477(v0, v1 int32) int32 {
+func (m *Module) fn473(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	t0 := int32(mem[uint32(v0+i32(45))])
@@ -47921,7 +47671,7 @@ func (m *Module) _rlk_retries_repeat(v0, v1, v2 int32, v3 int64) int32 {
 				}
 			l5:
 				v5 = i32(1)
-				t22 := m.fn484(v10, v6)
+				t22 := m.fn480(v10, v6)
 				mem = m.memory
 				if t22 == 0 {
 					goto l3
@@ -48156,7 +47906,7 @@ l24:
 	m.___stack_pointer = v4 + i32(16)
 	return v9
 }
-func (m *Module) fn484(v0, v1 int32) int32 {
+func (m *Module) fn480(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	t0 := int32(mem[uint32(v0+i32(45))])
@@ -48371,7 +48121,7 @@ func (m *Module) _rlk_retries_break_tie(v0 int32) int32 {
 				goto l0
 			}
 		l1:
-			t9 := m.fn484(v0+i32(232), v2)
+			t9 := m.fn480(v0+i32(232), v2)
 			mem = m.memory
 			if t9 == 0 {
 				goto l0
@@ -48805,7 +48555,7 @@ func (m *Module) _rlk_retries_came_too_soon(v0 int32) int32 {
 			return p20
 		}
 	l4:
-		t21 := m.fn484(v0+i32(232), v3)
+		t21 := m.fn480(v0+i32(232), v3)
 		v1 = t21
 	}
 l0:
@@ -50030,7 +49780,7 @@ func (m *Module) _serve(v0 int32) {
 										if uint32(v19) > uint32(i32(3)) {
 											goto l13
 										}
-										t40 := int32(load32(mem, uint32(v19<<2+i32(77664))))
+										t40 := int32(load32(mem, uint32(v19<<2+i32(77856))))
 										v18 = t40
 									}
 								l13:
@@ -50040,7 +49790,7 @@ func (m *Module) _serve(v0 int32) {
 										if uint32(v19) > uint32(i32(3)) {
 											goto l14
 										}
-										t42 := int32(load32(mem, uint32(v19<<2+i32(77664))))
+										t42 := int32(load32(mem, uint32(v19<<2+i32(77856))))
 										v17 = t42
 									}
 								l14:
@@ -50985,7 +50735,7 @@ func (m *Module) _rlk_slot_answered(v0, v1 int32) int32 {
 					if uint32(v10) > uint32(i32(3)) {
 						goto l23
 					}
-					t62 := int32(load32(mem, uint32(v10<<2+i32(77664))))
+					t62 := int32(load32(mem, uint32(v10<<2+i32(77856))))
 					v7 = t62
 				}
 			l23:
@@ -50995,7 +50745,7 @@ func (m *Module) _rlk_slot_answered(v0, v1 int32) int32 {
 					if uint32(v10) > uint32(i32(3)) {
 						goto l24
 					}
-					t64 := int32(load32(mem, uint32(v10<<2+i32(77664))))
+					t64 := int32(load32(mem, uint32(v10<<2+i32(77856))))
 					v5 = t64
 				}
 			l24:
@@ -51219,7 +50969,7 @@ func (m *Module) _rlk_slots_init(v0, v1, v2, v3 int32) {
 	store32(mem, uint32(v0+i32(12)), uint32(v1))
 	store32(mem, uint64(uint32(v0))+8, uint32(v0))
 }
-func (m *Module) fn513(v0 int32, v1 int64) {
+func (m *Module) fn509(v0 int32, v1 int64) {
 	var v2, v3 int32
 	var v4 int64
 	var v5 int32
@@ -51815,7 +51565,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 					if t6 == 0 {
 						goto l15
 					}
-					t7 := m._rlk_admission_wait(v1)
+					t7 := m._rlk_throttle_wait(v1)
 					mem = m.memory
 					if t7 == 0 {
 						goto l15
@@ -51862,7 +51612,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 					if t12 == 0 {
 						goto l18
 					}
-					t13 := m._rlk_admission_wait(v1)
+					t13 := m._rlk_throttle_wait(v1)
 					mem = m.memory
 					if t13 == 0 {
 						goto l18
@@ -51914,7 +51664,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 			l21:
 				m._rlk_node_queue_confirm(v1)
 				mem = m.memory
-				m._rlk_admission_leave(v1)
+				m._rlk_throttle_leave(v1)
 				mem = m.memory
 				mem[uint64(uint32(v1))+228] = byte(i32(2))
 				m._rlk_acquire_ask(v0, v1, i32(0))
@@ -51993,7 +51743,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 				mem = m.memory
 				store32(mem, uint64(uint32(v3))+4, uint32(t39))
 				store32(mem, uint32(v3), uint32(v10))
-				m._rlk_trace(v9, i32(35871), v3)
+				m._rlk_trace(v9, i32(35973), v3)
 				mem = m.memory
 				t40 := int32(load32(mem, uint64(uint32(v1))+216))
 				v9 = t40
@@ -52161,7 +51911,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 				l34:
 					v2 = v4
 				l35:
-					m._acquire_is_over(v1, v2, v5)
+					m._finish_acquire(v1, v2, v5)
 					mem = m.memory
 					store64(mem, uint32(v0), uint64(i64(0)))
 					goto l14
@@ -52198,7 +51948,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 				v5 = t82
 				m._rlk_retries_drop_query(v1)
 				mem = m.memory
-				m._rlk_admission_leave(v1)
+				m._rlk_throttle_leave(v1)
 				mem = m.memory
 				store64(mem, uint32(v1+i32(120)), uint64(i64(0)))
 				store32(mem, uint32(v1+i32(156)), uint32(i32(0)))
@@ -52397,7 +52147,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 				t96 := int32(load32(mem, uint32(t95)))
 				t97 := m.t0[uint(t96)].(func(int32) int64)(t94)
 				mem = m.memory
-				m._acquire_is_over(t93, i32(-9), t97)
+				m._finish_acquire(t93, i32(-9), t97)
 				mem = m.memory
 				goto l38
 			case 21:
@@ -52460,7 +52210,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 					mem = m.memory
 					goto l68
 				case 4:
-					m.fn532(v0, v1)
+					m.fn528(v0, v1)
 					mem = m.memory
 					goto l14
 				case 5:
@@ -52502,7 +52252,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 		t142 := int32(load32(mem, uint32(t141)))
 		t143 := m.t0[uint(t142)].(func(int32) int64)(t140)
 		mem = m.memory
-		m._acquire_is_over(t138, t139, t143)
+		m._finish_acquire(t138, t139, t143)
 		mem = m.memory
 	}
 l38:
@@ -52545,13 +52295,13 @@ l0:
 		t7 := int32(load32(mem, uint32(t6)))
 		t8 := m.t0[uint(t7)].(func(int32) int64)(t5)
 		mem = m.memory
-		m._acquire_is_over(t3, t4, t8)
+		m._finish_acquire(t3, t4, t8)
 		mem = m.memory
 		store64(mem, uint32(v0), uint64(i64(0)))
 		return
 	}
 l1:
-	m._rlk_admission_leave(v1)
+	m._rlk_throttle_leave(v1)
 	mem = m.memory
 	mem[uint64(uint32(v1))+228] = byte(i32(2))
 	m._rlk_acquire_ask(v0, v1, i32(0))
@@ -52684,10 +52434,10 @@ l0:
 l1:
 	return v1
 }
-func (m *Module) _acquire_is_over(v0, v1 int32, v2 int64) {
+func (m *Module) _finish_acquire(v0, v1 int32, v2 int64) {
 	var v3, v4 int32
 	m._rlk_retries_drop_query(v0)
-	m._rlk_admission_leave(v0)
+	m._rlk_throttle_leave(v0)
 	mem := m.memory
 	{
 		if v1 == 0 {
@@ -52800,7 +52550,7 @@ func (m *Module) _start_readers(v0 int32, v1 int64) {
 					goto l1
 				}
 				t4 := int32(load32(mem, uint64(uint32(v0))+216))
-				t5 := m._rlk_admission_is_full(t4)
+				t5 := m._rlk_throttle_is_full(t4)
 				mem = m.memory
 				if t5 != 0 {
 					goto l0
@@ -52839,7 +52589,7 @@ func (m *Module) _start_readers(v0 int32, v1 int64) {
 		l3:
 			m._rlk_node_queue_skip(v4)
 			mem = m.memory
-			m._rlk_admission_leave(v4)
+			m._rlk_throttle_leave(v4)
 			mem = m.memory
 			mem[uint64(uint32(v4))+228] = byte(i32(2))
 			m._rlk_acquire_ask(v2+i32(8), v4, i32(0))
@@ -53286,7 +53036,7 @@ func (m *Module) _not_renewed(v0, v1 int32) {
 	t3 := m._redlock_strerror(v1)
 	mem = m.memory
 	store32(mem, uint32(v2), uint32(t3))
-	m._rlk_trace(v3, i32(36076), v2)
+	m._rlk_trace(v3, i32(36178), v2)
 	mem = m.memory
 	{
 		t4 := int32(mem[uint64(uint32(v0))+228])
@@ -53363,12 +53113,12 @@ func (m *Module) _lose_lease(v0, v1 int32) {
 	t8 := int32(load32(mem, uint64(uint32(v0))+216))
 	v3 = t8
 	t10 := v2
-	p9 := i32(27441)
+	p9 := i32(27543)
 	if v1 == i32(-8) {
-		p9 = i32(29310)
+		p9 = i32(29412)
 	}
 	store32(mem, uint32(t10), uint32(p9))
-	m._rlk_trace(v3, i32(35882), v2)
+	m._rlk_trace(v3, i32(35984), v2)
 	mem = m.memory
 	{
 		{
@@ -53568,7 +53318,7 @@ l6:
 l5:
 	m.___stack_pointer = v2 + i32(16)
 }
-func (m *Module) fn532(v0, v1 int32) {
+func (m *Module) fn528(v0, v1 int32) {
 	var v2 int32
 	var v3, v4, v5 int64
 	var v6, v7, v8 int32
@@ -53636,7 +53386,7 @@ func (m *Module) fn532(v0, v1 int32) {
 						m._rlk_timer_stop(t16+i32(96), v1+i32(40))
 						mem = m.memory
 						t17 := int32(load32(mem, uint64(uint32(v1))+216))
-						m._rlk_trace(t17, i32(28612), i32(0))
+						m._rlk_trace(t17, i32(28714), i32(0))
 						mem = m.memory
 						t18 := int32(load32(mem, uint64(uint32(v1))+224))
 						store32(mem, uint64(uint32(v6))+224, uint32(t18))
@@ -53671,7 +53421,7 @@ func (m *Module) fn532(v0, v1 int32) {
 								store32(mem, uint32(v6+i32(256)), uint32((t25|t26)&v7))
 								m._rlk_retries_drop_query(v6)
 								mem = m.memory
-								m._rlk_admission_leave(v6)
+								m._rlk_throttle_leave(v6)
 								mem = m.memory
 								store64(mem, uint32(v6+i32(120)), uint64(i64(0)))
 								store32(mem, uint32(v6+i32(156)), uint32(i32(0)))
@@ -53851,7 +53601,7 @@ func (m *Module) fn532(v0, v1 int32) {
 			store64(mem, uint32(v6+i32(128)), uint64(v3))
 			t64 := int32(mem[uint64(uint32(v6))+94])
 			v7 = t64
-			m._rlk_admission_leave(v6)
+			m._rlk_throttle_leave(v6)
 			mem = m.memory
 			mem[uint64(uint32(v6))+228] = byte(i32(2))
 			t66 := v2 + i32(8)
@@ -54260,7 +54010,7 @@ l0:
 func (m *Module) _rlk_locks_init(v0 int32) {
 	store32(m.memory, uint32(v0+i32(380)), uint32(i32(64)))
 }
-func (m *Module) _on_admission_alarm(v0 int32, v1 int64) {
+func (m *Module) _on_throttle_alarm(v0 int32, v1 int64) {
 	var v2, v3, v4, v5 int32
 	var v6 int64
 	t0 := m.___stack_pointer
@@ -54277,7 +54027,7 @@ l3:
 		if v0 == 0 {
 			goto l0
 		}
-		m._rlk_admission_leave(v0)
+		m._rlk_throttle_leave(v0)
 		mem = m.memory
 		m._try_now(v2+i32(8), v0)
 		mem = m.memory
@@ -54308,20 +54058,20 @@ l3:
 		if v0 == v4 {
 			goto l0
 		}
-		t8 := m._rlk_admission_is_full(v3)
+		t8 := m._rlk_throttle_is_full(v3)
 		mem = m.memory
 		if t8 == 0 {
 			goto l3
 		}
 	}
 l0:
-	m._rlk_admission_rearm(v3, v1)
+	m._rlk_throttle_rearm(v3, v1)
 	m.___stack_pointer = v2 + i32(32)
 }
 func (m *Module) _rlk_lock_set_alarm(v0 int32) {
 	store32(m.memory, uint32(v0+i32(68)), uint32(i32(65)))
 }
-func (m *Module) fn542(v0 int32, v1 int64) {
+func (m *Module) fn538(v0 int32, v1 int64) {
 	var v2, v3 int32
 	var v4 int64
 	var v5 int32
@@ -54359,7 +54109,7 @@ func (m *Module) fn542(v0 int32, v1 int64) {
 				l7:
 					if uint64(v4) > uint64(v1) {
 						if v0 == i32(4) {
-							t16 := m._rlk_admission_wait(v3)
+							t16 := m._rlk_throttle_wait(v3)
 							mem = m.memory
 							if t16 != 0 {
 								goto l13
@@ -54461,7 +54211,7 @@ func (m *Module) fn542(v0 int32, v1 int64) {
 				l11:
 					v5 = v0
 				l12:
-					m._acquire_is_over(v3, v5, v1)
+					m._finish_acquire(v3, v5, v1)
 					mem = m.memory
 					goto l13
 				case 5, 6:
@@ -54625,7 +54375,7 @@ func (m *Module) _new_attempt_with_token(v0 int32) int32 {
 				t20 := int32(load32(mem, uint64(uint32(v0))+224))
 				t21 := int32(load32(mem, uint64(uint32(t20))+96))
 				t22 := int32(load32(mem, uint64(uint32(v0))+84))
-				m._rlk_told_ttl_write(t21, t22)
+				m._rlk_token_ttl_write(t21, t22)
 				mem = m.memory
 			}
 		l1:
@@ -54658,7 +54408,7 @@ func (m *Module) _rlk_survey_start(v0, v1, v2 int32) {
 	mem := m.memory
 	store32(mem, uint64(uint32(v0))+16, uint32(v2))
 	store32(mem, uint64(uint32(v0))+12, uint32(v1))
-	store32(mem, uint32(v0), uint32(i32(77680)))
+	store32(mem, uint32(v0), uint32(i32(77872)))
 	store32(mem, uint32(v0+i32(52)), uint32(i32(66)))
 	t0 := int32(load32(mem, uint64(uint32(v1))+64))
 	t1 := v0
@@ -54707,7 +54457,7 @@ l0:
 	}
 	m._rlk_timer_set(t15, t16, p17)
 }
-func (m *Module) fn545(v0 int32, v1 int64) {
+func (m *Module) fn541(v0 int32, v1 int64) {
 	var v2, v3 int32
 	var v4 int64
 	var v5, v6, v7, v8, v9 int32
@@ -54945,7 +54695,7 @@ func (m *Module) _rlk_surveys_close(v0 int32) {
 		}
 	}
 }
-func (m *Module) fn548(v0, v1, v2 int32) {
+func (m *Module) fn544(v0, v1, v2 int32) {
 	mem := m.memory
 	{
 		t0 := int32(mem[uint64(uint32(v1))+20])
@@ -54965,7 +54715,7 @@ l0:
 	t5 := int32(load16(mem, uint64(uint32(v0))+90))
 	store16(mem, uint64(uint32(v2))+58, uint16(t5))
 }
-func (m *Module) fn549(v0, v1, v2, v3 int32) {
+func (m *Module) fn545(v0, v1, v2, v3 int32) {
 	var v4, v5, v6, v7, v8 int32
 	var v9 int64
 	var v10, v11, v12, v13 int32
@@ -55044,7 +54794,7 @@ func (m *Module) fn549(v0, v1, v2, v3 int32) {
 					v6 = i32(9)
 				l4:
 					{
-						t21 := m._memcmp(v13+v6+i32(-9), i32(77688), i32(9))
+						t21 := m._memcmp(v13+v6+i32(-9), i32(77880), i32(9))
 						mem = m.memory
 						v7 = t21
 						var p22 int32
@@ -55510,7 +55260,7 @@ func (m *Module) _rlk_switch_note(v0, v1 int32, v2, v3 int64) {
 			}
 			t69 := int32(load32(mem, uint64(uint32(v0))+4))
 			store32(mem, uint32(v4), uint32(t69+i32(1)))
-			m._rlk_trace(v9, i32(51936), v4)
+			m._rlk_trace(v9, i32(52026), v4)
 			mem = m.memory
 			store64(mem, uint32(v0+i32(1528)), uint64(v3))
 			t70 := int64(load64(mem, uint64(uint32(v1))+16))
@@ -55678,13 +55428,708 @@ l0:
 	t2 := int32(load32(mem, uint32(v0)))
 	m._apply(t2, v2)
 }
-func (m *Module) _rlk_taken_init(v0, v1, v2 int32) {
+func (m *Module) _rlk_throttle_is_full(v0 int32) int32 {
+	var v1, v2, v3, v4, v5, v6, v7, v8 int32
+	var v9 int64
+	t0 := m.___stack_pointer
+	v1 = t0 - i32(16)
+	m.___stack_pointer = v1
+	mem := m.memory
+	{
+		{
+			t1 := int32(load32(mem, uint64(uint32(v0))+64))
+			v2 = t1
+			if v2 != 0 {
+				goto l0
+			}
+			v3 = i32(0)
+			goto l1
+		}
+	l0:
+		v4 = v2 & i32(1)
+		t2 := int32(load32(mem, uint32(v0+i32(48))))
+		v5 = t2
+		t3 := int32(load32(mem, uint64(uint32(v0))+60))
+		v6 = t3
+		if v2 != i32(1) {
+			goto l2
+		}
+		v2 = i32(0)
+		v7 = i32(0)
+		goto l3
+	l2:
+		v3 = v6 + i32(1856)
+		v8 = v2 & i32(-2)
+		v2 = i32(0)
+		v7 = i32(0)
+	l6:
+		{
+			{
+				t4 := int32(load32(mem, uint32(v3+i32(-1760))))
+				if uint32(t4) < uint32(v5) {
+					goto l4
+				}
+				t5 := int32(mem[uint32(v3+i32(-1843))])
+				if t5 != 0 {
+					goto l4
+				}
+				v7 = i32_shl(i32(1), v2) | v7
+			}
+		l4:
+			{
+				t6 := int32(load32(mem, uint32(v3)))
+				if uint32(t6) < uint32(v5) {
+					goto l5
+				}
+				t7 := int32(mem[uint32(v3+i32(-83))])
+				if t7 != 0 {
+					goto l5
+				}
+				v7 = i32_shl(i32(1), v2+i32(1)) | v7
+			}
+		l5:
+			v3 = v3 + i32(3520)
+			t8 := v8
+			v2 = v2 + i32(2)
+			if t8 != v2 {
+				goto l6
+			}
+		}
+	l3:
+		{
+			if v4 == 0 {
+				goto l7
+			}
+			v3 = v6 + v2*i32(1760)
+			t9 := int32(load32(mem, uint64(uint32(v3))+96))
+			if uint32(t9) < uint32(v5) {
+				goto l7
+			}
+			t10 := int32(mem[uint64(uint32(v3))+13])
+			if t10 != 0 {
+				goto l7
+			}
+			v7 = i32_shl(i32(1), v2) | v7
+		}
+	l7:
+		v3 = i32(0)
+		if v7 == 0 {
+			goto l1
+		}
+		t11 := int32(load32(mem, uint64(uint32(v0))+4))
+		t12 := int32(load32(mem, uint32(v0)))
+		t13 := int32(load32(mem, uint32(t12)))
+		t14 := m.t0[uint(t13)].(func(int32) int64)(t11)
+		mem = m.memory
+		t15 := v1
+		t16 := v0
+		v9 = t14
+		m._rlk_early_needed(t15, t16, v9)
+		mem = m.memory
+		t17 := int32(mem[uint32(v1+i32(9))])
+		v4 = t17
+		t18 := int32(load32(mem, uint64(uint32(v1))+4))
+		v8 = t18
+		t19 := int32(mem[uint64(uint32(v1))+8])
+		v2 = t19
+		v3 = i32(1)
+		t20 := int32(load32(mem, uint32(v1)))
+		t21 := m._rlk_nodes_voters(v0, v9)
+		v7 = t21 & (v7 ^ i32(-1))
+		v5 = t20 & v7
+		v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
+		v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
+		if uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) < uint32(v2) {
+			goto l1
+		}
+		v3 = i32(0)
+		if v8 == 0 {
+			goto l1
+		}
+		v3 = v7 & v8
+		v3 = v3 - int32(uint32(v3)>>1)&i32(0x55555555)
+		v3 = int32(uint32(v3)>>2)&i32(0x33333333) + v3&i32(0x33333333)
+		var p22 int32
+		if uint32(int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24)) < uint32(v4) {
+			p22 = 1
+		}
+		v3 = p22
+	}
+l1:
+	m.___stack_pointer = v1 + i32(16)
+	return v3
+}
+func (m *Module) _rlk_throttle_leave(v0 int32) {
+	var v1, v2 int32
+	mem := m.memory
+	{
+		t0 := int32(mem[uint32(v0+i32(166))])
+		if t0 == 0 {
+			return
+		}
+		t1 := int32(load32(mem, uint64(uint32(v0))+216))
+		v1 = t1
+		mem[uint64(uint32(v0))+166] = byte(i32(0))
+		t2 := int32(load32(mem, uint64(uint32(v0))+28))
+		v2 = t2
+		p3 := v1 + i32(340)
+		if v2 != 0 {
+			p3 = v2 + i32(32)
+		}
+		t4 := int32(load32(mem, uint64(uint32(v0))+32))
+		store32(mem, uint32(p3), uint32(t4))
+		t5 := int32(load32(mem, uint64(uint32(v0))+32))
+		v2 = t5
+		p6 := v1 + i32(344)
+		if v2 != 0 {
+			p6 = v2 + i32(28)
+		}
+		t7 := int32(load32(mem, uint64(uint32(v0))+28))
+		store32(mem, uint32(p6), uint32(t7))
+		store64(mem, uint64(uint32(v0))+28, uint64(i64(0)))
+		t8 := int32(load32(mem, uint64(uint32(v1))+340))
+		if t8 != 0 {
+			return
+		}
+		m._rlk_timer_stop(v1+i32(96), v1+i32(352))
+	}
+}
+func (m *Module) _rlk_throttle_rearm(v0 int32, v1 int64) {
+	mem := m.memory
+	{
+		t0 := int32(load32(mem, uint64(uint32(v0))+340))
+		if t0 == 0 {
+			return
+		}
+		t1 := int32(mem[uint32(v0+i32(376))])
+		if t1 != 0 {
+			return
+		}
+		t3 := v0 + i32(96)
+		t4 := v0 + i32(352)
+		p2 := v1 + i64(1000)
+		if uint64(v1) > uint64(i64(-1001)) {
+			p2 = i64(-1)
+		}
+		m._rlk_timer_set(t3, t4, p2)
+	}
+}
+func (m *Module) _rlk_throttle_wait(v0 int32) int32 {
+	var v1, v2, v3 int32
+	var v4 int64
+	mem := m.memory
+	{
+		t0 := int32(mem[uint32(v0+i32(166))])
+		if t0 != 0 {
+			goto l0
+		}
+		{
+			t1 := int32(load32(mem, uint64(uint32(v0))+216))
+			v1 = t1
+			t2 := int32(load32(mem, uint64(uint32(v1))+340))
+			if t2 != 0 {
+				goto l1
+			}
+			v2 = i32(0)
+			t3 := m._rlk_throttle_is_full(v1)
+			mem = m.memory
+			if t3 == 0 {
+				goto l2
+			}
+		}
+	l1:
+		mem[uint64(uint32(v0))+166] = byte(i32(1))
+		t4 := v0
+		v3 = v1 + i32(344)
+		t5 := int32(load32(mem, uint32(v3)))
+		v2 = t5
+		store32(mem, uint64(uint32(t4))+28, uint32(v2))
+		p6 := v1 + i32(340)
+		if v2 != 0 {
+			p6 = v2 + i32(32)
+		}
+		store32(mem, uint32(p6), uint32(v0))
+		store32(mem, uint32(v3), uint32(v0))
+		t7 := int32(load32(mem, uint64(uint32(v1))+4))
+		t8 := int32(load32(mem, uint32(v1)))
+		t9 := int32(load32(mem, uint32(t8)))
+		t10 := m.t0[uint(t9)].(func(int32) int64)(t7)
+		mem = m.memory
+		v4 = t10
+		t11 := int32(load32(mem, uint64(uint32(v1))+340))
+		if t11 == 0 {
+			goto l0
+		}
+		t12 := int32(mem[uint32(v1+i32(376))])
+		if t12 != 0 {
+			goto l0
+		}
+		t14 := v1 + i32(96)
+		t15 := v1 + i32(352)
+		p13 := v4 + i64(1000)
+		if uint64(v4) > uint64(i64(-1001)) {
+			p13 = i64(-1)
+		}
+		m._rlk_timer_set(t14, t15, p13)
+	}
+l0:
+	m._rlk_lock_wake_at(v0, i64(-1))
+	v2 = i32(1)
+l2:
+	return v2
+}
+func (m *Module) _rlk_timer_stop(v0, v1 int32) {
+	var v2, v3, v4, v5, v6, v7 int32
+	mem := m.memory
+	{
+		t0 := int32(mem[uint64(uint32(v1))+24])
+		if t0 == 0 {
+			return
+		}
+		mem[uint64(uint32(v1))+24] = byte(i32(0))
+		v2 = i32(0)
+		{
+			t1 := int32(load32(mem, uint32(v1)))
+			v3 = t1
+			if v3 == 0 {
+				goto l1
+			}
+			v4 = i32(0)
+		l5:
+			{
+				{
+					t2 := int32(load32(mem, uint64(uint32(v3))+4))
+					v5 = t2
+					if v5 != 0 {
+						goto l2
+					}
+					store32(mem, uint64(uint32(v3))+4, uint32(v4))
+					store32(mem, uint64(uint32(v3))+8, uint32(i32(0)))
+					v5 = v3
+					goto l3
+				}
+			l2:
+				t3 := int32(load32(mem, uint64(uint32(v5))+4))
+				v6 = t3
+				store64(mem, uint64(uint32(v3))+4, uint64(i64(0)))
+				store64(mem, uint64(uint32(v5))+4, uint64(i64(0)))
+				t4 := int64(load64(mem, uint64(uint32(v5))+16))
+				t5 := int64(load64(mem, uint64(uint32(v3))+16))
+				t6 := v3
+				t7 := v5
+				var p8 int32
+				if uint64(t4) < uint64(t5) {
+					p8 = 1
+				}
+				v7 = p8
+				p9 := t7
+				if v7 != 0 {
+					p9 = t6
+				}
+				v2 = p9
+				t11 := v2
+				p10 := v3
+				if v7 != 0 {
+					p10 = v5
+				}
+				v5 = p10
+				t12 := int32(load32(mem, uint32(v5)))
+				v3 = t12
+				store32(mem, uint64(uint32(t11))+4, uint32(v3))
+				if v3 == 0 {
+					goto l4
+				}
+				store32(mem, uint64(uint32(v3))+8, uint32(v2))
+			l4:
+				store32(mem, uint64(uint32(v2))+8, uint32(v5))
+				store32(mem, uint32(v5), uint32(v2))
+				store32(mem, uint64(uint32(v5))+4, uint32(v4))
+				store32(mem, uint64(uint32(v5))+8, uint32(i32(0)))
+				v3 = v6
+				v4 = v5
+				if v6 != 0 {
+					goto l5
+				}
+			}
+		l3:
+			v2 = i32(0)
+		l9:
+			{
+				t13 := int32(load32(mem, uint64(uint32(v5))+4))
+				v3 = t13
+				store32(mem, uint64(uint32(v5))+4, uint32(i32(0)))
+				{
+					if v2 != 0 {
+						goto l6
+					}
+					v2 = v5
+					goto l7
+				l6:
+					t14 := int64(load64(mem, uint64(uint32(v5))+16))
+					t15 := int64(load64(mem, uint64(uint32(v2))+16))
+					t16 := v2
+					t17 := v5
+					var p18 int32
+					if uint64(t14) < uint64(t15) {
+						p18 = 1
+					}
+					v4 = p18
+					p19 := t17
+					if v4 != 0 {
+						p19 = t16
+					}
+					v6 = p19
+					t21 := v6
+					p20 := v2
+					if v4 != 0 {
+						p20 = v5
+					}
+					v2 = p20
+					t22 := int32(load32(mem, uint32(v2)))
+					v5 = t22
+					store32(mem, uint64(uint32(t21))+4, uint32(v5))
+					if v5 == 0 {
+						goto l8
+					}
+					store32(mem, uint64(uint32(v5))+8, uint32(v6))
+				l8:
+					store32(mem, uint64(uint32(v6))+8, uint32(v2))
+					store32(mem, uint64(uint32(v2))+4, uint32(i32(0)))
+					store32(mem, uint32(v2), uint32(v6))
+					store32(mem, uint64(uint32(v2))+8, uint32(i32(0)))
+				}
+			l7:
+				v5 = v3
+				if v3 != 0 {
+					goto l9
+				}
+			}
+		}
+	l1:
+		store32(mem, uint32(v1), uint32(i32(0)))
+		{
+			t23 := int32(load32(mem, uint32(v0)))
+			v3 = t23
+			if v3 == v1 {
+				goto l10
+			}
+			t24 := int32(load32(mem, uint64(uint32(v1))+4))
+			v5 = t24
+			{
+				{
+					t25 := int32(load32(mem, uint64(uint32(v1))+8))
+					v6 = t25
+					t26 := int32(load32(mem, uint32(v6)))
+					if t26 != v1 {
+						goto l11
+					}
+					store32(mem, uint32(v6), uint32(v5))
+					goto l12
+				}
+			l11:
+				store32(mem, uint64(uint32(v6))+4, uint32(v5))
+				t27 := int32(load32(mem, uint64(uint32(v1))+4))
+				v5 = t27
+			}
+		l12:
+			if v5 == 0 {
+				goto l13
+			}
+			store32(mem, uint64(uint32(v5))+8, uint32(v6))
+		l13:
+			if v3 == 0 {
+				goto l10
+			}
+			if v2 != 0 {
+				goto l14
+			}
+			v2 = v3
+			goto l10
+		l14:
+			t28 := int64(load64(mem, uint64(uint32(v2))+16))
+			t29 := int64(load64(mem, uint64(uint32(v3))+16))
+			t30 := v3
+			t31 := v2
+			var p32 int32
+			if uint64(t28) < uint64(t29) {
+				p32 = 1
+			}
+			v6 = p32
+			p33 := t31
+			if v6 != 0 {
+				p33 = t30
+			}
+			v5 = p33
+			t35 := v5
+			p34 := v3
+			if v6 != 0 {
+				p34 = v2
+			}
+			v2 = p34
+			t36 := int32(load32(mem, uint32(v2)))
+			v3 = t36
+			store32(mem, uint64(uint32(t35))+4, uint32(v3))
+			if v3 == 0 {
+				goto l15
+			}
+			store32(mem, uint64(uint32(v3))+8, uint32(v5))
+		l15:
+			store32(mem, uint64(uint32(v5))+8, uint32(v2))
+			store32(mem, uint64(uint32(v2))+4, uint32(i32(0)))
+			store32(mem, uint32(v2), uint32(v5))
+			store32(mem, uint64(uint32(v2))+8, uint32(i32(0)))
+		}
+	l10:
+		store32(mem, uint32(v0), uint32(v2))
+		store64(mem, uint64(uint32(v1))+4, uint64(i64(0)))
+	}
+}
+func (m *Module) _rlk_timer_set(v0, v1 int32, v2 int64) {
+	var v3, v4, v5 int32
+	mem := m.memory
+	{
+		{
+			t0 := int32(mem[uint64(uint32(v1))+24])
+			if t0 == 0 {
+				goto l0
+			}
+			t1 := int64(load64(mem, uint64(uint32(v1))+16))
+			if t1 == v2 {
+				return
+			}
+		}
+	l0:
+		m._rlk_timer_stop(v0, v1)
+		mem = m.memory
+		t2 := v1
+		var p3 int32
+		if v2 != i64(-1) {
+			p3 = 1
+		}
+		mem[uint64(uint32(t2))+24] = byte(p3)
+		store64(mem, uint64(uint32(v1))+16, uint64(v2))
+		if v2 == i64(-1) {
+			return
+		}
+		{
+			t4 := int32(load32(mem, uint32(v0)))
+			v3 = t4
+			if v3 == 0 {
+				goto l2
+			}
+			t5 := int64(load64(mem, uint64(uint32(v3))+16))
+			t6 := v3
+			t7 := v1
+			var p8 int32
+			if uint64(t5) > uint64(v2) {
+				p8 = 1
+			}
+			v4 = p8
+			p9 := t7
+			if v4 != 0 {
+				p9 = t6
+			}
+			v5 = p9
+			t11 := v5
+			p10 := v3
+			if v4 != 0 {
+				p10 = v1
+			}
+			v1 = p10
+			t12 := int32(load32(mem, uint32(v1)))
+			v3 = t12
+			store32(mem, uint64(uint32(t11))+4, uint32(v3))
+			if v3 == 0 {
+				goto l3
+			}
+			store32(mem, uint64(uint32(v3))+8, uint32(v5))
+		l3:
+			store32(mem, uint64(uint32(v5))+8, uint32(v1))
+			store32(mem, uint64(uint32(v1))+4, uint32(i32(0)))
+			store32(mem, uint32(v1), uint32(v5))
+			store32(mem, uint64(uint32(v1))+8, uint32(i32(0)))
+		}
+	l2:
+		store32(mem, uint32(v0), uint32(v1))
+	}
+}
+func (m *Module) _rlk_timers_next_us(v0 int32) int64 {
+	mem := m.memory
+	{
+		t0 := int32(load32(mem, uint32(v0)))
+		v0 = t0
+		if v0 != 0 {
+			t1 := int64(load64(mem, uint64(uint32(v0))+16))
+			return t1
+		}
+		return i64(-1)
+	}
+}
+func (m *Module) _rlk_timers_run(v0 int32, v1 int64) {
+	var v2 int32
+	mem := m.memory
+l1:
+	{
+		t0 := int32(load32(mem, uint32(v0)))
+		v2 = t0
+		if v2 == 0 {
+			return
+		}
+		t1 := int64(load64(mem, uint64(uint32(v2))+16))
+		if uint64(t1) > uint64(v1) {
+			return
+		}
+		m._rlk_timer_stop(v0, v2)
+		mem = m.memory
+		t2 := int32(load32(mem, uint64(uint32(v2))+28))
+		m.t0[uint(t2)].(func(int32, int64))(v2, v1)
+		mem = m.memory
+		goto l1
+	}
+}
+func (m *Module) _rlk_token_ttl_write(v0, v1 int32) {
+	var v2, v3, v4 int32
+	v2 = i32(0)
+	if uint32(v1) >= uint32(i32(1000)) {
+		goto l0
+	}
+	v3 = v1
+	goto l1
+l0:
+	v2 = i32(0)
+l2:
+	{
+		v2 = v2 + i32(1)
+		var p0 int32
+		if uint32(v1) > uint32(i32(9999)) {
+			p0 = 1
+		}
+		v4 = p0
+		t1 := int32(uint32(v1) / uint32(i32(10)))
+		v3 = t1
+		v1 = v3
+		if v4 != 0 {
+			goto l2
+		}
+	}
+l1:
+	mem := m.memory
+	store32(mem, uint64(uint32(v0))+24, uint32(i32(1936487540)))
+	t2 := int32(mem[uint32(v2+i32(27227))])
+	mem[uint64(uint32(v0))+28] = byte(t2)
+	t3 := int32(mem[uint32(v3&i32(15)+i32(27227))])
+	mem[uint64(uint32(v0))+31] = byte(t3)
+	t4 := int32(mem[uint32(int32(uint32(v3)>>4)&i32(15)+i32(27227))])
+	mem[uint64(uint32(v0))+30] = byte(t4)
+	t5 := int32(mem[uint32(int32(uint32(v3)>>8)&i32(15)+i32(27227))])
+	mem[uint64(uint32(v0))+29] = byte(t5)
+}
+func (m *Module) _rlk_token_ttl_read(v0, v1 int32) int32 {
+	var v2, v3, v4 int32
+	var v5 int64
+	v2 = i32(0)
+	mem := m.memory
+	{
+		if v1 != i32(32) {
+			goto l0
+		}
+		t0 := int32(load32(mem, uint64(uint32(v0))+24))
+		if t0 != i32(1936487540) {
+			goto l0
+		}
+		t1 := int32(int8(mem[uint64(uint32(v0))+28]))
+		t2 := m._memchr(i32(27227), t1, i32(16))
+		mem = m.memory
+		v1 = t2
+		if v1 == 0 {
+			goto l0
+		}
+		t3 := int32(int8(mem[uint64(uint32(v0))+29]))
+		t4 := m._memchr(i32(27227), t3, i32(16))
+		mem = m.memory
+		v3 = t4
+		if v3 == 0 {
+			goto l0
+		}
+		t5 := int32(int8(mem[uint64(uint32(v0))+30]))
+		t6 := m._memchr(i32(27227), t5, i32(16))
+		mem = m.memory
+		v4 = t6
+		if v4 == 0 {
+			goto l0
+		}
+		t7 := int32(int8(mem[uint64(uint32(v0))+31]))
+		t8 := m._memchr(i32(27227), t7, i32(16))
+		v0 = t8
+		if v0 == 0 {
+			goto l0
+		}
+		v5 = int64(uint32((v4-i32(27227))<<4 | (v3-i32(27227))<<8 | (v0 - i32(27227))))
+		v0 = v1 - i32(27227)
+		if v0 == 0 {
+			goto l1
+		}
+		v2 = v0 & i32(7)
+		if uint32(v1+(i32(27227)^i32(-1))) < uint32(i32(7)) {
+			goto l2
+		}
+		v1 = v0 & i32(-8)
+	l3:
+		v5 = v5 * i64(100000000)
+		v1 = v1 + i32(-8)
+		if v1 != 0 {
+			goto l3
+		}
+	l2:
+		if v2 == 0 {
+			goto l1
+		}
+	l4:
+		v5 = v5 * i64(10)
+		v2 = v2 + i32(-1)
+		if v2 != 0 {
+			goto l4
+		}
+	l1:
+		p9 := i64(0x100000000)
+		if uint64(v5) < uint64(i64(0x100000000)) {
+			p9 = v5
+		}
+		v2 = int32(p9)
+	}
+l0:
+	return v2
+}
+func (m *Module) _rlk_trace(v0, v1, v2 int32) {
+	var v3 int32
+	t0 := m.___stack_pointer
+	v3 = t0 - i32(272)
+	m.___stack_pointer = v3
+	mem := m.memory
+	{
+		t1 := int32(load32(mem, uint32(v0)))
+		t2 := int32(load32(mem, uint64(uint32(t1))+48))
+		if t2 == 0 {
+			goto l0
+		}
+		store32(mem, uint64(uint32(v3))+12, uint32(v2))
+		_ = m._vsnprintf(v3+i32(16), i32(256), v1, v2)
+		mem = m.memory
+		t4 := int32(load32(mem, uint64(uint32(v0))+4))
+		t5 := int32(load32(mem, uint32(v0)))
+		t6 := int32(load32(mem, uint64(uint32(t5))+48))
+		m.t0[uint(t6)].(func(int32, int32))(t4, v3+i32(16))
+	}
+l0:
+	m.___stack_pointer = v3 + i32(272)
+}
+func (m *Module) _rlk_unless_held_init(v0, v1, v2 int32) {
 	mem := m.memory
 	store32(mem, uint64(uint32(v0))+36, uint32(v2))
 	store32(mem, uint64(uint32(v0))+32, uint32(v1))
 	store32(mem, uint64(uint32(v0))+28, uint32(i32(69)))
 }
-func (m *Module) fn554(v0 int32, v1 int64) {
+func (m *Module) fn561(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10, v11 int32
 	var v12 int64
 	mem := m.memory
@@ -55971,7 +56416,7 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 							if t14 != i32(14) {
 								goto l5
 							}
-							t15 := m._memcmp(v1, i32(50483), i32(14))
+							t15 := m._memcmp(v1, i32(50614), i32(14))
 							mem = m.memory
 							if t15 == 0 {
 								goto l4
@@ -56133,7 +56578,7 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 						if t46 != i32(14) {
 							goto l16
 						}
-						t47 := m._memcmp(v1, i32(50483), i32(14))
+						t47 := m._memcmp(v1, i32(50614), i32(14))
 						mem = m.memory
 						if t47 == 0 {
 							goto l15
@@ -56243,7 +56688,7 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 			t71 := int32(load32(mem, uint64(uint32(v3))+56))
 			t72 := int32(load32(mem, uint64(uint32(v2))+16))
 			store32(mem, uint64(uint32(v3))+56, uint32(t71|t72))
-			t73 := m._rlk_holder_witnesses(v10)
+			t73 := m._rlk_holder_intact_nodes(v10)
 			mem = m.memory
 			v17 = t73
 			v7 = i32(0)
@@ -56312,7 +56757,7 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 			v18 = p86
 			t87 := int32(load32(mem, uint64(uint32(v2))+36))
 			v14 = t87
-			t88 := m._rlk_holder_witnesses(v10)
+			t88 := m._rlk_holder_intact_nodes(v10)
 			mem = m.memory
 			v12 = t88
 			{
@@ -56726,7 +57171,7 @@ func (m *Module) _on_survey_answer(v0, v1, v2 int32) {
 			}
 			t11 := int32(load32(mem, uint64(uint32(v0))+12))
 			v2 = t11
-			t12 := m._rlk_holder_witnesses(v0)
+			t12 := m._rlk_holder_intact_nodes(v0)
 			mem = m.memory
 			v5 = t12
 			t13 := int32(load32(mem, uint64(uint32(v2))+84))
@@ -56786,7 +57231,7 @@ func (m *Module) _on_survey_answer(v0, v1, v2 int32) {
 			if t28 != i32(14) {
 				goto l4
 			}
-			t29 := m._memcmp(v4+i32(160), i32(50483), i32(14))
+			t29 := m._memcmp(v4+i32(160), i32(50614), i32(14))
 			mem = m.memory
 			if t29 == 0 {
 				return
@@ -56839,7 +57284,7 @@ func (m *Module) _on_survey_answer(v0, v1, v2 int32) {
 		m._rlk_survey_settle(v0)
 	}
 }
-func (m *Module) _rlk_taken_begin(v0 int32) {
+func (m *Module) _rlk_unless_held_begin(v0 int32) {
 	var v1, v2, v3 int32
 	var v4, v5, v6, v7 int64
 	mem := m.memory
@@ -56923,7 +57368,7 @@ l1:
 	}
 	m._rlk_timer_set(t16, t17, p25)
 }
-func (m *Module) _rlk_taken_end(v0 int32) {
+func (m *Module) _rlk_unless_held_end(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+32))
@@ -57122,451 +57567,6 @@ func (m *Module) _is_quorum(v0, v1, v2 int32) int32 {
 l1:
 	return v3
 }
-func (m *Module) _rlk_timer_stop(v0, v1 int32) {
-	var v2, v3, v4, v5, v6, v7 int32
-	mem := m.memory
-	{
-		t0 := int32(mem[uint64(uint32(v1))+24])
-		if t0 == 0 {
-			return
-		}
-		mem[uint64(uint32(v1))+24] = byte(i32(0))
-		v2 = i32(0)
-		{
-			t1 := int32(load32(mem, uint32(v1)))
-			v3 = t1
-			if v3 == 0 {
-				goto l1
-			}
-			v4 = i32(0)
-		l5:
-			{
-				{
-					t2 := int32(load32(mem, uint64(uint32(v3))+4))
-					v5 = t2
-					if v5 != 0 {
-						goto l2
-					}
-					store32(mem, uint64(uint32(v3))+4, uint32(v4))
-					store32(mem, uint64(uint32(v3))+8, uint32(i32(0)))
-					v5 = v3
-					goto l3
-				}
-			l2:
-				t3 := int32(load32(mem, uint64(uint32(v5))+4))
-				v6 = t3
-				store64(mem, uint64(uint32(v3))+4, uint64(i64(0)))
-				store64(mem, uint64(uint32(v5))+4, uint64(i64(0)))
-				t4 := int64(load64(mem, uint64(uint32(v5))+16))
-				t5 := int64(load64(mem, uint64(uint32(v3))+16))
-				t6 := v3
-				t7 := v5
-				var p8 int32
-				if uint64(t4) < uint64(t5) {
-					p8 = 1
-				}
-				v7 = p8
-				p9 := t7
-				if v7 != 0 {
-					p9 = t6
-				}
-				v2 = p9
-				t11 := v2
-				p10 := v3
-				if v7 != 0 {
-					p10 = v5
-				}
-				v5 = p10
-				t12 := int32(load32(mem, uint32(v5)))
-				v3 = t12
-				store32(mem, uint64(uint32(t11))+4, uint32(v3))
-				if v3 == 0 {
-					goto l4
-				}
-				store32(mem, uint64(uint32(v3))+8, uint32(v2))
-			l4:
-				store32(mem, uint64(uint32(v2))+8, uint32(v5))
-				store32(mem, uint32(v5), uint32(v2))
-				store32(mem, uint64(uint32(v5))+4, uint32(v4))
-				store32(mem, uint64(uint32(v5))+8, uint32(i32(0)))
-				v3 = v6
-				v4 = v5
-				if v6 != 0 {
-					goto l5
-				}
-			}
-		l3:
-			v2 = i32(0)
-		l9:
-			{
-				t13 := int32(load32(mem, uint64(uint32(v5))+4))
-				v3 = t13
-				store32(mem, uint64(uint32(v5))+4, uint32(i32(0)))
-				{
-					if v2 != 0 {
-						goto l6
-					}
-					v2 = v5
-					goto l7
-				l6:
-					t14 := int64(load64(mem, uint64(uint32(v5))+16))
-					t15 := int64(load64(mem, uint64(uint32(v2))+16))
-					t16 := v2
-					t17 := v5
-					var p18 int32
-					if uint64(t14) < uint64(t15) {
-						p18 = 1
-					}
-					v4 = p18
-					p19 := t17
-					if v4 != 0 {
-						p19 = t16
-					}
-					v6 = p19
-					t21 := v6
-					p20 := v2
-					if v4 != 0 {
-						p20 = v5
-					}
-					v2 = p20
-					t22 := int32(load32(mem, uint32(v2)))
-					v5 = t22
-					store32(mem, uint64(uint32(t21))+4, uint32(v5))
-					if v5 == 0 {
-						goto l8
-					}
-					store32(mem, uint64(uint32(v5))+8, uint32(v6))
-				l8:
-					store32(mem, uint64(uint32(v6))+8, uint32(v2))
-					store32(mem, uint64(uint32(v2))+4, uint32(i32(0)))
-					store32(mem, uint32(v2), uint32(v6))
-					store32(mem, uint64(uint32(v2))+8, uint32(i32(0)))
-				}
-			l7:
-				v5 = v3
-				if v3 != 0 {
-					goto l9
-				}
-			}
-		}
-	l1:
-		store32(mem, uint32(v1), uint32(i32(0)))
-		{
-			t23 := int32(load32(mem, uint32(v0)))
-			v3 = t23
-			if v3 == v1 {
-				goto l10
-			}
-			t24 := int32(load32(mem, uint64(uint32(v1))+4))
-			v5 = t24
-			{
-				{
-					t25 := int32(load32(mem, uint64(uint32(v1))+8))
-					v6 = t25
-					t26 := int32(load32(mem, uint32(v6)))
-					if t26 != v1 {
-						goto l11
-					}
-					store32(mem, uint32(v6), uint32(v5))
-					goto l12
-				}
-			l11:
-				store32(mem, uint64(uint32(v6))+4, uint32(v5))
-				t27 := int32(load32(mem, uint64(uint32(v1))+4))
-				v5 = t27
-			}
-		l12:
-			if v5 == 0 {
-				goto l13
-			}
-			store32(mem, uint64(uint32(v5))+8, uint32(v6))
-		l13:
-			if v3 == 0 {
-				goto l10
-			}
-			if v2 != 0 {
-				goto l14
-			}
-			v2 = v3
-			goto l10
-		l14:
-			t28 := int64(load64(mem, uint64(uint32(v2))+16))
-			t29 := int64(load64(mem, uint64(uint32(v3))+16))
-			t30 := v3
-			t31 := v2
-			var p32 int32
-			if uint64(t28) < uint64(t29) {
-				p32 = 1
-			}
-			v6 = p32
-			p33 := t31
-			if v6 != 0 {
-				p33 = t30
-			}
-			v5 = p33
-			t35 := v5
-			p34 := v3
-			if v6 != 0 {
-				p34 = v2
-			}
-			v2 = p34
-			t36 := int32(load32(mem, uint32(v2)))
-			v3 = t36
-			store32(mem, uint64(uint32(t35))+4, uint32(v3))
-			if v3 == 0 {
-				goto l15
-			}
-			store32(mem, uint64(uint32(v3))+8, uint32(v5))
-		l15:
-			store32(mem, uint64(uint32(v5))+8, uint32(v2))
-			store32(mem, uint64(uint32(v2))+4, uint32(i32(0)))
-			store32(mem, uint32(v2), uint32(v5))
-			store32(mem, uint64(uint32(v2))+8, uint32(i32(0)))
-		}
-	l10:
-		store32(mem, uint32(v0), uint32(v2))
-		store64(mem, uint64(uint32(v1))+4, uint64(i64(0)))
-	}
-}
-func (m *Module) _rlk_timer_set(v0, v1 int32, v2 int64) {
-	var v3, v4, v5 int32
-	mem := m.memory
-	{
-		{
-			t0 := int32(mem[uint64(uint32(v1))+24])
-			if t0 == 0 {
-				goto l0
-			}
-			t1 := int64(load64(mem, uint64(uint32(v1))+16))
-			if t1 == v2 {
-				return
-			}
-		}
-	l0:
-		m._rlk_timer_stop(v0, v1)
-		mem = m.memory
-		t2 := v1
-		var p3 int32
-		if v2 != i64(-1) {
-			p3 = 1
-		}
-		mem[uint64(uint32(t2))+24] = byte(p3)
-		store64(mem, uint64(uint32(v1))+16, uint64(v2))
-		if v2 == i64(-1) {
-			return
-		}
-		{
-			t4 := int32(load32(mem, uint32(v0)))
-			v3 = t4
-			if v3 == 0 {
-				goto l2
-			}
-			t5 := int64(load64(mem, uint64(uint32(v3))+16))
-			t6 := v3
-			t7 := v1
-			var p8 int32
-			if uint64(t5) > uint64(v2) {
-				p8 = 1
-			}
-			v4 = p8
-			p9 := t7
-			if v4 != 0 {
-				p9 = t6
-			}
-			v5 = p9
-			t11 := v5
-			p10 := v3
-			if v4 != 0 {
-				p10 = v1
-			}
-			v1 = p10
-			t12 := int32(load32(mem, uint32(v1)))
-			v3 = t12
-			store32(mem, uint64(uint32(t11))+4, uint32(v3))
-			if v3 == 0 {
-				goto l3
-			}
-			store32(mem, uint64(uint32(v3))+8, uint32(v5))
-		l3:
-			store32(mem, uint64(uint32(v5))+8, uint32(v1))
-			store32(mem, uint64(uint32(v1))+4, uint32(i32(0)))
-			store32(mem, uint32(v1), uint32(v5))
-			store32(mem, uint64(uint32(v1))+8, uint32(i32(0)))
-		}
-	l2:
-		store32(mem, uint32(v0), uint32(v1))
-	}
-}
-func (m *Module) _rlk_timers_next_us(v0 int32) int64 {
-	mem := m.memory
-	{
-		t0 := int32(load32(mem, uint32(v0)))
-		v0 = t0
-		if v0 != 0 {
-			t1 := int64(load64(mem, uint64(uint32(v0))+16))
-			return t1
-		}
-		return i64(-1)
-	}
-}
-func (m *Module) _rlk_timers_run(v0 int32, v1 int64) {
-	var v2 int32
-	mem := m.memory
-l1:
-	{
-		t0 := int32(load32(mem, uint32(v0)))
-		v2 = t0
-		if v2 == 0 {
-			return
-		}
-		t1 := int64(load64(mem, uint64(uint32(v2))+16))
-		if uint64(t1) > uint64(v1) {
-			return
-		}
-		m._rlk_timer_stop(v0, v2)
-		mem = m.memory
-		t2 := int32(load32(mem, uint64(uint32(v2))+28))
-		m.t0[uint(t2)].(func(int32, int64))(v2, v1)
-		mem = m.memory
-		goto l1
-	}
-}
-func (m *Module) _rlk_told_ttl_write(v0, v1 int32) {
-	var v2, v3, v4 int32
-	v2 = i32(0)
-	if uint32(v1) >= uint32(i32(1000)) {
-		goto l0
-	}
-	v3 = v1
-	goto l1
-l0:
-	v2 = i32(0)
-l2:
-	{
-		v2 = v2 + i32(1)
-		var p0 int32
-		if uint32(v1) > uint32(i32(9999)) {
-			p0 = 1
-		}
-		v4 = p0
-		t1 := int32(uint32(v1) / uint32(i32(10)))
-		v3 = t1
-		v1 = v3
-		if v4 != 0 {
-			goto l2
-		}
-	}
-l1:
-	mem := m.memory
-	store32(mem, uint64(uint32(v0))+24, uint32(i32(1936487540)))
-	t2 := int32(mem[uint32(v2+i32(27125))])
-	mem[uint64(uint32(v0))+28] = byte(t2)
-	t3 := int32(mem[uint32(v3&i32(15)+i32(27125))])
-	mem[uint64(uint32(v0))+31] = byte(t3)
-	t4 := int32(mem[uint32(int32(uint32(v3)>>4)&i32(15)+i32(27125))])
-	mem[uint64(uint32(v0))+30] = byte(t4)
-	t5 := int32(mem[uint32(int32(uint32(v3)>>8)&i32(15)+i32(27125))])
-	mem[uint64(uint32(v0))+29] = byte(t5)
-}
-func (m *Module) _rlk_told_ttl_read(v0, v1 int32) int32 {
-	var v2, v3, v4 int32
-	var v5 int64
-	v2 = i32(0)
-	mem := m.memory
-	{
-		if v1 != i32(32) {
-			goto l0
-		}
-		t0 := int32(load32(mem, uint64(uint32(v0))+24))
-		if t0 != i32(1936487540) {
-			goto l0
-		}
-		t1 := int32(int8(mem[uint64(uint32(v0))+28]))
-		t2 := m._memchr(i32(27125), t1, i32(16))
-		mem = m.memory
-		v1 = t2
-		if v1 == 0 {
-			goto l0
-		}
-		t3 := int32(int8(mem[uint64(uint32(v0))+29]))
-		t4 := m._memchr(i32(27125), t3, i32(16))
-		mem = m.memory
-		v3 = t4
-		if v3 == 0 {
-			goto l0
-		}
-		t5 := int32(int8(mem[uint64(uint32(v0))+30]))
-		t6 := m._memchr(i32(27125), t5, i32(16))
-		mem = m.memory
-		v4 = t6
-		if v4 == 0 {
-			goto l0
-		}
-		t7 := int32(int8(mem[uint64(uint32(v0))+31]))
-		t8 := m._memchr(i32(27125), t7, i32(16))
-		v0 = t8
-		if v0 == 0 {
-			goto l0
-		}
-		v5 = int64(uint32((v4-i32(27125))<<4 | (v3-i32(27125))<<8 | (v0 - i32(27125))))
-		v0 = v1 - i32(27125)
-		if v0 == 0 {
-			goto l1
-		}
-		v2 = v0 & i32(7)
-		if uint32(v1+(i32(27125)^i32(-1))) < uint32(i32(7)) {
-			goto l2
-		}
-		v1 = v0 & i32(-8)
-	l3:
-		v5 = v5 * i64(100000000)
-		v1 = v1 + i32(-8)
-		if v1 != 0 {
-			goto l3
-		}
-	l2:
-		if v2 == 0 {
-			goto l1
-		}
-	l4:
-		v5 = v5 * i64(10)
-		v2 = v2 + i32(-1)
-		if v2 != 0 {
-			goto l4
-		}
-	l1:
-		p9 := i64(0x100000000)
-		if uint64(v5) < uint64(i64(0x100000000)) {
-			p9 = v5
-		}
-		v2 = int32(p9)
-	}
-l0:
-	return v2
-}
-func (m *Module) _rlk_trace(v0, v1, v2 int32) {
-	var v3 int32
-	t0 := m.___stack_pointer
-	v3 = t0 - i32(272)
-	m.___stack_pointer = v3
-	mem := m.memory
-	{
-		t1 := int32(load32(mem, uint32(v0)))
-		t2 := int32(load32(mem, uint64(uint32(t1))+48))
-		if t2 == 0 {
-			goto l0
-		}
-		store32(mem, uint64(uint32(v3))+12, uint32(v2))
-		_ = m._vsnprintf(v3+i32(16), i32(256), v1, v2)
-		mem = m.memory
-		t4 := int32(load32(mem, uint64(uint32(v0))+4))
-		t5 := int32(load32(mem, uint32(v0)))
-		t6 := int32(load32(mem, uint64(uint32(t5))+48))
-		m.t0[uint(t6)].(func(int32, int32))(t4, v3+i32(16))
-	}
-l0:
-	m.___stack_pointer = v3 + i32(272)
-}
 func (m *Module) _rlk_votes_clear(v0 int32) {
 	var v1, v2 int32
 	mem := m.memory
@@ -57648,7 +57648,7 @@ func (m *Module) _rlk_votes_open(v0 int32, v1 int64) {
 	{
 		t4 := int32(load32(mem, uint64(uint32(v3))+84))
 		if t4 == 0 {
-			m.___assert_fail(i32(63953), i32(42886), i32(50), i32(41108))
+			m.___assert_fail(i32(64147), i32(43036), i32(50), i32(41258))
 			panic("unreachable")
 		}
 		v5 = v3 + i32(84)
@@ -60279,7 +60279,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 				goto l1
 			}
 			t3 := int32(load32(mem, uint64(uint32(v5))+88))
-			t4 := m._rlk_error(t3, i32(-1), i32(51135), i32(0))
+			t4 := m._rlk_error(t3, i32(-1), i32(51266), i32(0))
 			mem = m.memory
 			v4 = t4
 			goto l0
@@ -60295,7 +60295,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 		l2:
 			store32(mem, uint32(v5), uint32(i32(16)))
 			t5 := int32(load32(mem, uint64(uint32(v5))+88))
-			t6 := m._rlk_error(t5, i32(-1), i32(51403), v5)
+			t6 := m._rlk_error(t5, i32(-1), i32(51493), v5)
 			mem = m.memory
 			v4 = t6
 			goto l0
@@ -60310,13 +60310,13 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 			}
 		l4:
 			t8 := v5
-			p7 := i32(56079)
+			p7 := i32(56374)
 			if v0 != 0 {
-				p7 = i32(58683)
+				p7 = i32(58978)
 			}
 			store32(mem, uint64(uint32(t8))+16, uint32(p7))
 			t9 := int32(load32(mem, uint64(uint32(v5))+88))
-			t10 := m._rlk_error(t9, i32(-1), i32(36275), v5+i32(16))
+			t10 := m._rlk_error(t9, i32(-1), i32(36377), v5+i32(16))
 			mem = m.memory
 			v4 = t10
 			goto l0
@@ -60482,10 +60482,10 @@ func (m *Module) _redlock_lock_free(v0 int32) {
 	}
 	return
 l6:
-	m.___assert_fail(i32(74067), i32(51743), i32(95), i32(47669))
+	m.___assert_fail(i32(74261), i32(51833), i32(95), i32(47882))
 	panic("unreachable")
 l3:
-	m.___assert_fail(i32(74214), i32(51743), i32(94), i32(47669))
+	m.___assert_fail(i32(74408), i32(51833), i32(94), i32(47882))
 	panic("unreachable")
 }
 func (m *Module) _redlock_acquire(v0 int32, v1 int64, v2, v3 int32) int32 {
@@ -61276,7 +61276,7 @@ func (m *Module) _rlk_plain_acquire(v0 int32, v1 int64, v2, v3 int32) int32 {
 		if v0 == 0 {
 			goto l0
 		}
-		m._rlk_taken_begin(v0)
+		m._rlk_unless_held_begin(v0)
 	}
 l0:
 	return v4
@@ -61561,12 +61561,12 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 					v7 = i32(1)
 					goto l3
 				}
-				v6 = i32(40332)
+				v6 = i32(40482)
 				t1 := int32(mem[uint64(uint32(v4))+25])
 				if t1 != 0 {
 					goto l1
 				}
-				v6 = i32(47815)
+				v6 = i32(48028)
 				t2 := int32(mem[uint64(uint32(v4))+48])
 				if t2 != 0 {
 					goto l1
@@ -61584,7 +61584,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 				if v10 != 0 {
 					goto l4
 				}
-				v6 = i32(56090)
+				v6 = i32(56385)
 				goto l1
 			}
 		l4:
@@ -61640,7 +61640,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 					if v13 != 0 {
 						goto l6
 					}
-					v6 = i32(48016)
+					v6 = i32(48229)
 					goto l1
 				}
 				t17 := int64(load64(mem, uint32(v6)))
@@ -61675,7 +61675,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 						goto l10
 					}
 					t20 := int32(load32(mem, uint64(uint32(v4))+32))
-					t21 := m._rlk_told_ttl_read(v6, t20)
+					t21 := m._rlk_token_ttl_read(v6, t20)
 					mem = m.memory
 					v15 = t21
 					if v15 == 0 {
@@ -61708,10 +61708,10 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 						goto l13
 					}
 					v14 = v4 + i32(56)
-					v12 = i32(33962)
+					v12 = i32(34064)
 					goto l14
 				l13:
-					v12 = i32(41186)
+					v12 = i32(41336)
 					t26 := int32(load32(mem, uint64(uint32(v4))+28))
 					if t26 != 0 {
 						goto l12
@@ -61719,7 +61719,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 					t27 := int32(mem[uint64(uint32(v4))+48])
 					p28 := i32(0)
 					if t27 != 0 {
-						p28 = i32(50491)
+						p28 = i32(50622)
 					}
 					v12 = p28
 				}
@@ -61761,7 +61761,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 				l17:
 					store32(mem, uint64(uint32(v5))+68, uint32(v13))
 					store32(mem, uint64(uint32(v5))+64, uint32(i32(65536)))
-					t32 := m._rlk_error(v10, i32(-1), i32(27142), v5+i32(64))
+					t32 := m._rlk_error(v10, i32(-1), i32(27244), v5+i32(64))
 					mem = m.memory
 					v6 = t32
 					goto l19
@@ -61781,7 +61781,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 					t33 := int32(load32(mem, uint32(v14)))
 					v6 = t33
 					store32(mem, uint64(uint32(v5))+32, uint32(v12))
-					t34 := m._rlk_error(v6, i32(-11), i32(47405), v5+i32(32))
+					t34 := m._rlk_error(v6, i32(-11), i32(47618), v5+i32(32))
 					mem = m.memory
 					v6 = t34
 					goto l22
@@ -61805,7 +61805,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 					t38 := int32(load32(mem, uint32(v14)))
 					v6 = t38
 					store32(mem, uint64(uint32(v5))+48, uint32(i32(2)))
-					t39 := m._rlk_error(v6, i32(-1), i32(31929), v5+i32(48))
+					t39 := m._rlk_error(v6, i32(-1), i32(32031), v5+i32(48))
 					mem = m.memory
 					v6 = t39
 					goto l22
@@ -61901,7 +61901,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 						goto l33
 					}
 					t56 := int32(load32(mem, uint64(uint32(v4))+32))
-					t57 := m._rlk_told_ttl_read(v6, t56)
+					t57 := m._rlk_token_ttl_read(v6, t56)
 					mem = m.memory
 					v6 = t57
 					if v6 == 0 {
@@ -62139,10 +62139,10 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 									if uint32(v6) < uint32(i32(6)) {
 										goto l49
 									}
-									v14 = i32(47858)
+									v14 = i32(48071)
 									t104 := int32(load32(mem, uint64(uint32(v5))+248))
 									v12 = t104 + v6
-									t105 := m._memcmp(v12+i32(-6), i32(47858), i32(6))
+									t105 := m._memcmp(v12+i32(-6), i32(48071), i32(6))
 									mem = m.memory
 									if t105 == 0 {
 										goto l50
@@ -62158,10 +62158,10 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 											if t107 != i64(8318822943511900730) {
 												goto l49
 											}
-											v14 = i32(31441)
+											v14 = i32(31543)
 											goto l50
 										}
-										v14 = i32(40965)
+										v14 = i32(41115)
 										goto l50
 									}
 								}
@@ -62175,7 +62175,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 							}
 						l50:
 							store32(mem, uint64(uint32(v5))+16, uint32(v14))
-							t109 := m._rlk_error(v15, i32(-1), i32(40229), v5+i32(16))
+							t109 := m._rlk_error(v15, i32(-1), i32(40379), v5+i32(16))
 							mem = m.memory
 							v6 = t109
 							if v6 != 0 {
@@ -62210,7 +62210,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 						t117 := int32(load32(mem, uint64(uint32(v2))+4))
 						t118 := m._rlk_key(t115, t116, t117)
 						mem = m.memory
-						m._rlk_taken_init(v6, v13+i32(80), t118)
+						m._rlk_unless_held_init(v6, v13+i32(80), t118)
 						mem = m.memory
 						v6 = i32(-2)
 						t119 := int32(load32(mem, uint64(uint32(v13))+8))
@@ -62269,7 +62269,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 			store64(mem, uint64(uint32(v13))+16, uint64(t132))
 			t133 := int32(load32(mem, uint64(uint32(v4))+44))
 			store32(mem, uint64(uint32(v13))+64, uint32(t133))
-			m._rlk_lock_init(v13+i32(80), v1+i32(280), v11, v5+i32(216), i32(77700))
+			m._rlk_lock_init(v13+i32(80), v1+i32(280), v11, v5+i32(216), i32(77892))
 			mem = m.memory
 			store32(mem, uint32(v0), uint32(v13))
 			v6 = i32(0)
@@ -62279,7 +62279,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 		t134 := int32(load32(mem, uint64(uint32(v4))+56))
 		v11 = t134
 		store32(mem, uint32(v5), uint32(v6))
-		t135 := m._rlk_error(v11, i32(-1), i32(36275), v5)
+		t135 := m._rlk_error(v11, i32(-1), i32(36377), v5)
 		v6 = t135
 	}
 l23:
@@ -62341,7 +62341,7 @@ l2:
 	m._rlk_client_wake(v1)
 	m._rlk_lock_free(v0 + i32(80))
 }
-func (m *Module) _tell(v0, v1, v2 int32) {
+func (m *Module) _on_event(v0, v1, v2 int32) {
 	var v3, v4, v5, v6, v7 int32
 	var v8 int64
 	var v9 int32
@@ -62365,7 +62365,7 @@ func (m *Module) _tell(v0, v1, v2 int32) {
 			if v7 == 0 {
 				goto l1
 			}
-			m._rlk_taken_end(v7)
+			m._rlk_unless_held_end(v7)
 			mem = m.memory
 			goto l1
 		}
@@ -62643,7 +62643,7 @@ l1:
 l2:
 	m.___stack_pointer = v3 + i32(112)
 }
-func (m *Module) fn622(v0 int32) {
+func (m *Module) _on_freed(v0 int32) {
 	var v1, v2, v3 int32
 	v1 = v0 + i32(-80)
 	mem := m.memory
@@ -63315,7 +63315,7 @@ l2:
 			if uint32(v2) >= uint32(i32(3)) {
 				goto l4
 			}
-			t17 := int32(load32(mem, uint32(v2<<2+i32(77728))))
+			t17 := int32(load32(mem, uint32(v2<<2+i32(77920))))
 			v2 = t17
 			goto l8
 		}
@@ -63473,7 +63473,7 @@ l1:
 				}
 			l2:
 				t7 := int32(load32(mem, uint64(uint32(v4))+56))
-				t8 := m._rlk_error(t7, i32(-1), i32(49688), i32(0))
+				t8 := m._rlk_error(t7, i32(-1), i32(49819), i32(0))
 				mem = m.memory
 				v6 = t8
 				goto l4
@@ -63487,7 +63487,7 @@ l1:
 				v3 = t9
 				store32(mem, uint64(uint32(v5))+20, uint32(v7))
 				store32(mem, uint64(uint32(v5))+16, uint32(i32(65533)))
-				t10 := m._rlk_error(v3, i32(-1), i32(27142), v5+i32(16))
+				t10 := m._rlk_error(v3, i32(-1), i32(27244), v5+i32(16))
 				mem = m.memory
 				v6 = t10
 				goto l4
@@ -63502,7 +63502,7 @@ l1:
 			v6 = t12
 			store32(mem, uint64(uint32(v5))+36, uint32(v3))
 			store32(mem, uint64(uint32(v5))+32, uint32(i32(64)))
-			t13 := m._rlk_error(v6, i32(-1), i32(27275), v5+i32(32))
+			t13 := m._rlk_error(v6, i32(-1), i32(27377), v5+i32(32))
 			mem = m.memory
 			v6 = t13
 		}
@@ -63560,7 +63560,7 @@ l1:
 		store32(mem, uint64(uint32(t26))+236, uint32(p25))
 		t27 := int32(load32(mem, uint64(uint32(v3))+36))
 		store32(mem, uint32(v5), uint32(t27))
-		t28 := m._snprintf(v2+v7, i32(4), i32(27271), v5)
+		t28 := m._snprintf(v2+v7, i32(4), i32(27373), v5)
 		mem = m.memory
 		v1 = t28
 		store32(mem, uint64(uint32(v3))+228, uint32(v3+i32(24)))
@@ -63605,7 +63605,7 @@ l1:
 	l9:
 		t37 := int32(load32(mem, uint64(uint32(v5))+52))
 		t38 := int32(load32(mem, uint64(uint32(v4))+72))
-		m._rlk_slots_init(v3+i32(16), t37+i32(80), i32(77708), t38)
+		m._rlk_slots_init(v3+i32(16), t37+i32(80), i32(77900), t38)
 		mem = m.memory
 		store32(mem, uint32(v0), uint32(v3+i32(328)))
 		v6 = i32(0)
@@ -63927,7 +63927,7 @@ func (m *Module) _create_slot(v0, v1, v2 int32) int32 {
 		store32(mem, uint32(v3), uint32(v1))
 		t5 := v0
 		v1 = v4 + v0 + i32(681)
-		t6 := m._snprintf(t5+v1, i32(4), i32(27271), v3)
+		t6 := m._snprintf(t5+v1, i32(4), i32(27373), v3)
 		mem = m.memory
 		v6 = t6
 		store32(mem, uint64(uint32(v4))+212, uint32(v5))
@@ -64245,7 +64245,7 @@ func (m *Module) _rlk_admit(v0 int32) {
 			mem = m.memory
 			v3 = t4
 			store32(mem, uint64(uint32(v1))+16, uint32(v2))
-			m._rlk_node_error_set(v0+i32(9556), v3, i32(26851), v1+i32(16))
+			m._rlk_node_error_set(v0+i32(9556), v3, i32(26953), v1+i32(16))
 			mem = m.memory
 			mem[uint32(v0+i32(9552))] = byte(i32(1))
 			m._rlk_restart_guard_finish(v0, i64(0), i64(0))
@@ -64268,11 +64268,11 @@ func (m *Module) _rlk_admit(v0 int32) {
 		t10 := int64(load32(mem, uint32(v2+i32(12))))
 		t11 := int64(uint64(t10*v4+i64(999)) / uint64(i64(1000)))
 		store64(mem, uint32(t9), uint64(v4*i64(1000)+t11+i64(2000)))
-		_ = m._snprintf(v1+i32(64), i32(24), i32(27231), v1)
+		_ = m._snprintf(v1+i32(64), i32(24), i32(27333), v1)
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+28, uint32(v1+i32(32)))
 		store32(mem, uint64(uint32(v1))+24, uint32(v1+i32(64)))
-		t13 := int32(load32(mem, uint64(uint32(i32(81328)))+288))
+		t13 := int32(load32(mem, uint64(uint32(i32(81616)))+288))
 		m._rlk_restart_guard_run_script(v0, i32(102), t13, v1+i32(24), i32(2))
 	}
 l1:
@@ -64343,7 +64343,7 @@ func (m *Module) _decide(v0 int32) {
 			p11 = 1
 		}
 		v4 = p10 & p11
-		t12 := int32(load32(mem, uint64(uint32(i32(81328)))+288))
+		t12 := int32(load32(mem, uint64(uint32(i32(81616)))+288))
 		v8 = t12
 		v9 = v1 + i32(64)
 		v3 = i32(0)
@@ -64380,7 +64380,7 @@ func (m *Module) _decide(v0 int32) {
 				store64(mem, uint64(uint32(v1))+16, uint64(i64(172800000000)))
 				store64(mem, uint64(uint32(v1))+56, uint64(i64(0)))
 				store64(mem, uint64(uint32(v1))+48, uint64(i64(0)))
-				_ = m._snprintf(v1+i32(48), i32(24), i32(27231), v1+i32(16))
+				_ = m._snprintf(v1+i32(48), i32(24), i32(27333), v1+i32(16))
 				mem = m.memory
 				t21 := int64(load32(mem, uint64(uint32(v6))+8))
 				t22 := v1
@@ -64388,7 +64388,7 @@ func (m *Module) _decide(v0 int32) {
 				t23 := int64(load32(mem, uint32(v6+i32(12))))
 				t24 := int64(uint64(t23*v10+i64(999)) / uint64(i64(1000)))
 				store64(mem, uint32(t22), uint64(v10*i64(1000)+t24+i64(2000)))
-				_ = m._snprintf(v1+i32(80), i32(24), i32(27231), v1)
+				_ = m._snprintf(v1+i32(80), i32(24), i32(27333), v1)
 				mem = m.memory
 				store32(mem, uint64(uint32(v1))+44, uint32(v1+i32(48)))
 				store32(mem, uint64(uint32(v1))+40, uint32(v1+i32(80)))
@@ -64400,7 +64400,7 @@ func (m *Module) _decide(v0 int32) {
 			t26 := int32(load32(mem, uint64(uint32(v5))+4))
 			t27 := int32(load32(mem, uint64(uint32(t26))+4))
 			store32(mem, uint64(uint32(v1))+32, uint32(t27+i32(1)))
-			m._rlk_node_error_set(v7+i32(9556), i32(1), i32(26679), v1+i32(32))
+			m._rlk_node_error_set(v7+i32(9556), i32(1), i32(26781), v1+i32(32))
 			mem = m.memory
 			m._rlk_restart_guard_finish(v7, i64(0), i64(0))
 			mem = m.memory
@@ -64415,7 +64415,7 @@ func (m *Module) _decide(v0 int32) {
 l0:
 	m.___stack_pointer = v1 + i32(112)
 }
-func (m *Module) _on_judged(v0, v1, v2 int32) {
+func (m *Module) _on_verdict(v0, v1, v2 int32) {
 	var v3, v4 int32
 	t0 := m.___stack_pointer
 	v3 = t0 - i32(16)
@@ -64434,7 +64434,7 @@ func (m *Module) _on_judged(v0, v1, v2 int32) {
 			default:
 				goto l2
 			case 4:
-				m._refused(v0, v1, i32(29502))
+				m._refuse_for_error(v0, v1, i32(29604))
 				mem = m.memory
 				goto l0
 			case 0:
@@ -64451,12 +64451,12 @@ func (m *Module) _on_judged(v0, v1, v2 int32) {
 						goto l4
 					}
 					t7 := int32(load32(mem, uint64(uint32(v4))+28))
-					t8 := m._strcmp(t7, i32(27121))
+					t8 := m._strcmp(t7, i32(27223))
 					mem = m.memory
 					if t8 != 0 {
 						goto l4
 					}
-					m._look(v0, i32(63972))
+					m._scan_for_locks(v0, i32(64166))
 					mem = m.memory
 					goto l0
 				}
@@ -64470,19 +64470,19 @@ func (m *Module) _on_judged(v0, v1, v2 int32) {
 						goto l5
 					}
 					t12 := int32(load32(mem, uint64(uint32(v4))+28))
-					t13 := m._strcmp(t12, i32(50241))
+					t13 := m._strcmp(t12, i32(50372))
 					mem = m.memory
 					if t13 != 0 {
 						goto l5
 					}
 					t14 := int32(load32(mem, uint32(v0+i32(1676))))
 					t16 := v3
-					p15 := i32(50147)
+					p15 := i32(50278)
 					if t14 != 0 {
-						p15 = i32(38831)
+						p15 = i32(38981)
 					}
 					store32(mem, uint32(t16), uint32(p15))
-					m._rlk_node_error_set(v0+i32(9556), i32(1), i32(50413), v3)
+					m._rlk_node_error_set(v0+i32(9556), i32(1), i32(50544), v3)
 					mem = m.memory
 					mem[uint32(v0+i32(9552))] = byte(i32(1))
 					m._rlk_restart_guard_finish(v0, i64(0), i64(0))
@@ -64501,7 +64501,7 @@ func (m *Module) _on_judged(v0, v1, v2 int32) {
 					goto l2
 				}
 				t21 := int32(load32(mem, uint64(uint32(v4))+28))
-				t22 := m._strcmp(t21, i32(32259))
+				t22 := m._strcmp(t21, i32(32361))
 				mem = m.memory
 				if t22 != 0 {
 					goto l2
@@ -64531,7 +64531,7 @@ func (m *Module) _on_judged(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(16)
 }
-func (m *Module) _refused(v0, v1, v2 int32) {
+func (m *Module) _refuse_for_error(v0, v1, v2 int32) {
 	var v3 int32
 	t0 := m.___stack_pointer
 	v3 = t0 - i32(352)
@@ -64555,7 +64555,7 @@ func (m *Module) _refused(v0, v1, v2 int32) {
 		store32(mem, uint64(uint32(v3))+4, uint32(i32(128)))
 		store32(mem, uint32(v3), uint32(v2))
 		store32(mem, uint64(uint32(v3))+8, uint32(v3+i32(152)|i32(4)))
-		m._rlk_node_error_set(v0+i32(9556), i32(25), i32(34221), v3)
+		m._rlk_node_error_set(v0+i32(9556), i32(25), i32(34323), v3)
 		mem = m.memory
 		goto l1
 	}
@@ -64569,7 +64569,7 @@ l1:
 	m._decide(t5)
 	m.___stack_pointer = v3 + i32(352)
 }
-func (m *Module) _look(v0, v1 int32) {
+func (m *Module) _scan_for_locks(v0, v1 int32) {
 	var v2, v3, v4, v5, v6 int32
 	var v7, v8 int64
 	t0 := m.___stack_pointer
@@ -64604,9 +64604,9 @@ func (m *Module) _look(v0, v1 int32) {
 	}
 l1:
 	store32(mem, uint64(uint32(v2))+44, uint32(v1))
-	store32(mem, uint64(uint32(v2))+40, uint32(i32(63972)))
-	store32(mem, uint64(uint32(v2))+32, uint32(i32(56124)))
-	t9 := int32(load32(mem, uint64(uint32(i32(81328)))+304))
+	store32(mem, uint64(uint32(v2))+40, uint32(i32(64166)))
+	store32(mem, uint64(uint32(v2))+32, uint32(i32(56419)))
+	t9 := int32(load32(mem, uint64(uint32(i32(81616)))+304))
 	t10 := v2
 	v5 = t9
 	store32(mem, uint64(uint32(t10))+36, uint32(v5))
@@ -64646,7 +64646,7 @@ l1:
 	m._rlk_link_ask(v0, i32(103), i32(6), v2+i32(32), v2)
 	m.___stack_pointer = v2 + i32(64)
 }
-func (m *Module) _on_looked(v0, v1, v2 int32) {
+func (m *Module) _on_scanned(v0, v1, v2 int32) {
 	var v3, v4 int32
 	mem := m.memory
 	{
@@ -64662,7 +64662,7 @@ func (m *Module) _on_looked(v0, v1, v2 int32) {
 			default:
 				goto l2
 			case 4:
-				m._refused(v0, v1, i32(29639))
+				m._refuse_for_error(v0, v1, i32(29741))
 				mem = m.memory
 				return
 			case 0:
@@ -64682,7 +64682,7 @@ func (m *Module) _on_looked(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		m._rlk_link_unexpected(v0, i32(56124))
+		m._rlk_link_unexpected(v0, i32(56419))
 		mem = m.memory
 		return
 	l4:
@@ -64704,7 +64704,7 @@ func (m *Module) _on_looked(v0, v1, v2 int32) {
 		{
 			t8 := int32(load32(mem, uint64(uint32(v1))+28))
 			v1 = t8
-			t9 := m._strcmp(v1, i32(63972))
+			t9 := m._strcmp(v1, i32(64166))
 			mem = m.memory
 			if t9 != 0 {
 				goto l6
@@ -64715,7 +64715,7 @@ func (m *Module) _on_looked(v0, v1, v2 int32) {
 			return
 		}
 	l6:
-		m._look(v0, v1)
+		m._scan_for_locks(v0, v1)
 	}
 }
 func (m *Module) _found_lock(v0, v1 int32) {
@@ -64729,7 +64729,7 @@ func (m *Module) _found_lock(v0, v1 int32) {
 	m._rlk_server_text(v0, v2+i32(16), i32(64), t1, t2)
 	mem = m.memory
 	store32(mem, uint32(v2), uint32(v2+i32(16)))
-	m._rlk_node_error_set(v0+i32(9556), i32(1), i32(26782), v2)
+	m._rlk_node_error_set(v0+i32(9556), i32(1), i32(26884), v2)
 	mem = m.memory
 	mem[uint32(v0+i32(9552))] = byte(i32(1))
 	m._rlk_restart_guard_finish(v0, i64(0), i64(0))
@@ -64831,7 +64831,7 @@ func (m *Module) _connect_to_host(v0 int32) {
 							v4 = t17
 							store32(mem, uint64(uint32(v1))+36, uint32(v3))
 							store32(mem, uint64(uint32(v1))+32, uint32(v4+i32(1)))
-							m._rlk_trace(v2, i32(30665), v1+i32(32))
+							m._rlk_trace(v2, i32(30767), v1+i32(32))
 							mem = m.memory
 							mem[uint64(uint32(v0))+8245] = byte(i32(1))
 							store32(mem, uint64(uint32(v0))+9276, uint32(i32(0)))
@@ -64840,7 +64840,7 @@ func (m *Module) _connect_to_host(v0 int32) {
 					l8:
 						store32(mem, uint64(uint32(v0))+9276, uint32(v4))
 						store32(mem, uint64(uint32(v1))+16, uint32(v3))
-						m._rlk_node_error_set(v2, i32(7), i32(36006), v1+i32(16))
+						m._rlk_node_error_set(v2, i32(7), i32(36108), v1+i32(16))
 						mem = m.memory
 						t18 := int32(load32(mem, uint64(uint32(v0))+11400))
 						m._rlk_link_fail(v0, t18, v0+i32(11404))
@@ -64905,7 +64905,7 @@ func (m *Module) _connect_to_host(v0 int32) {
 		}
 		store32(mem, uint64(uint32(v1))+4, uint32(v3))
 		store32(mem, uint32(v1), uint32(i32(63)))
-		_ = m._snprintf(v0+i32(8246), i32(64), i32(34246), v1)
+		_ = m._snprintf(v0+i32(8246), i32(64), i32(34348), v1)
 	}
 l1:
 	m._connect_to_next(v0)
@@ -64949,7 +64949,7 @@ func (m *Module) _connect_to_master(v0 int32) {
 		if v3 != 0 {
 			goto l2
 		}
-		m._rlk_link_fail(v0, i32(0), i32(74924))
+		m._rlk_link_fail(v0, i32(0), i32(75118))
 		mem = m.memory
 		goto l1
 	l2:
@@ -64995,7 +64995,7 @@ func (m *Module) _use_found(v0, v1 int32) {
 	}
 l1:
 	store32(mem, uint64(uint32(v2))+32, uint32(v1+i32(1028)))
-	_ = m._snprintf(v2+i32(48), i32(128), i32(36275), v2+i32(32))
+	_ = m._snprintf(v2+i32(48), i32(128), i32(36377), v2+i32(32))
 	mem = m.memory
 	m._rlk_link_forget_lookup(v0)
 	mem = m.memory
@@ -65022,7 +65022,7 @@ l1:
 			t11 := int32(load32(mem, uint64(uint32(v3))+4))
 			store32(mem, uint64(uint32(v2))+16, uint32(t11+i32(1)))
 			store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(48)))
-			m._rlk_trace(v1, i32(30665), v2+i32(16))
+			m._rlk_trace(v1, i32(30767), v2+i32(16))
 			mem = m.memory
 			mem[uint32(v0+i32(8245))] = byte(i32(1))
 			store32(mem, uint32(v0+i32(9276)), uint32(i32(0)))
@@ -65031,7 +65031,7 @@ l1:
 	l3:
 		store32(mem, uint32(v0+i32(9276)), uint32(v1))
 		store32(mem, uint32(v2), uint32(v2+i32(48)))
-		m._rlk_node_error_set(v0+i32(11400), i32(7), i32(36006), v2)
+		m._rlk_node_error_set(v0+i32(11400), i32(7), i32(36108), v2)
 		mem = m.memory
 		t12 := int32(load32(mem, uint64(uint32(v0))+11400))
 		m._rlk_link_fail(v0, t12, v0+i32(11404))
@@ -65095,7 +65095,7 @@ l0:
 	store64(mem, uint32(v1), uint64(t12))
 	{
 		{
-			t13 := m._rlk_dial(v1, i32(77740), v0+i32(7224), v0+i32(11400))
+			t13 := m._rlk_dial(v1, i32(77932), v0+i32(7224), v0+i32(11400))
 			mem = m.memory
 			v2 = t13
 			if v2 != 0 {
@@ -65226,7 +65226,7 @@ func (m *Module) _on_lookups_answered(v0 int32) {
 		}
 	}
 }
-func (m *Module) _on_patience(v0 int32, v1 int64) {
+func (m *Module) fn660(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(32)
@@ -65275,9 +65275,9 @@ func (m *Module) _on_patience(v0 int32, v1 int64) {
 					v0 = t9
 					t10 := int32(load32(mem, uint64(uint32(v4))+4))
 					v4 = t10
-					store32(mem, uint64(uint32(v2))+20, uint32(i32(29460)))
+					store32(mem, uint64(uint32(v2))+20, uint32(i32(29562)))
 					store32(mem, uint64(uint32(v2))+16, uint32(v4+i32(1)))
-					m._rlk_trace(v0, i32(30665), v2+i32(16))
+					m._rlk_trace(v0, i32(30767), v2+i32(16))
 					mem = m.memory
 					mem[uint64(uint32(v3))+8245] = byte(i32(1))
 					store32(mem, uint64(uint32(v3))+9276, uint32(i32(0)))
@@ -65287,8 +65287,8 @@ func (m *Module) _on_patience(v0 int32, v1 int64) {
 				}
 			l4:
 				store32(mem, uint64(uint32(v3))+9276, uint32(v0))
-				store32(mem, uint32(v2), uint32(i32(29460)))
-				m._rlk_node_error_set(v3+i32(11400), i32(7), i32(36006), v2)
+				store32(mem, uint32(v2), uint32(i32(29562)))
+				m._rlk_node_error_set(v3+i32(11400), i32(7), i32(36108), v2)
 				mem = m.memory
 				t11 := int32(load32(mem, uint64(uint32(v3))+11400))
 				m._rlk_link_fail(v3, t11, v3+i32(11404))
@@ -65306,7 +65306,7 @@ func (m *Module) _on_patience(v0 int32, v1 int64) {
 					if t12 == 0 {
 						goto l5
 					}
-					m._rlk_node_error_set(v3+i32(11400), i32(1), i32(44044), i32(0))
+					m._rlk_node_error_set(v3+i32(11400), i32(1), i32(44235), i32(0))
 					mem = m.memory
 					goto l6
 				}
@@ -65429,7 +65429,7 @@ l1:
 }
 func (m *Module) _on_vanished(v0 int32) {
 	m._rlk_link_close(v0)
-	m._rlk_link_lost(v0, i32(77752))
+	m._rlk_link_lost(v0, i32(77944))
 }
 func (m *Module) _rlk_link_move(v0, v1, v2, v3 int32) {
 	mem := m.memory
@@ -65686,7 +65686,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				mem = m.memory
 				v3 = t1
 				if v3 < i32(0) {
-					t5 := int32(load32(mem, uint32(m.___tls_base+i32(91096))))
+					t5 := int32(load32(mem, uint32(m.___tls_base+i32(91384))))
 					t6 := m._strerror(t5)
 					mem = m.memory
 					v4 = t6
@@ -65697,14 +65697,14 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				if t2 == 0 {
 					goto l1
 				}
-				t3 := int32(load32(mem, uint32(m.___tls_base+i32(91096))))
+				t3 := int32(load32(mem, uint32(m.___tls_base+i32(91384))))
 				t4 := m._strerror(t3)
 				mem = m.memory
 				v4 = t4
 				goto l2
 			}
 		l1:
-			v4 = i32(40808)
+			v4 = i32(40958)
 			t7 := int32(load32(mem, uint64(uint32(v2))+24))
 			if t7&i32(57344) == i32(0x8000) {
 				goto l4
@@ -65741,14 +65741,14 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				if v1 > i32(-1) {
 					goto l8
 				}
-				t12 := int32(load32(mem, uint32(m.___tls_base+i32(91096))))
+				t12 := int32(load32(mem, uint32(m.___tls_base+i32(91384))))
 				t13 := m._strerror(t12)
 				mem = m.memory
 				v4 = t13
 				goto l9
 			}
 		l8:
-			v4 = i32(77952)
+			v4 = i32(78144)
 			if uint32(v1) > uint32(i32(0x20000)) {
 				goto l9
 			}
@@ -65760,15 +65760,15 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 			if v6 != 0 {
 				goto l10
 			}
-			v4 = i32(27362)
+			v4 = i32(27464)
 			goto l9
 		l10:
 			t16 := m._strlen(v6)
 			mem = m.memory
 			v1 = t16
-			store32(mem, uint64(uint32(v0))+4, uint32(i32(74924)))
+			store32(mem, uint64(uint32(v0))+4, uint32(i32(75118)))
 			store32(mem, uint64(uint32(v0))+12, uint32(v1))
-			store32(mem, uint32(v0), uint32(i32(74924)))
+			store32(mem, uint32(v0), uint32(i32(75118)))
 		l16:
 			v7 = i32(0)
 			{
@@ -65814,7 +65814,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 					if t22 == 0 {
 						goto l15
 					}
-					v4 = i32(48284)
+					v4 = i32(48415)
 					goto l9
 				}
 			l15:
@@ -65835,7 +65835,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				if t25 != 0 {
 					goto l17
 				}
-				v4 = i32(17012)
+				v4 = i32(17104)
 				goto l9
 			}
 		l17:
@@ -65849,7 +65849,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 			mem = m.memory
 			p29 := i32(0)
 			if uint32(t28) > uint32(i32(0xffff)) {
-				p29 = i32(77952)
+				p29 = i32(78144)
 			}
 			v4 = p29
 		}
@@ -65936,7 +65936,7 @@ func (m *Module) _redlock_credentials_set(v0, v1, v2 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		p1 := i32(74924)
+		p1 := i32(75118)
 		if v1 != 0 {
 			p1 = v1
 		}
@@ -66109,8 +66109,8 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 	v7 = v4 + i32(4)
 	store32(mem, uint64(uint32(t2))+20, uint32(v7))
 	store64(mem, uint64(uint32(v0))+12, uint64(i64(0)))
-	store32(mem, uint64(uint32(v0))+8, uint32(i32(74924)))
-	store32(mem, uint64(uint32(v0))+4, uint32(i32(74924)))
+	store32(mem, uint64(uint32(v0))+8, uint32(i32(75118)))
+	store32(mem, uint64(uint32(v0))+4, uint32(i32(75118)))
 	store32(mem, uint32(v0), uint32(v6))
 	{
 		{
@@ -66118,17 +66118,17 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 			if t3 == 0 {
 				goto l0
 			}
-			t4 := int32(load16(mem, uint64(uint32(i32(0)))+44520))
+			t4 := int32(load16(mem, uint64(uint32(i32(0)))+44711))
 			store16(mem, uint32(v7+i32(40)), uint16(t4))
-			t5 := int64(load64(mem, uint64(uint32(i32(0)))+44512))
+			t5 := int64(load64(mem, uint64(uint32(i32(0)))+44703))
 			store64(mem, uint32(v7+i32(32)), uint64(t5))
-			t6 := int64(load64(mem, uint64(uint32(i32(0)))+44504))
+			t6 := int64(load64(mem, uint64(uint32(i32(0)))+44695))
 			store64(mem, uint32(v7+i32(24)), uint64(t6))
-			t7 := int64(load64(mem, uint64(uint32(i32(0)))+44496))
+			t7 := int64(load64(mem, uint64(uint32(i32(0)))+44687))
 			store64(mem, uint32(v7+i32(16)), uint64(t7))
-			t8 := int64(load64(mem, uint64(uint32(i32(0)))+44488))
+			t8 := int64(load64(mem, uint64(uint32(i32(0)))+44679))
 			store64(mem, uint32(v7+i32(8)), uint64(t8))
-			t9 := int64(load64(mem, uint64(uint32(i32(0)))+44480))
+			t9 := int64(load64(mem, uint64(uint32(i32(0)))+44671))
 			store64(mem, uint32(v7), uint64(t9))
 			t10 := int32(load32(mem, uint64(uint32(v1))+8))
 			t11 := int32(load32(mem, uint64(uint32(v1))+4))
@@ -66142,11 +66142,11 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 		if v3 == 0 {
 			goto l2
 		}
-		t14 := int32(mem[uint64(uint32(i32(0)))+74544])
+		t14 := int32(mem[uint64(uint32(i32(0)))+74738])
 		mem[uint32(v7+i32(16))] = byte(t14)
-		t15 := int64(load64(mem, uint64(uint32(i32(0)))+74536))
+		t15 := int64(load64(mem, uint64(uint32(i32(0)))+74730))
 		store64(mem, uint32(v7+i32(8)), uint64(t15))
-		t16 := int64(load64(mem, uint64(uint32(i32(0)))+74528))
+		t16 := int64(load64(mem, uint64(uint32(i32(0)))+74722))
 		store64(mem, uint32(v7), uint64(t16))
 		v7 = i32(-1)
 		{
@@ -66192,7 +66192,7 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 	l3:
 		store32(mem, uint64(uint32(v5))+4, uint32(v1))
 		store32(mem, uint32(v5), uint32(v3))
-		_ = m._snprintf(v5+i32(16), i32(512), i32(35981), v5)
+		_ = m._snprintf(v5+i32(16), i32(512), i32(36083), v5)
 		mem = m.memory
 		t25 := int32(load32(mem, uint64(uint32(v0))+20))
 		v1 = t25
@@ -66294,7 +66294,7 @@ func (m *Module) _rlk_credentials_explain(v0, v1 int32) {
 						if v6 == 0 {
 							goto l1
 						}
-						v7 = i32(48361)
+						v7 = i32(48492)
 						if v4 == 0 {
 							goto l2
 						}
@@ -66332,7 +66332,7 @@ func (m *Module) _rlk_credentials_explain(v0, v1 int32) {
 					if v6 == 0 {
 						goto l5
 					}
-					v7 = i32(46457)
+					v7 = i32(46670)
 					if v4 == 0 {
 						goto l2
 					}
@@ -66358,7 +66358,7 @@ func (m *Module) _rlk_credentials_explain(v0, v1 int32) {
 		store32(mem, uint32(v2), uint32(v7))
 		store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(8)|i32(4)))
 		t12 := int32(load32(mem, uint64(uint32(v2))+8))
-		m._rlk_node_error_set(v1, t12, i32(36034), v2)
+		m._rlk_node_error_set(v1, t12, i32(36136), v2)
 	}
 l4:
 	m.___stack_pointer = v2 + i32(208)
@@ -66434,7 +66434,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			t3 := v2
 			v1 = t2
 			store32(mem, uint64(uint32(t3))+44, uint32(v1))
-			t4 := m._rlk_wire_is_error(v1, i32(56553))
+			t4 := m._rlk_wire_is_error(v1, i32(56848))
 			mem = m.memory
 			v3 = t4
 			v1 = i32(1)
@@ -66467,7 +66467,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 					goto l9
 				}
 				t6 := int32(load32(mem, uint64(uint32(v1))+28))
-				t7 := m._strcmp(t6, i32(56141))
+				t7 := m._strcmp(t6, i32(56436))
 				mem = m.memory
 				if t7 == 0 {
 					goto l7
@@ -66475,7 +66475,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			}
 		l9:
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(78032)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(78224)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 3:
@@ -66532,14 +66532,14 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 					}
 				l15:
 					store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-					store32(mem, uint64(uint32(v2))+44, uint32(i32(78032)))
+					store32(mem, uint64(uint32(v2))+44, uint32(i32(78224)))
 					store32(mem, uint32(v2), uint32(i32(6)))
 					goto l7
 				}
 			}
 		l12:
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(78032)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(78224)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 1, 4, 6:
@@ -66580,7 +66580,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 						goto l7
 					l21:
 						store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-						store32(mem, uint64(uint32(v2))+44, uint32(i32(78032)))
+						store32(mem, uint64(uint32(v2))+44, uint32(i32(78224)))
 						store32(mem, uint32(v2), uint32(i32(6)))
 						goto l7
 					}
@@ -66609,7 +66609,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 				goto l7
 			}
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(78032)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(78224)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 7:
@@ -66685,7 +66685,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 							goto l7
 						default:
 							store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-							store32(mem, uint64(uint32(v2))+44, uint32(i32(78032)))
+							store32(mem, uint64(uint32(v2))+44, uint32(i32(78224)))
 							store32(mem, uint32(v2), uint32(i32(6)))
 							goto l7
 						}
@@ -66694,7 +66694,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			}
 		l24:
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(78032)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(78224)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		}
@@ -66708,7 +66708,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 		}
 		t46 := int32(load32(mem, uint64(uint32(v2))+44))
 		var p47 int32
-		if t46 != i32(78032) {
+		if t46 != i32(78224) {
 			p47 = 1
 		}
 		v1 = p47
@@ -66749,7 +66749,7 @@ func (m *Module) _decode_fenced(v0, v1, v2 int32) {
 	}
 l0:
 	store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-	store32(mem, uint64(uint32(v2))+44, uint32(i32(78032)))
+	store32(mem, uint64(uint32(v2))+44, uint32(i32(78224)))
 	store32(mem, uint32(v2), uint32(i32(6)))
 	return
 l1:
@@ -66802,7 +66802,7 @@ l2:
 		v8 = t14 + i64(4)
 		if uint64(v8) > uint64(i64(5)) {
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(78032)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(78224)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			return
 		}
@@ -66818,19 +66818,19 @@ l2:
 		case 4:
 			store64(mem, uint64(uint32(v2))+24, uint64(v5))
 			store32(mem, uint32(v2), uint32(i32(1)))
-			t15 := m._is_text(v4, i32(59988))
+			t15 := m._is_text(v4, i32(60160))
 			mem = m.memory
 			mem[uint64(uint32(v2))+8] = byte(t15)
 			return
 		case 1:
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(54)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(78064)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(78256)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			return
 		default:
 			if v0 != i32(3) {
 				store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-				store32(mem, uint64(uint32(v2))+44, uint32(i32(78032)))
+				store32(mem, uint64(uint32(v2))+44, uint32(i32(78224)))
 				store32(mem, uint32(v2), uint32(i32(6)))
 				return
 			}
@@ -66847,7 +66847,7 @@ l8:
 		return
 	}
 	store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-	store32(mem, uint64(uint32(v2))+44, uint32(i32(78032)))
+	store32(mem, uint64(uint32(v2))+44, uint32(i32(78224)))
 	store32(mem, uint32(v2), uint32(i32(6)))
 }
 func (m *Module) _read_place(v0, v1, v2 int32) int32 {
@@ -67043,7 +67043,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 								goto l8
 							default:
 								store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-								store32(mem, uint64(uint32(v2))+44, uint32(i32(78032)))
+								store32(mem, uint64(uint32(v2))+44, uint32(i32(78224)))
 								v0 = i32(6)
 								store32(mem, uint32(v2), uint32(i32(6)))
 								goto l8
@@ -67081,7 +67081,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 								goto l12
 							}
 							t18 := int32(load32(mem, uint64(uint32(v1))+28))
-							t19 := m._strcmp(t18, i32(56141))
+							t19 := m._strcmp(t18, i32(56436))
 							mem = m.memory
 							if t19 != 0 {
 								goto l12
@@ -67097,7 +67097,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 						}
 					l12:
 						store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-						store32(mem, uint64(uint32(v2))+44, uint32(i32(78032)))
+						store32(mem, uint64(uint32(v2))+44, uint32(i32(78224)))
 						v0 = i32(6)
 						store32(mem, uint32(v2), uint32(i32(6)))
 						v1 = i32(0)
@@ -67125,7 +67125,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 				goto l2
 			}
 			t4 := int32(load32(mem, uint64(uint32(v1))+28))
-			t5 := m._rlk_reply_denies(t4, i32(73605))
+			t5 := m._rlk_reply_denies(t4, i32(73799))
 			mem = m.memory
 			if t5 == 0 {
 				goto l2
@@ -67167,7 +67167,7 @@ func (m *Module) _rlk_target_of(v0, v1 int32) {
 	t5 := v0
 	t6 := v1
 	v3 = t4
-	p7 := i32(74924)
+	p7 := i32(75118)
 	if v3 != 0 {
 		p7 = t6 + v3<<6 + i32(8182)
 	}
@@ -67221,7 +67221,7 @@ func (m *Module) _rlk_dial(v0, v1, v2, v3 int32) int32 {
 	v8 = t3
 	_rlk_socket_prepare()
 	mem = m.memory
-	store32(mem, uint32(v5+i32(91096)), uint32(i32(0)))
+	store32(mem, uint32(v5+i32(91384)), uint32(i32(0)))
 	{
 		{
 			t4 := int32(load32(mem, uint32(v8)))
@@ -67239,7 +67239,7 @@ func (m *Module) _rlk_dial(v0, v1, v2, v3 int32) int32 {
 		v5 = t6
 	}
 l1:
-	t7 := int32(load32(mem, uint32(m.___tls_base+i32(91096))))
+	t7 := int32(load32(mem, uint32(m.___tls_base+i32(91384))))
 	v7 = t7
 	v6 = i32(0)
 	memory_zero(mem, uint32(v2), uint32(i32(228)))
@@ -67261,7 +67261,7 @@ l1:
 			goto l5
 		}
 		v6 = i32(0)
-		m._rlk_node_error_set(v3, i32(1), i32(17087), i32(0))
+		m._rlk_node_error_set(v3, i32(1), i32(17179), i32(0))
 		mem = m.memory
 		goto l4
 	l5:
@@ -67289,7 +67289,7 @@ l1:
 			}
 		l8:
 			store32(mem, uint32(v4), uint32(v8))
-			m._rlk_node_error_set(v3, v0, i32(36275), v4)
+			m._rlk_node_error_set(v3, v0, i32(36377), v4)
 			mem = m.memory
 			goto l3
 		}
@@ -67315,7 +67315,7 @@ l1:
 			goto l4
 		}
 	l9:
-		m._rlk_node_error_set(v3, i32(1), i32(17087), i32(0))
+		m._rlk_node_error_set(v3, i32(1), i32(17179), i32(0))
 	}
 l3:
 	m._redisAsyncFree(v5)
@@ -67334,7 +67334,7 @@ func (m *Module) _rlk_dial_done(v0, v1, v2, v3, v4 int32) int32 {
 			if v2 == 0 {
 				goto l0
 			}
-			t1 := int32(load32(mem, uint32(m.___tls_base+i32(91096))))
+			t1 := int32(load32(mem, uint32(m.___tls_base+i32(91384))))
 			v0 = t1
 			t2 := _rlk_errno_code(v0)
 			mem = m.memory
@@ -67355,7 +67355,7 @@ func (m *Module) _rlk_dial_done(v0, v1, v2, v3, v4 int32) int32 {
 			}
 		l2:
 			store32(mem, uint64(uint32(v5))+32, uint32(v1))
-			m._rlk_node_error_set(v4, v2, i32(36275), v5+i32(32))
+			m._rlk_node_error_set(v4, v2, i32(36377), v5+i32(32))
 			mem = m.memory
 			goto l3
 		}
@@ -67381,14 +67381,14 @@ func (m *Module) _rlk_dial_done(v0, v1, v2, v3, v4 int32) int32 {
 				t9 := int32(load32(mem, uint32(v9)))
 				store32(mem, uint32(v9), uint32(t9+i32(1)))
 				t10 := int32(load32(mem, uint64(uint32(v7))+40))
-				m._rlk_trace(t10, i32(50885), i32(0))
+				m._rlk_trace(t10, i32(51016), i32(0))
 				mem = m.memory
 				goto l7
 			case 1:
 				t11 := int32(load32(mem, uint64(uint32(v7))+40))
 				v9 = t11
 				store32(mem, uint64(uint32(v5))+16, uint32(v5+i32(48)))
-				m._rlk_trace(v9, i32(50185), v5+i32(16))
+				m._rlk_trace(v9, i32(50316), v5+i32(16))
 				mem = m.memory
 				m._rlk_warn_of_tls_files(v7, v5+i32(48))
 				mem = m.memory
@@ -67417,8 +67417,8 @@ l4:
 func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 	var v3 int32
 	mem := m.memory
-	store32(mem, uint64(uint32(v2))+4, uint32(i32(59941)))
-	store32(mem, uint32(v2), uint32(i32(54642)))
+	store32(mem, uint64(uint32(v2))+4, uint32(i32(60154)))
+	store32(mem, uint32(v2), uint32(i32(54937)))
 	v3 = i32(2)
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+8))
@@ -67426,12 +67426,12 @@ func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 		if t1 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v2))+8, uint32(i32(56171)))
+		store32(mem, uint64(uint32(v2))+8, uint32(i32(56466)))
 		t2 := int32(load32(mem, uint64(uint32(v0))+4))
 		t3 := v2
 		v3 = t2
 		t4 := int32(mem[uint32(v3)])
-		p5 := i32(28868)
+		p5 := i32(28970)
 		if t4 != 0 {
 			p5 = v3
 		}
@@ -67442,7 +67442,7 @@ func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 	}
 l0:
 	v2 = v2 + v3<<2
-	store32(mem, uint32(v2), uint32(i32(56568)))
+	store32(mem, uint32(v2), uint32(i32(56863)))
 	store32(mem, uint32(v2+i32(4)), uint32(v1))
 	return v3 + i32(2)
 }
@@ -67453,7 +67453,7 @@ func (m *Module) _rlk_dial_auth_args(v0, v1 int32) int32 {
 		t0 := int32(load32(mem, uint64(uint32(v0))+8))
 		t1 := int32(mem[uint32(t0)])
 		if t1 != 0 {
-			store32(mem, uint32(v1), uint32(i32(56171)))
+			store32(mem, uint32(v1), uint32(i32(56466)))
 			v2 = i32(1)
 			{
 				t2 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -67484,7 +67484,7 @@ func (m *Module) _rlk_dial_lacks_hello(v0 int32) int32 {
 		t1 := int32(load32(m.memory, uint64(uint32(v0))+28))
 		v2 = t1
 		v3 = i32(0)
-		v0 = i32(78128)
+		v0 = i32(78320)
 	l1:
 		{
 			t2 := int32(load32(m.memory, uint32(v0)))
@@ -67539,8 +67539,8 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 			}
 			m._rlk_server_error_quote(v5+i32(24), v8, v0+i32(24))
 			mem = m.memory
-			v1 = i32(74924)
-			v6 = i32(27567)
+			v1 = i32(75118)
+			v6 = i32(27669)
 			goto l1
 		}
 	l0:
@@ -67551,16 +67551,16 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 			}
 			m._rlk_node_error_of_tls(v5+i32(24), v2+i32(24))
 			mem = m.memory
-			p7 := i32(54166)
+			p7 := i32(54461)
 			if v3 != 0 {
-				p7 = i32(27567)
+				p7 = i32(27669)
 			}
 			v6 = p7
-			v1 = i32(74924)
+			v1 = i32(75118)
 			goto l1
 		}
 	l2:
-		p8 := i32(50260)
+		p8 := i32(50391)
 		if v7 != 0 {
 			p8 = v8
 		}
@@ -67609,13 +67609,13 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 						if t16 == 0 {
 							goto l7
 						}
-						v1 = i32(26359)
+						v1 = i32(26461)
 						if v8&i32(255) == 0 {
 							goto l8
 						}
 					}
 				l7:
-					v1 = i32(16886)
+					v1 = i32(16978)
 					t17 := int32(mem[uint32(v2+i32(28))])
 					if t17 == 0 {
 						goto l9
@@ -67633,25 +67633,25 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 			if t19 != 0 {
 				goto l4
 			}
-			v1 = i32(64026)
+			v1 = i32(64220)
 			if v8&i32(255) == 0 {
 				goto l8
 			}
 		}
 	l4:
-		v1 = i32(74924)
+		v1 = i32(75118)
 	l8:
 		if v6 != i32(4) {
 			goto l10
 		}
 		store32(mem, uint64(uint32(v5))+24, uint32(i32(10)))
-		v6 = i32(26224)
+		v6 = i32(26326)
 		goto l1
 	l10:
 		t20 := int32(mem[uint32(v2+i32(28))])
-		p21 := i32(27567)
+		p21 := i32(27669)
 		if t20 != 0 {
-			p21 = i32(54166)
+			p21 = i32(54461)
 		}
 		v6 = p21
 	}
@@ -67660,7 +67660,7 @@ l1:
 	store32(mem, uint64(uint32(v5))+8, uint32(v1))
 	store32(mem, uint64(uint32(v5))+4, uint32(v5+i32(24)|i32(4)))
 	t22 := int32(load32(mem, uint64(uint32(v5))+24))
-	m._rlk_node_error_set(v4, t22, i32(34871), v5)
+	m._rlk_node_error_set(v4, t22, i32(34973), v5)
 	m.___stack_pointer = v5 + i32(224)
 }
 func (m *Module) _rlk_dial_silence(v0, v1, v2 int32) {
@@ -67672,11 +67672,11 @@ func (m *Module) _rlk_dial_silence(v0, v1, v2 int32) {
 		if t0 == 0 {
 			goto l0
 		}
-		m._rlk_node_error_set(v2, i32(11), i32(27963), i32(0))
+		m._rlk_node_error_set(v2, i32(11), i32(28065), i32(0))
 		return
 	}
 l0:
-	m._rlk_node_error_set(v2, i32(9), i32(43031), i32(0))
+	m._rlk_node_error_set(v2, i32(9), i32(43181), i32(0))
 }
 func (m *Module) _rlk_dial_error_rank(v0, v1 int32) int32 {
 	var v2 int32
@@ -67774,7 +67774,7 @@ func (m *Module) _rlk_wire_script(v0 int32) int32 {
 			if uint32(v0) >= uint32(i32(5)) {
 				goto l1
 			}
-			t2 := int32(load32(mem, uint32(v0<<2+i32(78244))))
+			t2 := int32(load32(mem, uint32(v0<<2+i32(78436))))
 			return t2
 		}
 	l0:
@@ -67789,7 +67789,7 @@ func (m *Module) _rlk_wire_script(v0 int32) int32 {
 			if uint32(v2) >= uint32(i32(6)) {
 				goto l1
 			}
-			t5 := int32(load32(mem, uint32(v2<<2+i32(78264))))
+			t5 := int32(load32(mem, uint32(v2<<2+i32(78456))))
 			return t5
 		}
 	l2:
@@ -68311,7 +68311,7 @@ func (m *Module) _rlk_encode_get(v0, v1, v2 int32) {
 	mem := m.memory
 	memory_zero(mem, uint32(v3+i32(28)), uint32(i32(384)))
 	store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
-	store32(mem, uint64(uint32(v3))+20, uint32(i32(54121)))
+	store32(mem, uint64(uint32(v3))+20, uint32(i32(54416)))
 	store32(mem, uint64(uint32(v3))+16, uint32(v2))
 	store32(mem, uint64(uint32(v3))+12, uint32(i32(1)))
 	t1 := m._strlen(v1)
@@ -68405,13 +68405,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(t5))+108, uint32(p4))
 			t7 := v3
-			p6 := i32(56124)
+			p6 := i32(56419)
 			if v5 != 0 {
-				p6 = i32(58579)
+				p6 = i32(58874)
 			}
 			store32(mem, uint64(uint32(t7))+20, uint32(p6))
 			t8 := v3 + i32(112)
-			v6 = i32(81328) + v4<<4
+			v6 = i32(81616) + v4<<4
 			p9 := v6
 			if v5 != 0 {
 				p9 = v6 + i32(4)
@@ -68645,9 +68645,9 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				v2 = v3 + i32(8) + v2<<2
 				t53 := int32(load32(mem, uint32(v1)))
 				t55 := v2 + i32(12)
-				p54 := i32(63972)
+				p54 := i32(64166)
 				if t53 == i32(2) {
-					p54 = i32(61748)
+					p54 = i32(61920)
 				}
 				store32(mem, uint32(t55), uint32(p54))
 				store32(mem, uint32(v2+i32(100)), uint32(i32(1)))
@@ -68674,25 +68674,25 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				t59 := int32(mem[uint64(uint32(v1))+57])
 				if t59 != i32(2) {
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(1)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(56508)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(56803)))
 					v2 = i32(4)
 					v6 = i32(0)
 					goto l25
 				}
-				store32(mem, uint32(v3+i32(24)), uint32(i32(52844)))
+				store32(mem, uint32(v3+i32(24)), uint32(i32(53139)))
 				store64(mem, uint32(v3+i32(112)), uint64(i64(0x400000004)))
-				store32(mem, uint32(v3+i32(28)), uint32(i32(56558)))
-				store32(mem, uint32(v3+i32(32)), uint32(i32(42153)))
+				store32(mem, uint32(v3+i32(28)), uint32(i32(56853)))
+				store32(mem, uint32(v3+i32(32)), uint32(i32(42303)))
 				v2 = i32(6)
 				store32(mem, uint64(uint32(v3))+108, uint32(i32(6)))
-				store32(mem, uint64(uint32(v3))+20, uint32(i32(54103)))
+				store32(mem, uint64(uint32(v3))+20, uint32(i32(54398)))
 				store32(mem, uint64(uint32(v3))+8, uint32(i32(4)))
 				v6 = i32(3)
 				goto l25
 			case 0:
 				store32(mem, uint32(v3+i32(24)), uint32(v11+i32(68)))
 				store32(mem, uint64(uint32(v3))+108, uint32(i32(4)))
-				store32(mem, uint64(uint32(v3))+20, uint32(i32(54993)))
+				store32(mem, uint64(uint32(v3))+20, uint32(i32(55288)))
 				store32(mem, uint64(uint32(v3))+8, uint32(i32(2)))
 				t60 := int32(load32(mem, uint64(uint32(v11))+64))
 				v2 = t60
@@ -68702,15 +68702,15 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(v3+i32(24)), uint32(v11+i32(68)))
 				t61 := int32(load32(mem, uint64(uint32(v1))+8))
 				store32(mem, uint32(v3+i32(28)), uint32(t61))
-				store32(mem, uint32(v3+i32(32)), uint32(i32(52566)))
-				store32(mem, uint32(v3+i32(36)), uint32(i32(52563)))
+				store32(mem, uint32(v3+i32(32)), uint32(i32(52861)))
+				store32(mem, uint32(v3+i32(36)), uint32(i32(52858)))
 				store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
 				t62 := int32(load32(mem, uint64(uint32(v11))+64))
 				store32(mem, uint32(v3+i32(112)), uint32(t62))
 				store64(mem, uint32(v3+i32(120)), uint64(i64(0x200000002)))
 				t63 := int32(load32(mem, uint64(uint32(v1))+12))
 				store32(mem, uint32(v3+i32(116)), uint32(t63))
-				store32(mem, uint64(uint32(v3))+20, uint32(i32(54110)))
+				store32(mem, uint64(uint32(v3))+20, uint32(i32(54405)))
 				store32(mem, uint64(uint32(v3))+8, uint32(i32(5)))
 				store32(mem, uint64(uint32(v3))+340, uint32(i32(1)))
 				t64 := int64(load32(mem, uint64(uint32(v1))+16))
@@ -68802,7 +68802,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 			store32(mem, uint32(v3+i32(8)+v6<<2+i32(100)), uint32(v2))
 			goto l33
 		}
-		m.___assert_fail(i32(42114), i32(51777), i32(518), i32(47804))
+		m.___assert_fail(i32(42264), i32(51867), i32(518), i32(48017))
 		mem = m.memory
 		panic("unreachable")
 	l19:
@@ -68815,13 +68815,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 		}
 		store32(mem, uint64(uint32(t78))+108, uint32(p77))
 		t80 := v3
-		p79 := i32(56124)
+		p79 := i32(56419)
 		if v5 != 0 {
-			p79 = i32(58579)
+			p79 = i32(58874)
 		}
 		store32(mem, uint64(uint32(t80))+20, uint32(p79))
 		t81 := v3 + i32(112)
-		v6 = i32(81328) + v4<<4
+		v6 = i32(81616) + v4<<4
 		p82 := v6
 		if v5 != 0 {
 			p82 = v6 + i32(4)
@@ -68832,7 +68832,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 		mem = m.memory
 		store32(mem, uint32(t81), uint32(t84))
 		store32(mem, uint32(v3+i32(24)), uint32(v6))
-		v6 = i32(31441)
+		v6 = i32(31543)
 		{
 			t85 := int32(mem[uint64(uint32(v1))+54])
 			v16 = t85
@@ -68842,7 +68842,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 			if uint32(v4) > uint32(i32(9)) {
 				goto l35
 			}
-			v6 = i32(46080)
+			v6 = i32(46293)
 			if i32_shl(i32(1), v4)&i32(832) != 0 {
 				goto l34
 			}
@@ -68850,7 +68850,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 			t86 := int64(load64(mem, uint64(uint32(v1))+24))
 			p87 := i32(0)
 			if t86 != i64(0) {
-				p87 = i32(47858)
+				p87 = i32(48071)
 			}
 			p88 := i32(0)
 			if v4 != 0 {
@@ -69283,13 +69283,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 								t169 := int32(load32(mem, uint32(v1)))
 								t170 := v11 + i32(12)
 								v10 = t169
-								p171 := i32(63972)
+								p171 := i32(64166)
 								if v10 == i32(3) {
-									p171 = i32(59941)
+									p171 = i32(60154)
 								}
 								p172 := p171
 								if v10 == i32(2) {
-									p172 = i32(61748)
+									p172 = i32(61920)
 								}
 								store32(mem, uint32(t170), uint32(p172))
 								store32(mem, uint32(v11+i32(100)), uint32(i32(1)))
@@ -69324,9 +69324,9 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 						}
 						v2 = v3 + i32(8) + v14<<2
 						t157 := v2 + i32(12)
-						p156 := i32(63972)
+						p156 := i32(64166)
 						if v13 == i32(2) {
-							p156 = i32(61748)
+							p156 = i32(61920)
 						}
 						store32(mem, uint32(t157), uint32(p156))
 						store32(mem, uint32(v2+i32(100)), uint32(i32(1)))
@@ -69472,7 +69472,7 @@ l20:
 		if v10 == 0 {
 			goto l75
 		}
-		t195 := m._strstr(v10, i32(40904))
+		t195 := m._strstr(v10, i32(41054))
 		mem = m.memory
 		var p196 int32
 		if t195 != i32(0) {
@@ -69482,30 +69482,30 @@ l20:
 	}
 l75:
 	memory_zero(mem, uint32(v3+i32(8)), uint32(i32(404)))
-	store32(mem, uint64(uint32(v3))+16, uint32(i32(42167)))
+	store32(mem, uint64(uint32(v3))+16, uint32(i32(42317)))
 	{
 		{
 			if v4 != i32(21) {
 				goto l76
 			}
 			store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
-			store32(mem, uint64(uint32(v3))+20, uint32(i32(54110)))
+			store32(mem, uint64(uint32(v3))+20, uint32(i32(54405)))
 			store32(mem, uint64(uint32(v3))+12, uint32(v11))
 			t197 := m._strlen(v6)
 			mem = m.memory
 			store32(mem, uint32(v3+i32(112)), uint32(t197))
 			store32(mem, uint32(v3+i32(24)), uint32(v6))
 			store32(mem, uint32(v3+i32(116)), uint32(i32(13)))
-			store32(mem, uint32(v3+i32(28)), uint32(i32(42160)))
+			store32(mem, uint32(v3+i32(28)), uint32(i32(42310)))
 			t199 := v3 + i32(32)
-			p198 := i32(52566)
+			p198 := i32(52861)
 			if v11 != 0 {
-				p198 = i32(52560)
+				p198 = i32(52855)
 			}
 			store32(mem, uint32(t199), uint32(p198))
 			store64(mem, uint32(v3+i32(120)), uint64(i64(0x200000002)))
-			store32(mem, uint32(v3+i32(36)), uint32(i32(52563)))
-			store32(mem, uint32(v3+i32(40)), uint32(i32(61748)))
+			store32(mem, uint32(v3+i32(36)), uint32(i32(52858)))
+			store32(mem, uint32(v3+i32(40)), uint32(i32(61920)))
 			store32(mem, uint64(uint32(v3))+8, uint32(i32(6)))
 			v2 = i32(1)
 			v6 = i32(5)
@@ -69519,13 +69519,13 @@ l75:
 		}
 		store32(mem, uint64(uint32(t201))+108, uint32(p200))
 		t203 := v3
-		p202 := i32(56124)
+		p202 := i32(56419)
 		if v5 != 0 {
-			p202 = i32(58579)
+			p202 = i32(58874)
 		}
 		store32(mem, uint64(uint32(t203))+20, uint32(p202))
 		t204 := v3 + i32(112)
-		v10 = i32(81328) + v4<<4
+		v10 = i32(81616) + v4<<4
 		p205 := v10
 		if v5 != 0 {
 			p205 = v10 + i32(4)
@@ -69573,8 +69573,8 @@ l75:
 		t213 := v11
 		v6 = v10 << 2
 		v13 = t213 + v6
-		store32(mem, uint32(v13), uint32(i32(42160)))
-		store32(mem, uint32(v13+i32(4)), uint32(i32(61748)))
+		store32(mem, uint32(v13), uint32(i32(42310)))
+		store32(mem, uint32(v13+i32(4)), uint32(i32(61920)))
 		store64(mem, uint32(v3+i32(8)+v6+i32(100)), uint64(i64(0x10000000d)))
 		t214 := v3
 		v6 = v10 + i32(2)
@@ -69676,40 +69676,40 @@ func (m *Module) _add_ticket(v0, v1 int32) {
 	t19 := int32(load32(mem, uint64(uint32(t18))+8))
 	t20 := v0 + i32(391)
 	v2 = t19
-	t21 := int32(mem[uint32(v2&i32(15)+i32(78224))])
+	t21 := int32(mem[uint32(v2&i32(15)+i32(78416))])
 	mem[uint32(t20)] = byte(t21)
-	t22 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(78224))])
+	t22 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(78416))])
 	mem[uint32(v0+i32(384))] = byte(t22)
-	t23 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(78224))])
+	t23 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(78416))])
 	mem[uint32(v0+i32(390))] = byte(t23)
-	t24 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(78224))])
+	t24 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(78416))])
 	mem[uint32(v0+i32(389))] = byte(t24)
-	t25 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(78224))])
+	t25 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(78416))])
 	mem[uint32(v0+i32(388))] = byte(t25)
-	t26 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(78224))])
+	t26 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(78416))])
 	mem[uint32(v0+i32(387))] = byte(t26)
-	t27 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(78224))])
+	t27 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(78416))])
 	mem[uint32(v0+i32(386))] = byte(t27)
-	t28 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(78224))])
+	t28 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(78416))])
 	mem[uint32(v0+i32(385))] = byte(t28)
 	t29 := int32(load32(mem, uint32(v1+i32(40))))
 	t30 := v0 + i32(399)
 	v2 = t29
-	t31 := int32(mem[uint32(v2&i32(15)+i32(78224))])
+	t31 := int32(mem[uint32(v2&i32(15)+i32(78416))])
 	mem[uint32(t30)] = byte(t31)
-	t32 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(78224))])
+	t32 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(78416))])
 	mem[uint32(v0+i32(392))] = byte(t32)
-	t33 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(78224))])
+	t33 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(78416))])
 	mem[uint32(v0+i32(398))] = byte(t33)
-	t34 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(78224))])
+	t34 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(78416))])
 	mem[uint32(v0+i32(397))] = byte(t34)
-	t35 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(78224))])
+	t35 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(78416))])
 	mem[uint32(v0+i32(396))] = byte(t35)
-	t36 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(78224))])
+	t36 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(78416))])
 	mem[uint32(v0+i32(395))] = byte(t36)
-	t37 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(78224))])
+	t37 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(78416))])
 	mem[uint32(v0+i32(394))] = byte(t37)
-	t38 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(78224))])
+	t38 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(78416))])
 	mem[uint32(v0+i32(393))] = byte(t38)
 	v2 = v0 + i32(336)
 	{
@@ -69825,21 +69825,21 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 	m.___stack_pointer = v2
 	v3 = i32(0)
 	mem := m.memory
-	t1 := int64(load64(mem, uint64(uint32(i32(0)))+78184))
+	t1 := int64(load64(mem, uint64(uint32(i32(0)))+78376))
 	store64(mem, uint32(v2+i32(48)+i32(24)), uint64(t1))
-	t2 := int64(load64(mem, uint64(uint32(i32(0)))+78176))
+	t2 := int64(load64(mem, uint64(uint32(i32(0)))+78368))
 	store64(mem, uint32(v2+i32(48)+i32(16)), uint64(t2))
-	t3 := int64(load64(mem, uint64(uint32(i32(0)))+78168))
+	t3 := int64(load64(mem, uint64(uint32(i32(0)))+78360))
 	store64(mem, uint64(uint32(v2))+56, uint64(t3))
-	t4 := int64(load64(mem, uint64(uint32(i32(0)))+78160))
+	t4 := int64(load64(mem, uint64(uint32(i32(0)))+78352))
 	store64(mem, uint64(uint32(v2))+48, uint64(t4))
-	t5 := int64(load64(mem, uint64(uint32(i32(0)))+78216))
+	t5 := int64(load64(mem, uint64(uint32(i32(0)))+78408))
 	store64(mem, uint32(v2+i32(16)+i32(24)), uint64(t5))
-	t6 := int64(load64(mem, uint64(uint32(i32(0)))+78208))
+	t6 := int64(load64(mem, uint64(uint32(i32(0)))+78400))
 	store64(mem, uint32(v2+i32(16)+i32(16)), uint64(t6))
-	t7 := int64(load64(mem, uint64(uint32(i32(0)))+78200))
+	t7 := int64(load64(mem, uint64(uint32(i32(0)))+78392))
 	store64(mem, uint64(uint32(v2))+24, uint64(t7))
-	t8 := int64(load64(mem, uint64(uint32(i32(0)))+78192))
+	t8 := int64(load64(mem, uint64(uint32(i32(0)))+78384))
 	store64(mem, uint64(uint32(v2))+16, uint64(t8))
 	{
 		t9 := int32(mem[uint64(uint32(v1))+54])
@@ -69872,15 +69872,15 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 		default:
 			goto l0
 		case 0, 2:
-			store32(mem, uint64(uint32(v2))+64, uint32(i32(52563)))
-			v6 = i32(52566)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(52566)))
+			store32(mem, uint64(uint32(v2))+64, uint32(i32(52858)))
+			v6 = i32(52861)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(52861)))
 			v3 = i32(5)
 			goto l5
 		case 1:
-			v6 = i32(54606)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(54606)))
-			store32(mem, uint64(uint32(v2))+68, uint32(i32(52563)))
+			v6 = i32(54901)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(54901)))
+			store32(mem, uint64(uint32(v2))+68, uint32(i32(52858)))
 			t15 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v2))+64, uint32(t15))
 			t16 := int32(load32(mem, uint64(uint32(v1))+20))
@@ -69894,9 +69894,9 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 			v3 = i32(6)
 			goto l5
 		case 4:
-			v6 = i32(54606)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(54606)))
-			store32(mem, uint64(uint32(v2))+68, uint32(i32(54132)))
+			v6 = i32(54901)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(54901)))
+			store32(mem, uint64(uint32(v2))+68, uint32(i32(54427)))
 			t19 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v2))+64, uint32(t19))
 			v3 = i32(6)
@@ -69904,7 +69904,7 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 		}
 	l5:
 		store32(mem, uint32(v2), uint32(v4))
-		_ = m._snprintf(v2+i32(4), i32(12), i32(27359), v2)
+		_ = m._snprintf(v2+i32(4), i32(12), i32(27461), v2)
 		mem = m.memory
 		store32(mem, uint32(v2+i32(48)+v3<<2), uint32(v2+i32(4)))
 		v7 = v3 + i32(1)
@@ -69913,7 +69913,7 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 			if t21 != i32(1) {
 				goto l6
 			}
-			store32(mem, uint32(v2+i32(48)+v7<<2), uint32(i32(54121)))
+			store32(mem, uint32(v2+i32(48)+v7<<2), uint32(i32(54416)))
 			v7 = v3 + i32(2)
 		}
 	l6:
@@ -70020,9 +70020,9 @@ l0:
 }
 func (m *Module) _rlk_group_witnesses_name(v0 int32) int32 {
 	t0 := int32(load32(m.memory, uint32(v0+i32(5452))))
-	p1 := i32(31062)
+	p1 := i32(31164)
 	if t0 == i32(1) {
-		p1 = i32(32074)
+		p1 = i32(32176)
 	}
 	return p1
 }
@@ -70044,7 +70044,7 @@ func (m *Module) _rlk_group_name_master(v0, v1 int32) {
 		if t3 == 0 {
 			goto l0
 		}
-		m._rlk_node_error_set(v1, i32(63), i32(38805), i32(0))
+		m._rlk_node_error_set(v1, i32(63), i32(38955), i32(0))
 		mem = m.memory
 		t4 := int32(load32(mem, uint64(uint32(v0))+260))
 		m._rlk_address_show(v2+i32(224), v0+i32(4), t4)
@@ -70056,20 +70056,20 @@ func (m *Module) _rlk_group_name_master(v0, v1 int32) {
 		v3 = t6
 		store32(mem, uint32(v2+i32(16)), uint32(v2+i32(24)|i32(4)))
 		t8 := v2
-		p7 := i32(74924)
+		p7 := i32(75118)
 		if v0 == i32(63) {
-			p7 = i32(74364)
+			p7 = i32(74558)
 		}
 		store32(mem, uint32(t8), uint32(p7))
 		store32(mem, uint64(uint32(v2))+4, uint32(i32(48)))
 		t10 := v2
-		p9 := i32(74924)
+		p9 := i32(75118)
 		if uint32(v3) > uint32(i32(48)) {
-			p9 = i32(65774)
+			p9 = i32(65968)
 		}
 		store32(mem, uint64(uint32(t10))+12, uint32(p9))
 		store32(mem, uint64(uint32(v2))+8, uint32(v2+i32(224)))
-		_ = m._rlk_append(v1+i32(4), i32(192), i32(35933), v2)
+		_ = m._rlk_append(v1+i32(4), i32(192), i32(36035), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(496)
@@ -70277,15 +70277,15 @@ l7:
 			m._rlk_address_show(v3+i32(128), v11+i32(44), t35)
 			mem = m.memory
 			store32(mem, uint64(uint32(v3))+112, uint32(v3+i32(128)))
-			m._rlk_node_error_set(v2, i32(64), i32(39883), v3+i32(112))
+			m._rlk_node_error_set(v2, i32(64), i32(40033), v3+i32(112))
 			mem = m.memory
 			goto l12
 		}
 	l11:
 		t36 := int32(load32(mem, uint32(v0+i32(5452))))
-		p37 := i32(31062)
+		p37 := i32(31164)
 		if t36 == i32(1) {
-			p37 = i32(32074)
+			p37 = i32(32176)
 		}
 		v8 = p37
 		{
@@ -70297,7 +70297,7 @@ l7:
 			store32(mem, uint64(uint32(v3))+8, uint32(i32(64)))
 			store32(mem, uint64(uint32(v3))+4, uint32(v8))
 			store32(mem, uint32(v3), uint32(v7))
-			m._rlk_node_error_set(v2, i32(58), i32(51347), v3)
+			m._rlk_node_error_set(v2, i32(58), i32(51437), v3)
 			mem = m.memory
 			goto l12
 		}
@@ -70318,7 +70318,7 @@ l7:
 				store32(mem, uint64(uint32(v3))+96, uint32(t51))
 				store32(mem, uint64(uint32(v3))+100, uint32(v7))
 				store32(mem, uint64(uint32(v3))+104, uint32(v8))
-				m._rlk_node_error_set(v2, i32(57), i32(43249), v3+i32(96))
+				m._rlk_node_error_set(v2, i32(57), i32(43399), v3+i32(96))
 				mem = m.memory
 				goto l12
 			}
@@ -70337,7 +70337,7 @@ l7:
 							store32(mem, uint64(uint32(v3))+52, uint32(v9))
 							store32(mem, uint64(uint32(v3))+56, uint32(v8))
 							store32(mem, uint64(uint32(v3))+60, uint32(v7))
-							m._rlk_node_error_set(v2, i32(57), i32(27309), v3+i32(48))
+							m._rlk_node_error_set(v2, i32(57), i32(27411), v3+i32(48))
 							mem = m.memory
 							if v13 == 0 {
 								goto l12
@@ -70352,7 +70352,7 @@ l7:
 								if !(t45 == 0) {
 									goto l18
 								}
-								v0 = i32(47249)
+								v0 = i32(47462)
 								goto l19
 							}
 						l18:
@@ -70363,7 +70363,7 @@ l7:
 								goto l21
 							}
 						l20:
-							v0 = i32(0xa666)
+							v0 = i32(42748)
 							t46 := int32(mem[uint64(uint32(v6))+560])
 							if t46 == 0 {
 								goto l19
@@ -70377,7 +70377,7 @@ l7:
 					l19:
 						store32(mem, uint64(uint32(v3))+68, uint32(v8))
 						store32(mem, uint64(uint32(v3))+64, uint32(v0))
-						m._rlk_node_error_set(v2, v10, i32(35416), v3+i32(64))
+						m._rlk_node_error_set(v2, v10, i32(35518), v3+i32(64))
 						mem = m.memory
 						goto l22
 					}
@@ -70387,7 +70387,7 @@ l7:
 					store32(mem, uint64(uint32(v3))+84, uint32(v9))
 					store32(mem, uint64(uint32(v3))+88, uint32(v8))
 					store32(mem, uint64(uint32(v3))+92, uint32(v7))
-					m._rlk_node_error_set(v2, i32(57), i32(27309), v3+i32(80))
+					m._rlk_node_error_set(v2, i32(57), i32(27411), v3+i32(80))
 					mem = m.memory
 					if v13 != 0 {
 						goto l23
@@ -70404,19 +70404,19 @@ l7:
 			store32(mem, uint64(uint32(v3))+24, uint32(v9))
 			store32(mem, uint64(uint32(v3))+20, uint32(v5))
 			store32(mem, uint64(uint32(v3))+16, uint32(v7))
-			m._rlk_node_error_set(v2, i32(61), i32(35262), v3+i32(16))
+			m._rlk_node_error_set(v2, i32(61), i32(35364), v3+i32(16))
 			mem = m.memory
 			goto l12
 		}
 	l23:
 		store32(mem, uint64(uint32(v3))+32, uint32(v13))
 		t53 := v3
-		p52 := i32(46462)
+		p52 := i32(46675)
 		if v13 == i32(1) {
-			p52 = i32(33085)
+			p52 = i32(33187)
 		}
 		store32(mem, uint64(uint32(t53))+36, uint32(p52))
-		_ = m._rlk_append(v2+i32(4), i32(192), i32(42627), v3+i32(32))
+		_ = m._rlk_append(v2+i32(4), i32(192), i32(42777), v3+i32(32))
 	}
 l12:
 	m.___stack_pointer = v3 + i32(416)
@@ -70446,7 +70446,7 @@ func (m *Module) _add_witness(v0, v1 int32) {
 	}
 l0:
 	v3 = v0 + i32(4)
-	_ = m._rlk_append(v3, i32(192), i32(59040), i32(0))
+	_ = m._rlk_append(v3, i32(192), i32(59335), i32(0))
 	mem = m.memory
 	t6 := int32(load32(mem, uint32(v1+i32(300))))
 	m._rlk_address_show(v2+i32(32), v1+i32(44), t6)
@@ -70458,20 +70458,20 @@ l0:
 	v4 = t8
 	store32(mem, uint32(v2+i32(16)), uint32(v1+i32(576)))
 	t10 := v2
-	p9 := i32(74924)
+	p9 := i32(75118)
 	if v0 == i32(63) {
-		p9 = i32(74364)
+		p9 = i32(74558)
 	}
 	store32(mem, uint32(t10), uint32(p9))
 	store32(mem, uint64(uint32(v2))+4, uint32(i32(48)))
 	t12 := v2
-	p11 := i32(74924)
+	p11 := i32(75118)
 	if uint32(v4) > uint32(i32(48)) {
-		p11 = i32(65774)
+		p11 = i32(65968)
 	}
 	store32(mem, uint64(uint32(t12))+12, uint32(p11))
 	store32(mem, uint64(uint32(v2))+8, uint32(v2+i32(32)))
-	_ = m._rlk_append(v3, i32(192), i32(35933), v2)
+	_ = m._rlk_append(v3, i32(192), i32(36035), v2)
 	m.___stack_pointer = v2 + i32(304)
 }
 func (m *Module) _rlk_groups_open(v0, v1, v2 int32) int32 {
@@ -70685,7 +70685,7 @@ l24:
 				if v5 != i32(0) {
 					p42 = 1
 				}
-				m._rlk_group_init(t39, t40, i32(78288), t41, p42)
+				m._rlk_group_init(t39, t40, i32(78480), t41, p42)
 				mem = m.memory
 				store32(mem, uint64(uint32(v6))+3780, uint32(v0))
 				t43 := int32(load32(mem, uint64(uint32(v0))+324))
@@ -71009,7 +71009,7 @@ func (m *Module) _warn_of_url(v0, v1 int32) {
 			t10 := int32(load32(mem, uint32(v0+i32(36))))
 			store32(mem, uint64(uint32(v2))+4, uint32(t10))
 			store32(mem, uint32(v2), uint32(v3))
-			m._rlk_warn(v4, i32(9), v5, v3, i32(49337), v2)
+			m._rlk_warn(v4, i32(9), v5, v3, i32(49468), v2)
 			mem = m.memory
 			goto l8
 		}
@@ -71079,7 +71079,7 @@ func (m *Module) _warn_of_url(v0, v1 int32) {
 		store32(mem, uint64(uint32(v2))+24, uint32(t21))
 		store32(mem, uint64(uint32(v2))+16, uint32(v3))
 		store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(32)))
-		m._rlk_warn(v8, i32(9), v5, v3, i32(35781), v2+i32(16))
+		m._rlk_warn(v8, i32(9), v5, v3, i32(35883), v2+i32(16))
 	}
 l8:
 	m.___stack_pointer = v2 + i32(304)
@@ -71115,7 +71115,7 @@ func (m *Module) _rlk_key_format_has_hash_tag(v0 int32) int32 {
 			v2 = i32(0)
 		l3:
 			{
-				t1 := m._strncmp(v0, i32(36275), i32(2))
+				t1 := m._strncmp(v0, i32(36377), i32(2))
 				if t1 == 0 {
 					goto l1
 				}
@@ -71176,12 +71176,12 @@ func (m *Module) _rlk_hash_tag_check(v0, v1 int32) int32 {
 		if t1 == 0 {
 			goto l0
 		}
-		v2 = i32(30009)
+		v2 = i32(30111)
 		t2 := int32(load32(mem, uint64(uint32(v0))+1672))
 		if uint32(t2) > uint32(i32(1)) {
 			goto l0
 		}
-		v2 = i32(73244)
+		v2 = i32(73438)
 		t3 := int32(mem[uint32(v1)])
 		v3 = t3
 		if v3 == 0 {
@@ -71190,7 +71190,7 @@ func (m *Module) _rlk_hash_tag_check(v0, v1 int32) int32 {
 		v0 = i32(0)
 	l3:
 		{
-			t4 := m._strncmp(v1, i32(36275), i32(2))
+			t4 := m._strncmp(v1, i32(36377), i32(2))
 			mem = m.memory
 			if t4 == 0 {
 				goto l0
@@ -71229,7 +71229,7 @@ func (m *Module) _rlk_hash_tag_check(v0, v1 int32) int32 {
 			}
 		l2:
 		}
-		p11 := i32(73244)
+		p11 := i32(73438)
 		if uint32(v1) > uint32(v0+i32(1)) {
 			p11 = i32(0)
 		}
@@ -71244,7 +71244,7 @@ func (m *Module) _rlk_hash_tag_init(v0, v1, v2, v3, v4 int32) {
 	v5 = t0 - i32(16)
 	m.___stack_pointer = v5
 	v6 = i32(0)
-	v7 = i32(74924)
+	v7 = i32(75118)
 	mem := m.memory
 	{
 		{
@@ -71266,7 +71266,7 @@ func (m *Module) _rlk_hash_tag_init(v0, v1, v2, v3, v4 int32) {
 			v9 = v3
 		l5:
 			{
-				t3 := m._strncmp(v9, i32(36275), i32(2))
+				t3 := m._strncmp(v9, i32(36377), i32(2))
 				mem = m.memory
 				if t3 == 0 {
 					goto l2
@@ -71311,7 +71311,7 @@ func (m *Module) _rlk_hash_tag_init(v0, v1, v2, v3, v4 int32) {
 			}
 		}
 	l2:
-		t10 := int32(load32(mem, uint32(v2<<2+i32(78316))))
+		t10 := int32(load32(mem, uint32(v2<<2+i32(78508))))
 		v7 = t10
 		v8 = v7
 	}
@@ -71340,7 +71340,7 @@ l7:
 	store32(mem, uint32(v5), uint32(v6))
 	store32(mem, uint64(uint32(v5))+4, uint32(v4))
 	store32(mem, uint64(uint32(v5))+12, uint32(v4+v6))
-	_ = m._snprintf(v0+i32(8), i32(1072), i32(34717), v5)
+	_ = m._snprintf(v0+i32(8), i32(1072), i32(34819), v5)
 	m.___stack_pointer = v5 + i32(16)
 }
 func (m *Module) _rlk_hash_tag_apply(v0, v1, v2, v3 int32) int32 {
@@ -71620,12 +71620,12 @@ func (m *Module) _rlk_group_find_missing(v0, v1 int32) {
 					store32(mem, uint64(uint32(v2))+4, uint32(v14))
 					t15 := int32(mem[uint64(uint32(v2))+16])
 					t17 := v2
-					p16 := i32(74924)
+					p16 := i32(75118)
 					if t15 != 0 {
-						p16 = i32(74715)
+						p16 = i32(74909)
 					}
 					store32(mem, uint32(t17), uint32(p16))
-					_ = m._rlk_append(v8, i32(328), i32(34875), v2)
+					_ = m._rlk_append(v8, i32(328), i32(34977), v2)
 					mem = m.memory
 					t19 := int32(load32(mem, uint64(uint32(v10))+832))
 					v12 = t19
@@ -71775,16 +71775,16 @@ func (m *Module) _rlk_group_warn(v0, v1 int32) {
 		store32(mem, uint32(v2+i32(20)), uint32(int32(uint32(t19)>>1)+i32(1)))
 		store32(mem, uint64(uint32(v2))+4, uint32(v4))
 		t21 := v2 + i32(16)
-		p20 := i32(40298)
+		p20 := i32(40448)
 		if v4 == i32(1) {
-			p20 = i32(32717)
+			p20 = i32(32819)
 		}
 		store32(mem, uint32(t21), uint32(p20))
 		store32(mem, uint32(v2+i32(24)), uint32(v2+i32(32)))
 		store32(mem, uint64(uint32(v2))+12, uint32(v8))
 		store32(mem, uint64(uint32(v2))+8, uint32(v3))
 		store32(mem, uint32(v2), uint32(v6))
-		m._rlk_warn(v5, i32(9), v7+int64(uint32(v4))+v10<<32, v6, i32(35619), v2)
+		m._rlk_warn(v5, i32(9), v7+int64(uint32(v4))+v10<<32, v6, i32(35721), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(1072)
@@ -72034,8 +72034,8 @@ func (m *Module) _rlk_term_record_identify(v0 int32) {
 			goto l0
 		}
 		store32(mem, uint32(v0+i32(10064)), uint32(i32(118)))
-		store32(mem, uint64(uint32(v1))+12, uint32(i32(54354)))
-		store32(mem, uint64(uint32(v1))+8, uint32(i32(54388)))
+		store32(mem, uint64(uint32(v1))+12, uint32(i32(54649)))
+		store32(mem, uint64(uint32(v1))+8, uint32(i32(54683)))
 		m._rlk_link_ask(v0, i32(111), i32(2), v1+i32(8), i32(0))
 	}
 l0:
@@ -72093,7 +72093,7 @@ func (m *Module) _on_nodes(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		m._rlk_link_fail(v0, i32(1), i32(29396))
+		m._rlk_link_fail(v0, i32(1), i32(29498))
 		mem = m.memory
 		goto l0
 	l3:
@@ -72131,7 +72131,7 @@ func (m *Module) _rlk_term_record_write(v0, v1 int32) {
 			if t4 != 0 {
 				goto l0
 			}
-			m._rlk_link_fail(v0, i32(1), i32(38036))
+			m._rlk_link_fail(v0, i32(1), i32(38186))
 			mem = m.memory
 			goto l1
 		}
@@ -72152,25 +72152,25 @@ func (m *Module) _rlk_term_record_write(v0, v1 int32) {
 		}
 	l3:
 		store32(mem, uint64(uint32(v2))+80, uint32(v3))
-		_ = m._snprintf(v2+i32(304), i32(1078), i32(41325), v2+i32(80))
+		_ = m._snprintf(v2+i32(304), i32(1078), i32(41475), v2+i32(80))
 		mem = m.memory
 		store32(mem, uint32(v0+i32(10060)), uint32(v1))
-		t9 := int32(load32(mem, uint64(uint32(i32(81328)))+320))
+		t9 := int32(load32(mem, uint64(uint32(i32(81616)))+320))
 		store32(mem, uint64(uint32(v2))+92, uint32(t9))
-		store32(mem, uint64(uint32(v2))+88, uint32(i32(56124)))
+		store32(mem, uint64(uint32(v2))+88, uint32(i32(56419)))
 		t10 := int32(load32(mem, uint64(uint32(v2))+1384))
 		store32(mem, uint64(uint32(v2))+104, uint32(t10))
 		t11 := int64(load64(mem, uint64(uint32(v2))+1408))
 		store64(mem, uint64(uint32(v2))+64, uint64(t11))
 		store32(mem, uint64(uint32(v2))+100, uint32(v2+i32(304)))
-		store32(mem, uint64(uint32(v2))+96, uint32(i32(61748)))
-		_ = m._snprintf(v2+i32(176), i32(24), i32(27231), v2+i32(64))
+		store32(mem, uint64(uint32(v2))+96, uint32(i32(61920)))
+		_ = m._snprintf(v2+i32(176), i32(24), i32(27333), v2+i32(64))
 		mem = m.memory
 		t13 := int64(load64(mem, uint64(uint32(v2))+136))
 		store64(mem, uint64(uint32(v2))+48, uint64(t13))
 		store32(mem, uint64(uint32(v2))+108, uint32(v2+i32(176)))
 		v1 = v2 + i32(176) + i32(24)
-		_ = m._snprintf(v1, i32(24), i32(27231), v2+i32(48))
+		_ = m._snprintf(v1, i32(24), i32(27333), v2+i32(48))
 		mem = m.memory
 		store32(mem, uint64(uint32(v2))+112, uint32(v1))
 		t15 := int32(mem[uint32(v0+i32(10040))])
@@ -72178,32 +72178,32 @@ func (m *Module) _rlk_term_record_write(v0, v1 int32) {
 		t16 := int64(load64(mem, uint64(uint32(v2))+144))
 		store64(mem, uint64(uint32(v2))+32, uint64(t16))
 		t18 := v2
-		p17 := i32(63972)
+		p17 := i32(64166)
 		if v1 != 0 {
-			p17 = i32(61748)
+			p17 = i32(61920)
 		}
 		store32(mem, uint64(uint32(t18))+116, uint32(p17))
 		v1 = v2 + i32(224)
-		_ = m._snprintf(v1, i32(24), i32(27231), v2+i32(32))
+		_ = m._snprintf(v1, i32(24), i32(27333), v2+i32(32))
 		mem = m.memory
 		store32(mem, uint64(uint32(v2))+120, uint32(v1))
 		t20 := int64(load64(mem, uint64(uint32(v2))+152))
 		store64(mem, uint64(uint32(v2))+16, uint64(t20))
 		v1 = v2 + i32(248)
-		_ = m._snprintf(v1, i32(24), i32(27231), v2+i32(16))
+		_ = m._snprintf(v1, i32(24), i32(27333), v2+i32(16))
 		mem = m.memory
 		store32(mem, uint64(uint32(v2))+124, uint32(v1))
 		t22 := int64(load64(mem, uint64(uint32(v2))+160))
 		store64(mem, uint32(v2), uint64(t22))
 		v1 = v2 + i32(272)
-		_ = m._snprintf(v1, i32(24), i32(27231), v2)
+		_ = m._snprintf(v1, i32(24), i32(27333), v2)
 		mem = m.memory
 		store32(mem, uint64(uint32(v2))+128, uint32(v1))
 		t24 := int32(mem[uint64(uint32(v2))+168])
 		t26 := v2
-		p25 := i32(63972)
+		p25 := i32(64166)
 		if t24 != 0 {
-			p25 = i32(61748)
+			p25 = i32(61920)
 		}
 		store32(mem, uint64(uint32(t26))+132, uint32(p25))
 		m._rlk_link_ask(v0, i32(119), i32(12), v2+i32(88), i32(0))
@@ -72213,8 +72213,8 @@ func (m *Module) _rlk_term_record_write(v0, v1 int32) {
 			goto l1
 		}
 		store32(mem, uint32(v0+i32(10064)), uint32(i32(118)))
-		store32(mem, uint64(uint32(v2))+1564, uint32(i32(54354)))
-		store32(mem, uint64(uint32(v2))+1560, uint32(i32(54388)))
+		store32(mem, uint64(uint32(v2))+1564, uint32(i32(54649)))
+		store32(mem, uint64(uint32(v2))+1560, uint32(i32(54683)))
 		m._rlk_link_ask(v0, i32(111), i32(2), v2+i32(1560), i32(0))
 	}
 l1:
@@ -72286,7 +72286,7 @@ func (m *Module) _on_written(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		m._rlk_link_unexpected(v0, i32(28157))
+		m._rlk_link_unexpected(v0, i32(28259))
 		mem = m.memory
 		goto l0
 	l4:
@@ -72313,8 +72313,8 @@ func (m *Module) _rlk_term_record_check(v0 int32) {
 	v1 = t0 - i32(16)
 	m.___stack_pointer = v1
 	mem := m.memory
-	store32(mem, uint64(uint32(v1))+12, uint32(i32(40924)))
-	store32(mem, uint64(uint32(v1))+8, uint32(i32(54724)))
+	store32(mem, uint64(uint32(v1))+12, uint32(i32(41074)))
+	store32(mem, uint64(uint32(v1))+8, uint32(i32(55019)))
 	t1 := int32(load32(mem, uint32(v0)))
 	m._rlk_encode_args(t1+i32(48), i32(2), v1+i32(8), i32(0))
 	mem = m.memory
@@ -72336,7 +72336,7 @@ func (m *Module) _rlk_term_record_check(v0 int32) {
 		v3 = t4
 	}
 l1:
-	m._rlk_encode_get(v2+i32(48), v3, i32(41327))
+	m._rlk_encode_get(v2+i32(48), v3, i32(41477))
 	m._rlk_link_write(v0, i32(121), i32(0))
 	m.___stack_pointer = v1 + i32(16)
 }
@@ -72384,7 +72384,7 @@ func (m *Module) _on_read(v0, v1, v2 int32) {
 						goto l2
 					}
 					t6 := int32(load32(mem, uint64(uint32(v1))+28))
-					t7 := m._rlk_wire_is_error(t6, i32(58207))
+					t7 := m._rlk_wire_is_error(t6, i32(58502))
 					mem = m.memory
 					v1 = t7 ^ i32(1)
 					goto l3
@@ -72401,7 +72401,7 @@ func (m *Module) _on_read(v0, v1, v2 int32) {
 			t9 := int32(mem[uint32(v0+i32(10056))])
 			store32(mem, uint64(uint32(v3))+8, uint32(t9))
 			store64(mem, uint32(v3), uint64(v7))
-			_ = m._snprintf(v3+i32(16), i32(48), i32(51338), v3)
+			_ = m._snprintf(v3+i32(16), i32(48), i32(51428), v3)
 			if v6 != 0 {
 				goto l4
 			}
@@ -72438,7 +72438,7 @@ func (m *Module) _rlk_read_sentinel_id(v0, v1 int32) int32 {
 		t2 := int32(load32(mem, uint64(uint32(v1))+28))
 		memory_copy(mem, uint32(v0), uint32(t2), uint32(v3))
 		mem[uint32(v0+v3)] = byte(i32(0))
-		t3 := m._strspn(v0, i32(52158))
+		t3 := m._strspn(v0, i32(52453))
 		var p4 int32
 		if t3 == v3 {
 			p4 = 1
@@ -72476,7 +72476,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 						goto l2
 					}
 					t6 := int32(load32(mem, uint64(uint32(v5))+28))
-					t7 := m._memcmp(t6, i32(49827), i32(5))
+					t7 := m._memcmp(t6, i32(49958), i32(5))
 					mem = m.memory
 					if t7 != 0 {
 						goto l2
@@ -72501,7 +72501,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 				}
 			l3:
 				v6 = i32(0)
-				v7 = i32(74924)
+				v7 = i32(75118)
 			l4:
 				if uint32(v2) >= uint32(i32(2)) {
 					v4 = i32(1)
@@ -72521,7 +72521,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 							goto l7
 						}
 						t16 := int32(load32(mem, uint64(uint32(v5))+28))
-						t17 := m._memcmp(t16, i32(32054), i32(19))
+						t17 := m._memcmp(t16, i32(32156), i32(19))
 						mem = m.memory
 						if t17 != 0 {
 							goto l7
@@ -72642,7 +72642,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 											}
 										l22:
 											v5 = i32(0)
-											v6 = i32(74924)
+											v6 = i32(75118)
 										l23:
 											v3 = i32(1)
 										l28:
@@ -72682,7 +72682,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 											}
 										l26:
 											v4 = i32(0)
-											v3 = i32(74924)
+											v3 = i32(75118)
 										l27:
 											{
 												if uint32(v5+i32(-1)) > uint32(i32(254)) {
@@ -72690,7 +72690,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 												}
 												memory_copy(mem, uint32(v7), uint32(v6), uint32(v5))
 												mem[uint32(v0+v5+i32(100))] = byte(i32(0))
-												t49 := m._strspn(v7, i32(73966))
+												t49 := m._strspn(v7, i32(74160))
 												mem = m.memory
 												if t49 != v5 {
 													goto l29
@@ -72750,7 +72750,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 														goto l33
 													}
 													t58 := int32(load32(mem, uint64(uint32(v5))+28))
-													t59 := m._memcmp(t58, i32(42614), i32(12))
+													t59 := m._memcmp(t58, i32(42764), i32(12))
 													mem = m.memory
 													if t59 != 0 {
 														goto l33
@@ -72858,8 +72858,8 @@ func (m *Module) _rlk_read_sentinel_address(v0, v1 int32) int32 {
 			goto l0
 		}
 		v5 = i32(0)
-		v4 = i32(74924)
-		v6 = i32(74924)
+		v4 = i32(75118)
+		v6 = i32(75118)
 		v7 = i32(0)
 		{
 			t4 := int32(load32(mem, uint64(uint32(v1))+40))
@@ -72895,7 +72895,7 @@ func (m *Module) _rlk_read_sentinel_address(v0, v1 int32) int32 {
 			}
 			memory_copy(mem, uint32(v3), uint32(v6), uint32(v7))
 			mem[uint32(v0+v7+i32(100))] = byte(i32(0))
-			t13 := m._strspn(v3, i32(73966))
+			t13 := m._strspn(v3, i32(74160))
 			mem = m.memory
 			if t13 != v7 {
 				goto l3
@@ -73037,10 +73037,10 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 					}
 				l4:
 					v18 = i32(0)
-					v19 = i32(74924)
+					v19 = i32(75118)
 				l5:
 					v20 = i32(0)
-					v21 = i32(74924)
+					v21 = i32(75118)
 					{
 						if v15 != 0 {
 							goto l7
@@ -73090,7 +73090,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 					}
 					memory_copy(mem, uint32(v6), uint32(v19), uint32(v18))
 					mem[uint32(v3+i32(8)+v18+i32(44))] = byte(i32(0))
-					t28 := m._strspn(v6, i32(73966))
+					t28 := m._strspn(v6, i32(74160))
 					mem = m.memory
 					if t28 != v18 {
 						goto l2
@@ -73157,7 +73157,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 							goto l15
 						}
 						t36 := int32(load32(mem, uint64(uint32(v17))+28))
-						t37 := m._memcmp(t36, i32(32139), i32(5))
+						t37 := m._memcmp(t36, i32(32241), i32(5))
 						mem = m.memory
 						if t37 != 0 {
 							goto l15
@@ -73190,7 +73190,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 								if v21 != i32(6) {
 									goto l17
 								}
-								t44 := m._memcmp(v4, i32(40309), i32(6))
+								t44 := m._memcmp(v4, i32(40459), i32(6))
 								mem = m.memory
 								if t44 != 0 {
 									goto l17
@@ -73242,7 +73242,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 							goto l20
 						}
 						t52 := int32(load32(mem, uint64(uint32(v17))+28))
-						t53 := m._memcmp(t52, i32(49827), i32(5))
+						t53 := m._memcmp(t52, i32(49958), i32(5))
 						mem = m.memory
 						if t53 != 0 {
 							goto l20
@@ -73261,7 +73261,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 						t57 := int32(load32(mem, uint64(uint32(v4))+28))
 						memory_copy(mem, uint32(v3+i32(8)), uint32(t57), uint32(v16))
 						mem[uint32(v3+i32(8)+v16)] = byte(i32(0))
-						t58 := m._strspn(v3+i32(8), i32(52158))
+						t58 := m._strspn(v3+i32(8), i32(52453))
 						mem = m.memory
 						if t58 != v16 {
 							goto l13
@@ -73533,7 +73533,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 				}
 				memory_copy(mem, uint32(v4+i32(8)), uint32(v12), uint32(v16))
 				mem[uint32(v4+i32(8)+v16)] = byte(i32(0))
-				t53 := m._strspn(v4+i32(8), i32(52158))
+				t53 := m._strspn(v4+i32(8), i32(52453))
 				mem = m.memory
 				if t53 != v16 {
 					goto l2
@@ -73622,7 +73622,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 							if v16 != i32(9) {
 								goto l6
 							}
-							t67 := m._memcmp(v3, i32(47239), i32(9))
+							t67 := m._memcmp(v3, i32(47452), i32(9))
 							mem = m.memory
 							if t67 == 0 {
 								goto l7
@@ -73658,7 +73658,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 							if v16 != i32(6) {
 								goto l9
 							}
-							t73 := m._memcmp(v3, i32(43242), i32(6))
+							t73 := m._memcmp(v3, i32(43392), i32(6))
 							mem = m.memory
 							if t73 != 0 {
 								goto l9
@@ -73790,7 +73790,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 							}
 							memory_copy(mem, uint32(v11), uint32(int32(v34)), uint32(v19))
 							mem[uint32(v4+i32(8)+v19+i32(304))] = byte(i32(0))
-							t102 := m._strspn(v11, i32(73966))
+							t102 := m._strspn(v11, i32(74160))
 							mem = m.memory
 							if t102 == v19 {
 								goto l16
@@ -73817,7 +73817,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 						}
 						memory_copy(mem, uint32(v10), uint32(v18), uint32(v15))
 						mem[uint32(v4+i32(8)+v15+i32(44))] = byte(i32(0))
-						t105 := m._strspn(v10, i32(73966))
+						t105 := m._strspn(v10, i32(74160))
 						mem = m.memory
 						v16 = t105
 						if v12 == 0 {
@@ -73912,7 +73912,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 								if v16 != i32(6) {
 									goto l24
 								}
-								t117 := m._memcmp(v3, i32(39677), i32(6))
+								t117 := m._memcmp(v3, i32(39827), i32(6))
 								mem = m.memory
 								if t117 != 0 {
 									goto l24
@@ -73948,7 +73948,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 								if v12 != i32(5) {
 									goto l26
 								}
-								t123 := m._memcmp(v21, i32(58677), i32(5))
+								t123 := m._memcmp(v21, i32(58972), i32(5))
 								mem = m.memory
 								if t123 != 0 {
 									goto l26
@@ -74221,7 +74221,7 @@ func (m *Module) _rlk_url_next_host(v0, v1, v2 int32) int32 {
 		{
 			t1 := int32(load32(mem, uint32(v0)))
 			v4 = t1
-			t2 := m._strcspn(v4, i32(74715))
+			t2 := m._strcspn(v4, i32(74909))
 			mem = m.memory
 			v5 = t2
 			if v5 != 0 {
@@ -74233,11 +74233,11 @@ func (m *Module) _rlk_url_next_host(v0, v1, v2 int32) int32 {
 	l0:
 		store32(mem, uint64(uint32(v3))+20, uint32(v4))
 		store32(mem, uint64(uint32(v3))+16, uint32(v5))
-		_ = m._snprintf(v1, i32(256), i32(34246), v3+i32(16))
+		_ = m._snprintf(v1, i32(256), i32(34348), v3+i32(16))
 		mem = m.memory
 		t4 := int32(load32(mem, uint32(v0)))
 		v5 = t4 + v5 + i32(1)
-		t5 := m._strcspn(v5, i32(74715))
+		t5 := m._strcspn(v5, i32(74909))
 		mem = m.memory
 		t6 := v0
 		t7 := v5
@@ -74262,7 +74262,7 @@ func (m *Module) _rlk_url_lists_host(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		v0 = v0 + i32(1680)
-		t1 := m._strcspn(v0, i32(74715))
+		t1 := m._strcspn(v0, i32(74909))
 		mem = m.memory
 		v4 = t1
 		if v4 == 0 {
@@ -74273,11 +74273,11 @@ func (m *Module) _rlk_url_lists_host(v0, v1, v2 int32) int32 {
 		{
 			store32(mem, uint64(uint32(v3))+20, uint32(v0))
 			store32(mem, uint64(uint32(v3))+16, uint32(v4))
-			_ = m._snprintf(v3+i32(32), i32(256), i32(34246), v3+i32(16))
+			_ = m._snprintf(v3+i32(32), i32(256), i32(34348), v3+i32(16))
 			mem = m.memory
 			t3 := v3
 			v0 = v0 + v4 + i32(1)
-			t4 := m._strcspn(v0, i32(74715))
+			t4 := m._strcspn(v0, i32(74909))
 			mem = m.memory
 			v4 = t4
 			store32(mem, uint64(uint32(t3))+300, uint32(v4))
@@ -74303,7 +74303,7 @@ func (m *Module) _rlk_url_lists_host(v0, v1, v2 int32) int32 {
 			}
 		l2:
 			v0 = v0 + v4 + i32(1)
-			t9 := m._strcspn(v0, i32(74715))
+			t9 := m._strcspn(v0, i32(74909))
 			mem = m.memory
 			v4 = t9
 			if v4 != 0 {
@@ -74340,7 +74340,7 @@ func (m *Module) _rlk_url_same_group(v0, v1 int32) int32 {
 	l2:
 		{
 			{
-				t4 := m._strcspn(v0, i32(74715))
+				t4 := m._strcspn(v0, i32(74909))
 				mem = m.memory
 				v3 = t4
 				if v3 != 0 {
@@ -74352,11 +74352,11 @@ func (m *Module) _rlk_url_same_group(v0, v1 int32) int32 {
 		l1:
 			store32(mem, uint64(uint32(v2))+20, uint32(v0))
 			store32(mem, uint64(uint32(v2))+16, uint32(v3))
-			_ = m._snprintf(v2+i32(32), i32(256), i32(34246), v2+i32(16))
+			_ = m._snprintf(v2+i32(32), i32(256), i32(34348), v2+i32(16))
 			mem = m.memory
 			t6 := v2
 			v0 = v0 + v3 + i32(1)
-			t7 := m._strcspn(v0, i32(74715))
+			t7 := m._strcspn(v0, i32(74909))
 			mem = m.memory
 			v5 = t7
 			store32(mem, uint64(uint32(t6))+300, uint32(v5))
@@ -74413,7 +74413,7 @@ func (m *Module) _has_three_hosts(v0 int32) int32 {
 	mem := m.memory
 	{
 		v0 = v0 + i32(1680)
-		t1 := m._strcspn(v0, i32(74715))
+		t1 := m._strcspn(v0, i32(74909))
 		mem = m.memory
 		v2 = t1
 		if v2 != 0 {
@@ -74429,11 +74429,11 @@ l2:
 	{
 		store32(mem, uint64(uint32(v1))+20, uint32(v0))
 		store32(mem, uint64(uint32(v1))+16, uint32(v2))
-		_ = m._snprintf(v1+i32(32), i32(256), i32(34246), v1+i32(16))
+		_ = m._snprintf(v1+i32(32), i32(256), i32(34348), v1+i32(16))
 		mem = m.memory
 		t3 := v1
 		v0 = v0 + v2 + i32(1)
-		t4 := m._strcspn(v0, i32(74715))
+		t4 := m._strcspn(v0, i32(74909))
 		mem = m.memory
 		v2 = t4
 		store32(mem, uint64(uint32(t3))+300, uint32(v2))
@@ -74447,7 +74447,7 @@ l2:
 		}
 		v3 = v3 + i32(1)
 		v0 = v0 + v2 + i32(1)
-		t7 := m._strcspn(v0, i32(74715))
+		t7 := m._strcspn(v0, i32(74909))
 		mem = m.memory
 		v2 = t7
 		if v2 != 0 {
@@ -74478,7 +74478,7 @@ func (m *Module) _rlk_url_set_voter(v0, v1 int32) {
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(mem, uint32(v1<<2+i32(78328))))
+		t2 := int32(load32(mem, uint32(v1<<2+i32(78520))))
 		v3 = t2
 	}
 l1:
@@ -74486,7 +74486,7 @@ l1:
 	v1 = v0 + i32(4)
 	{
 		v4 = v0 + i32(1680)
-		t3 := m._strcspn(v4, i32(74715))
+		t3 := m._strcspn(v4, i32(74909))
 		mem = m.memory
 		v5 = t3
 		if v5 == 0 {
@@ -74494,11 +74494,11 @@ l1:
 		}
 		store32(mem, uint64(uint32(v2))+36, uint32(v4))
 		store32(mem, uint64(uint32(v2))+32, uint32(v5))
-		_ = m._snprintf(v1, i32(256), i32(34246), v2+i32(32))
+		_ = m._snprintf(v1, i32(256), i32(34348), v2+i32(32))
 		mem = m.memory
 		t5 := v2
 		v5 = v0 + v5 + i32(1681)
-		t6 := m._strcspn(v5, i32(74715))
+		t6 := m._strcspn(v5, i32(74909))
 		mem = m.memory
 		store32(mem, uint64(uint32(t5))+52, uint32(t6))
 		store32(mem, uint64(uint32(v2))+48, uint32(v5))
@@ -74514,7 +74514,7 @@ l2:
 	store32(mem, uint64(uint32(v2))+8, uint32(v3))
 	store32(mem, uint32(v2), uint32(i32(143)))
 	store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(48)))
-	_ = m._snprintf(v0+i32(1396), i32(272), i32(35194), v2)
+	_ = m._snprintf(v0+i32(1396), i32(272), i32(35296), v2)
 	m.___stack_pointer = v2 + i32(320)
 }
 func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
@@ -74524,19 +74524,19 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 	m.___stack_pointer = v2
 	mem := m.memory
 	store32(mem, uint64(uint32(v2))+52, uint32(v1))
-	t1 := m._strcspn(v1, i32(74046))
+	t1 := m._strcspn(v1, i32(74240))
 	mem = m.memory
 	t2 := m._strchr(v1+t1, i32(64))
 	mem = m.memory
 	v3 = t2
-	t3 := m._strstr(v1, i32(52008))
+	t3 := m._strstr(v1, i32(52303))
 	mem = m.memory
 	v4 = t3
 	{
 		if v3 == 0 {
 			goto l0
 		}
-		v5 = i32(61791)
+		v5 = i32(61963)
 		if v4 == 0 {
 			goto l1
 		}
@@ -74544,35 +74544,35 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 			goto l1
 		}
 	l0:
-		t4 := m._strcspn(v1, i32(74034))
+		t4 := m._strcspn(v1, i32(74228))
 		mem = m.memory
 		t5 := v1
 		v4 = t4
 		v5 = t5 + v4
 		{
-			t6 := m._strcspn(v5, i32(74035))
+			t6 := m._strcspn(v5, i32(74229))
 			mem = m.memory
 			v3 = v5 + t6
 			t7 := int32(mem[uint32(v3)])
 			if t7 != i32(64) {
 				goto l2
 			}
-			v5 = i32(58372)
-			t8 := m._strcspn(v1, i32(65825))
+			v5 = i32(58667)
+			t8 := m._strcspn(v1, i32(66019))
 			mem = m.memory
 			if uint32(t8) < uint32(v4) {
 				goto l1
 			}
 		}
 	l2:
-		t9 := m._strcspn(v3, i32(74045))
+		t9 := m._strcspn(v3, i32(74239))
 		mem = m.memory
 		v1 = v3 + t9
-		t10 := m._strcspn(v1, i32(74040))
+		t10 := m._strcspn(v1, i32(74234))
 		mem = m.memory
 		v1 = v1 + t10
-		v5 = i32(58372)
-		t11 := m._strcspn(v1, i32(74035))
+		v5 = i32(58667)
+		t11 := m._strcspn(v1, i32(74229))
 		mem = m.memory
 		t12 := int32(mem[uint32(v1+t11)])
 		if t12 == i32(64) {
@@ -74595,12 +74595,12 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					if v7 != 0 {
 						goto l3
 					}
-					v5 = i32(31124)
+					v5 = i32(31226)
 					goto l1
 				l3:
 					t14 := int32(load32(mem, uint64(uint32(v2))+52))
 					v1 = t14
-					t15 := m._strcspn(v1, i32(74045))
+					t15 := m._strcspn(v1, i32(74239))
 					mem = m.memory
 					t16 := v2
 					t17 := v1
@@ -74630,23 +74630,23 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						v1 = t21
 						t22 := int32(load32(mem, uint64(uint32(v0))+1668))
 						if t22 != i32(1) {
-							p38 := i32(53878)
+							p38 := i32(54173)
 							if v1 == i32(1) {
-								p38 = i32(53585)
+								p38 = i32(53880)
 							}
 							v5 = p38
 							goto l7
 						}
-						p23 := i32(57275)
+						p23 := i32(57570)
 						if v1 == i32(1) {
-							p23 = i32(56736)
+							p23 = i32(57031)
 						}
 						v5 = p23
 						goto l7
 					}
 				l5:
 					{
-						t24 := m._strcspn(v1, i32(73926))
+						t24 := m._strcspn(v1, i32(74120))
 						mem = m.memory
 						if uint32(t24) >= uint32(v5) {
 							t29 := int64(load64(mem, uint64(uint32(v2))+56))
@@ -74658,7 +74658,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 								goto l7
 							}
 							{
-								t31 := m._strspn(v3, i32(59232))
+								t31 := m._strspn(v3, i32(59527))
 								mem = m.memory
 								t32 := int32(mem[uint32(v0+t31+i32(4))])
 								if t32 != 0 {
@@ -74671,18 +74671,18 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 										store32(mem, uint64(uint32(v2))+32, uint32(v3))
 										t36 := v0 + v4 + i32(1680)
 										v1 = i32(4096) - v4
-										t37 := m._snprintf(t36, v1, i32(74349), v2+i32(32))
+										t37 := m._snprintf(t36, v1, i32(74543), v2+i32(32))
 										mem = m.memory
 										if uint32(t37) < uint32(v1) {
 											goto l12
 										}
-										v5 = i32(58511)
+										v5 = i32(58806)
 										goto l7
 									}
-									v5 = i32(30862)
+									v5 = i32(30964)
 									goto l7
 								}
-								v5 = i32(38431)
+								v5 = i32(38581)
 								goto l7
 							}
 						}
@@ -74691,16 +74691,16 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						{
 							t26 := int32(load32(mem, uint64(uint32(v0))+1668))
 							if t26 != i32(1) {
-								p28 := i32(53793)
+								p28 := i32(54088)
 								if v1 == i32(1) {
-									p28 = i32(53499)
+									p28 = i32(0xd222)
 								}
 								v5 = p28
 								goto l7
 							}
-							p27 := i32(57189)
+							p27 := i32(57484)
 							if v1 == i32(1) {
-								p27 = i32(56649)
+								p27 = i32(56944)
 							}
 							v5 = p27
 							goto l7
@@ -74737,7 +74737,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				}
 				v1 = t47 + p48
 				store32(mem, uint64(uint32(t46))+52, uint32(v1))
-				t49 := m._strcspn(v1, i32(74046))
+				t49 := m._strcspn(v1, i32(74240))
 				mem = m.memory
 				t50 := v2
 				v5 = t49
@@ -74749,9 +74749,9 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						goto l15
 					}
 					t51 := int32(load32(mem, uint32(v0)))
-					p52 := i32(57612)
+					p52 := i32(57907)
 					if t51 == i32(1) {
-						p52 = i32(57077)
+						p52 = i32(57372)
 					}
 					v5 = p52
 					goto l7
@@ -74759,7 +74759,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 			l15:
 				t53 := int64(load64(mem, uint64(uint32(v2))+56))
 				store64(mem, uint64(uint32(v2))+24, uint64(t53))
-				v5 = i32(44365)
+				v5 = i32(44556)
 				t54 := v2 + i32(24)
 				v1 = v0 + i32(5776)
 				t55 := m._rlk_url_decode(t54, v1, i32(128))
@@ -74767,10 +74767,10 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				if t55 == 0 {
 					goto l7
 				}
-				v5 = i32(73869)
+				v5 = i32(74063)
 				t56 := int32(load32(mem, uint64(uint32(v2))+56))
 				v3 = t56
-				t57 := m._strcspn(v3, i32(59034))
+				t57 := m._strcspn(v3, i32(59329))
 				mem = m.memory
 				t58 := int32(load32(mem, uint64(uint32(v2))+60))
 				v4 = t58
@@ -74782,13 +74782,13 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				if t59 != 0 {
 					goto l7
 				}
-				v5 = i32(64067)
-				t60 := m._strcspn(v3, i32(16847))
+				v5 = i32(64261)
+				t60 := m._strcspn(v3, i32(16939))
 				mem = m.memory
 				if uint32(t60) < uint32(v4) {
 					goto l7
 				}
-				v5 = i32(39049)
+				v5 = i32(39199)
 				t61 := m._rlk_url_is_shown_safely(v1)
 				mem = m.memory
 				if t61 == 0 {
@@ -74798,7 +74798,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				mem = m.memory
 				p63 := i32(0)
 				if t62 != 0 {
-					p63 = i32(39049)
+					p63 = i32(39199)
 				}
 				v5 = p63
 			}
@@ -74821,7 +74821,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 		}
 		v1 = t68 + p69
 		store32(mem, uint64(uint32(t67))+52, uint32(v1))
-		t70 := m._strcspn(v1, i32(74047))
+		t70 := m._strcspn(v1, i32(74241))
 		mem = m.memory
 		t71 := v2
 		v5 = t70
@@ -74857,15 +74857,15 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					goto l17
 				}
 				t78 := int32(load32(mem, uint32(v0)))
-				p79 := i32(59854)
+				p79 := i32(60067)
 				if t78 == i32(1) {
-					p79 = i32(59785)
+					p79 = i32(59998)
 				}
 				v5 = p79
 				goto l1
 			}
 		l17:
-			v5 = i32(30208)
+			v5 = i32(0x7666)
 			if v3 == 0 {
 				goto l1
 			}
@@ -74909,7 +74909,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							if t129 != 0 {
 								goto l32
 							}
-							v5 = i32(40150)
+							v5 = i32(40300)
 							goto l1
 						}
 					l32:
@@ -74929,16 +74929,16 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					{
 						t125 := int32(load32(mem, uint64(uint32(v0))+1668))
 						if t125 != i32(1) {
-							p127 := i32(53982)
+							p127 := i32(54277)
 							if v1 == i32(1) {
-								p127 = i32(53690)
+								p127 = i32(53985)
 							}
 							v5 = p127
 							goto l1
 						}
-						p126 := i32(57509)
+						p126 := i32(57804)
 						if v1 == i32(1) {
-							p126 = i32(56973)
+							p126 = i32(57268)
 						}
 						v5 = p126
 						goto l1
@@ -74952,7 +74952,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					if t87 != i32(1) {
 						goto l20
 					}
-					t88 := m._strncmp(v1, i32(58957), i32(18))
+					t88 := m._strncmp(v1, i32(59252), i32(18))
 					mem = m.memory
 					t89 := v1
 					v5 = t88
@@ -74963,14 +74963,14 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					v1 = t89 + p90
 					{
 						if v5 != 0 {
-							t98 := m._strncmp(v1, i32(58825), i32(18))
+							t98 := m._strncmp(v1, i32(59120), i32(18))
 							mem = m.memory
 							v5 = t98
 							if v5 != 0 {
 								t108 := int32(load32(mem, uint32(v0)))
-								p109 := i32(58034)
+								p109 := i32(58329)
 								if t108 == i32(1) {
-									p109 = i32(57874)
+									p109 = i32(58169)
 								}
 								v5 = p109
 								goto l1
@@ -74981,13 +74981,13 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 								p99 = i32(0)
 							}
 							v1 = t100 + p99
-							v5 = i32(47894)
+							v5 = i32(48107)
 							t101 := int32(mem[uint32(v3)])
 							if t101 != 0 {
 								goto l22
 							}
 							store32(mem, uint64(uint32(v2))+56, uint32(v1))
-							t102 := m._strcspn(v1, i32(74050))
+							t102 := m._strcspn(v1, i32(74244))
 							mem = m.memory
 							t103 := v2
 							v5 = t102
@@ -74995,14 +74995,14 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							t104 := int64(load64(mem, uint64(uint32(v2))+56))
 							store64(mem, uint64(uint32(v2))+8, uint64(t104))
 							v1 = v1 + v5
-							v5 = i32(66570)
+							v5 = i32(66764)
 							t105 := m._rlk_url_decode(v2+i32(8), v3, i32(512))
 							mem = m.memory
 							if t105 == 0 {
 								goto l22
 							}
 							t106 := int32(mem[uint32(v3)])
-							p107 := i32(16963)
+							p107 := i32(17055)
 							if t106 != 0 {
 								p107 = i32(0)
 							}
@@ -75012,13 +75012,13 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							}
 							goto l1
 						}
-						v5 = i32(47894)
+						v5 = i32(48107)
 						t91 := int32(mem[uint32(v7)])
 						if t91 != 0 {
 							goto l22
 						}
 						store32(mem, uint64(uint32(v2))+56, uint32(v1))
-						t92 := m._strcspn(v1, i32(74050))
+						t92 := m._strcspn(v1, i32(74244))
 						mem = m.memory
 						t93 := v2
 						v5 = t92
@@ -75026,14 +75026,14 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						t94 := int64(load64(mem, uint64(uint32(v2))+56))
 						store64(mem, uint32(v2), uint64(t94))
 						v1 = v1 + v5
-						v5 = i32(66570)
+						v5 = i32(66764)
 						t95 := m._rlk_url_decode(v2, v7, i32(512))
 						mem = m.memory
 						if t95 == 0 {
 							goto l22
 						}
 						t96 := int32(mem[uint32(v7)])
-						p97 := i32(16963)
+						p97 := i32(17055)
 						if t96 != 0 {
 							p97 = i32(0)
 						}
@@ -75046,16 +75046,16 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				}
 			l20:
 				{
-					t110 := m._strncmp(v1, i32(58756), i32(7))
+					t110 := m._strncmp(v1, i32(59051), i32(7))
 					mem = m.memory
 					v5 = t110
 					if v5 == 0 {
 						goto l25
 					}
 					t111 := int32(load32(mem, uint32(v0)))
-					p112 := i32(52367)
+					p112 := i32(52662)
 					if t111 == i32(1) {
-						p112 = i32(52279)
+						p112 = i32(52574)
 					}
 					v5 = p112
 					goto l1
@@ -75066,7 +75066,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					if t113 == 0 {
 						goto l26
 					}
-					v5 = i32(47865)
+					v5 = i32(48078)
 					goto l1
 				}
 			l26:
@@ -75106,7 +75106,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					v1 = v1 + v4
 				}
 			l28:
-				t122 := m._strcspn(v1, i32(74050))
+				t122 := m._strcspn(v1, i32(74244))
 				mem = m.memory
 				v5 = t122
 				if v5 != 0 {
@@ -75122,7 +75122,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 			goto l1
 		}
 	l29:
-		v5 = i32(59715)
+		v5 = i32(59969)
 	}
 l1:
 	m.___stack_pointer = v2 + i32(64)
@@ -75224,7 +75224,7 @@ func (m *Module) _dial_found(v0, v1 int32) {
 	}
 l0:
 	store32(mem, uint32(v2), uint32(v1+i32(1028)))
-	m._rlk_node_error_set(v2+i32(8), i32(7), i32(36006), v2)
+	m._rlk_node_error_set(v2+i32(8), i32(7), i32(36108), v2)
 	m._fail_address(v0, v2+i32(8))
 l4:
 	m.___stack_pointer = v2 + i32(208)
@@ -75293,7 +75293,7 @@ l1:
 	store64(mem, uint32(v1+i32(8)+i32(40)), uint64(t18))
 	t19 := int64(load64(mem, uint64(uint32(v1))+56))
 	store64(mem, uint64(uint32(v1))+8, uint64(t19))
-	t20 := m._rlk_dial(v1+i32(8), i32(78340), v0+i32(5876), v1+i32(104))
+	t20 := m._rlk_dial(v1+i32(8), i32(78532), v0+i32(5876), v1+i32(104))
 	mem = m.memory
 	t21 := v0
 	v2 = t20
@@ -75506,7 +75506,7 @@ l0:
 				p13 = i32(1)
 			}
 			v3 = p13
-			v4 = v3*i32(12) + i32(78560)
+			v4 = v3*i32(12) + i32(78752)
 		l3:
 			{
 				store32(mem, uint64(uint32(v2))+12, uint32(v0+i32(9560)))
@@ -75584,7 +75584,7 @@ func (m *Module) _on_retry(v0 int32, v1 int64) {
 		if t1 != i32(3) {
 			goto l0
 		}
-		memory_copy(mem, uint32(v2+i32(8)), uint32(i32(78632)), uint32(i32(196)))
+		memory_copy(mem, uint32(v2+i32(8)), uint32(i32(78824)), uint32(i32(196)))
 		{
 			t2 := int32(mem[uint32(v0+i32(-1052))])
 			if t2 != 0 {
@@ -75744,7 +75744,7 @@ func (m *Module) fn749(v0, v1, v2, v3 int32) {
 		p2 = i32(125)
 	}
 	v3 = p2
-	v6 = v1*i32(12) + i32(78560)
+	v6 = v1*i32(12) + i32(78752)
 	t3 := int32(mem[uint32(v4+i32(64))])
 	v2 = t3
 	{
@@ -75810,7 +75810,7 @@ func (m *Module) fn749(v0, v1, v2, v3 int32) {
 			return
 		}
 		t21 := int32(load32(mem, uint64(uint32(v0))+4048))
-		m._rlk_group_failed(t21, v0, i32(78352))
+		m._rlk_group_failed(t21, v0, i32(78544))
 	}
 }
 func (m *Module) _try_host(v0, v1 int32) {
@@ -75861,7 +75861,7 @@ l1:
 			store32(mem, uint32(v2), uint32(i32(63)))
 			store32(mem, uint64(uint32(v2))+1048, uint32(i32(1)))
 			store32(mem, uint64(uint32(v2))+4, uint32(v3))
-			_ = m._snprintf(v2+i32(24), i32(64), i32(34246), v2)
+			_ = m._snprintf(v2+i32(24), i32(64), i32(34348), v2)
 			mem = m.memory
 			m._dial_found(v0, v2+i32(24))
 			mem = m.memory
@@ -75898,7 +75898,7 @@ l1:
 			t14 := m._strerror(v3)
 			mem = m.memory
 			store32(mem, uint64(uint32(v2))+16, uint32(t14))
-			_ = m._snprintf(v2+i32(1052), i32(128), i32(36275), v2+i32(16))
+			_ = m._snprintf(v2+i32(1052), i32(128), i32(36377), v2+i32(16))
 			mem = m.memory
 			m._dial_found(v0, v2+i32(24))
 			mem = m.memory
@@ -76112,7 +76112,7 @@ func (m *Module) _rlk_witness_hang_up(v0, v1 int32) {
 		if t2 != 0 {
 			goto l0
 		}
-		memory_copy(mem, uint32(v2+i32(8)), uint32(i32(78632)), uint32(i32(196)))
+		memory_copy(mem, uint32(v2+i32(8)), uint32(i32(78824)), uint32(i32(196)))
 		v3 = i32(0)
 		{
 			t3 := int32(mem[uint32(v1+i32(4580))])
@@ -76618,7 +76618,7 @@ func (m *Module) fn756(v0 int32) {
 			p39 = i32(1)
 		}
 		v0 = p39
-		v3 = v0*i32(12) + i32(78560)
+		v3 = v0*i32(12) + i32(78752)
 	l12:
 		{
 			store32(mem, uint64(uint32(v1))+236, uint32(v4+i32(9560)))
@@ -76653,7 +76653,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 	t0 := m.___stack_pointer
 	v3 = t0 - i32(512)
 	m.___stack_pointer = v3
-	v4 = v2 - i32(78560)
+	v4 = v2 - i32(78752)
 	v5 = v4 / i32(12)
 	mem := m.memory
 	{
@@ -76727,9 +76727,9 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 						if t17 == i32(1) {
 							goto l4
 						}
-						v7 = i32(37943)
-						v0 = i32(37943)
-						t18 := m._rlk_reply_says(v6, i32(50675))
+						v7 = i32(38093)
+						v0 = i32(38093)
+						t18 := m._rlk_reply_says(v6, i32(50806))
 						mem = m.memory
 						if t18 == 0 {
 							goto l5
@@ -76737,27 +76737,27 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 						goto l6
 					}
 				l4:
-					v0 = i32(46401)
-					t19 := m._rlk_reply_says(v6, i32(38816))
+					v0 = i32(46614)
+					t19 := m._rlk_reply_says(v6, i32(38966))
 					mem = m.memory
 					if t19 != 0 {
 						goto l6
 					}
-					v0 = i32(39128)
-					t20 := m._rlk_reply_says(v6, i32(48943))
+					v0 = i32(39278)
+					t20 := m._rlk_reply_says(v6, i32(49074))
 					mem = m.memory
 					if t20 != 0 {
 						goto l6
 					}
-					v7 = i32(41695)
-					t21 := m._rlk_reply_says(v6, i32(30394))
+					v7 = i32(41845)
+					t21 := m._rlk_reply_says(v6, i32(30496))
 					mem = m.memory
 					if t21 != 0 {
 						goto l6
 					}
 				}
 			l5:
-				t22 := m._rlk_reply_says(v6, i32(48975))
+				t22 := m._rlk_reply_says(v6, i32(49106))
 				mem = m.memory
 				p23 := i32(0)
 				if t22 != 0 {
@@ -76855,18 +76855,18 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 				goto l12
 			}
 			store32(mem, uint64(uint32(v3))+32, uint32(v0))
-			m._rlk_node_error_set(v3+i32(312), i32(59), i32(36275), v3+i32(32))
+			m._rlk_node_error_set(v3+i32(312), i32(59), i32(36377), v3+i32(32))
 			mem = m.memory
 			goto l13
 		l12:
 			{
 				t39 := int32(load32(mem, uint64(uint32(v1))+28))
-				t40 := m._strcmp(t39, i32(27775))
+				t40 := m._strcmp(t39, i32(27877))
 				mem = m.memory
 				if t40 != 0 {
 					goto l14
 				}
-				m._rlk_node_error_set(v3+i32(312), i32(10), i32(42964), i32(0))
+				m._rlk_node_error_set(v3+i32(312), i32(10), i32(43114), i32(0))
 				mem = m.memory
 				goto l13
 			}
@@ -76875,9 +76875,9 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 				if v6 != i32(1) {
 					goto l15
 				}
-				t41 := int64(load64(mem, uint32(v5*i32(12)+i32(78560))))
+				t41 := int64(load64(mem, uint32(v5*i32(12)+i32(78752))))
 				store64(mem, uint32(v3), uint64(t41))
-				m._rlk_node_error_set(v3+i32(312), i32(25), i32(34313), v3)
+				m._rlk_node_error_set(v3+i32(312), i32(25), i32(34415), v3)
 				mem = m.memory
 				goto l13
 			}
@@ -76891,7 +76891,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 					goto l16
 				}
 				store32(mem, uint64(uint32(v3))+16, uint32(v3+i32(64)|i32(4)))
-				m._rlk_node_error_set(v3+i32(312), i32(60), i32(36190), v3+i32(16))
+				m._rlk_node_error_set(v3+i32(312), i32(60), i32(36292), v3+i32(16))
 				mem = m.memory
 				goto l13
 			}
@@ -76952,7 +76952,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 					mem = m.memory
 					goto l0
 				}
-				m._pass_over(v2)
+				m._skip_server(v2)
 				mem = m.memory
 				goto l0
 			}
@@ -77024,14 +77024,14 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 			goto l0
 		}
 	l28:
-		store32(mem, uint64(uint32(v3))+48, uint32(i32(26241)))
-		m._rlk_node_error_set(v3+i32(312), i32(10), i32(36275), v3+i32(48))
+		store32(mem, uint64(uint32(v3))+48, uint32(i32(26343)))
+		m._rlk_node_error_set(v3+i32(312), i32(10), i32(36377), v3+i32(48))
 		m._fail_address(v2, v3+i32(312))
 	}
 l0:
 	m.___stack_pointer = v3 + i32(512)
 }
-func (m *Module) _pass_over(v0 int32) {
+func (m *Module) _skip_server(v0 int32) {
 	var v1, v2 int32
 	v1 = i32(2)
 	mem := m.memory
@@ -77151,8 +77151,8 @@ func (m *Module) fn760(v0, v1 int32) {
 			goto l5
 		}
 	l3:
-		store32(mem, uint32(v2), uint32(i32(42659)))
-		m._rlk_node_error_set(v2+i32(24), i32(1), i32(36275), v2)
+		store32(mem, uint32(v2), uint32(i32(42809)))
+		m._rlk_node_error_set(v2+i32(24), i32(1), i32(36377), v2)
 		mem = m.memory
 		m._fail_address(v0, v2+i32(24))
 		mem = m.memory
@@ -77277,7 +77277,7 @@ func (m *Module) fn760(v0, v1 int32) {
 				memory_copy(mem, uint32(v4+i32(2140)), uint32(v1+i32(4)), uint32(v3))
 			}
 		l14:
-			m._pass_over(v0)
+			m._skip_server(v0)
 			mem = m.memory
 			goto l6
 		}
@@ -77315,8 +77315,8 @@ func (m *Module) fn760(v0, v1 int32) {
 		goto l6
 	}
 l2:
-	store32(mem, uint64(uint32(v2))+16, uint32(i32(30813)))
-	m._rlk_node_error_set(v2+i32(24), i32(1), i32(36275), v2+i32(16))
+	store32(mem, uint64(uint32(v2))+16, uint32(i32(30915)))
+	m._rlk_node_error_set(v2+i32(24), i32(1), i32(36377), v2+i32(16))
 	m._fail_address(v0, v2+i32(24))
 l6:
 	m.___stack_pointer = v2 + i32(224)
@@ -77394,7 +77394,7 @@ func (m *Module) _create_bounded_array(v0, v1 int32) int32 {
 		}
 	}
 l0:
-	store32(mem, uint64(uint32(v2))+60, uint32(i32(30445)))
+	store32(mem, uint64(uint32(v2))+60, uint32(i32(30547)))
 	return i32(0)
 }
 func (m *Module) _create_bounded_string(v0, v1, v2 int32) int32 {
@@ -77407,7 +77407,7 @@ func (m *Module) _create_bounded_string(v0, v1, v2 int32) int32 {
 		t2 := m.t0[uint(t1)].(func(int32, int32, int32) int32)(v0, v1, v2)
 		return t2
 	}
-	store32(mem, uint64(uint32(v3))+60, uint32(i32(42982)))
+	store32(mem, uint64(uint32(v3))+60, uint32(i32(43132)))
 	return i32(0)
 }
 func (m *Module) _rlk_slots_free(v0 int32) {
@@ -78055,7 +78055,7 @@ l0:
 									if uint32(v5) < uint32(i32(5)) {
 										goto l3
 									}
-									t12 := m._memcmp(v8, i32(74916), i32(5))
+									t12 := m._memcmp(v8, i32(75110), i32(5))
 									mem = m.memory
 									if t12 != 0 {
 										goto l3
@@ -78063,10 +78063,10 @@ l0:
 									v5 = i32(5)
 									store32(mem, uint64(uint32(v0))+128, uint32(i32(5)))
 									store64(mem, uint64(uint32(v7))+4, uint64(i64(0)))
-									t13 := int32(mem[uint64(uint32(i32(0)))+56143])
+									t13 := int32(mem[uint64(uint32(i32(0)))+56438])
 									mem[uint32(v0+i32(178))] = byte(t13)
 									v8 = v0 + i32(176)
-									t14 := int32(load16(mem, uint64(uint32(i32(0)))+56141))
+									t14 := int32(load16(mem, uint64(uint32(i32(0)))+56436))
 									store16(mem, uint32(v8), uint16(t14))
 									store64(mem, uint32(v7+i32(12)), uint64(i64(0)))
 									store32(mem, uint32(v7+i32(20)), uint32(i32(0)))
@@ -78208,7 +78208,7 @@ l0:
 						if v7 == 0 {
 							t46 := int32(load32(mem, uint64(uint32(v6))+176))
 							t47 := int32(load32(mem, uint32(t46)))
-							t48 := m.t0[uint(t47)].(func(int32, int32, int32) int32)(v3+i32(16), i32(78832), i32(28))
+							t48 := m.t0[uint(t47)].(func(int32, int32, int32) int32)(v3+i32(16), i32(79024), i32(28))
 							mem = m.memory
 							t49 := v3
 							v7 = t48
@@ -78291,7 +78291,7 @@ l0:
 			l18:
 				p65 := i32(0)
 				if uint32(v7) > uint32(v6) {
-					p65 = i32(42982)
+					p65 = i32(43132)
 				}
 				v6 = p65
 				goto l17
@@ -78370,7 +78370,7 @@ l0:
 							goto l17
 						}
 						mem[uint64(uint32(v0))+696] = byte(i32(0))
-						v6 = i32(27893)
+						v6 = i32(27995)
 						goto l22
 					}
 				l20:
@@ -78384,11 +78384,11 @@ l0:
 						if v6 == i32(6) {
 							goto l23
 						}
-						p76 := i32(28278)
+						p76 := i32(28380)
 						if v6 == i32(12) {
-							p76 = i32(27893)
+							p76 = i32(27995)
 						}
-						p77 := i32(27893)
+						p77 := i32(27995)
 						if v5 != 0 {
 							p77 = p76
 						}
@@ -78402,7 +78402,7 @@ l0:
 			l22:
 				store32(mem, uint32(v3), uint32(v6))
 				v6 = v0 + i32(568)
-				_ = m._snprintf(v6, i32(128), i32(36275), v3)
+				_ = m._snprintf(v6, i32(128), i32(36377), v3)
 				mem = m.memory
 				t80 := int32(load32(mem, uint64(uint32(v3))+12))
 				m._rlk_slots_free(t80)
@@ -78411,7 +78411,7 @@ l0:
 			}
 		}
 	l16:
-		store32(mem, uint32(v0+i32(68)), uint32(i32(17087)))
+		store32(mem, uint32(v0+i32(68)), uint32(i32(17179)))
 	l14:
 		t94 := int32(load32(mem, uint32(v0+i32(68))))
 		v0 = t94
@@ -78736,7 +78736,7 @@ l14:
 		mem = m.memory
 		goto l14
 	l15:
-		t13 := int32(load32(mem, uint32(m.___tls_base+i32(91096))))
+		t13 := int32(load32(mem, uint32(m.___tls_base+i32(91384))))
 		v4 = t13
 		if v4 == i32(27) {
 			goto l14
@@ -79022,7 +79022,7 @@ func (m *Module) _send_all(v0 int32) {
 				t13 := m._strerror(v3)
 				mem = m.memory
 				store32(mem, uint32(v1), uint32(t13))
-				_ = m._snprintf(v2+i32(8), i32(128), i32(36275), v1)
+				_ = m._snprintf(v2+i32(8), i32(128), i32(36377), v1)
 				mem = m.memory
 			}
 		l7:
@@ -79538,7 +79538,7 @@ l1:
 			}
 			t9 := int32(load32(mem, uint64(uint32(v3))+4))
 			v2 = t9
-			t10 := int32(load32(mem, uint32(m.___tls_base+i32(91096))))
+			t10 := int32(load32(mem, uint32(m.___tls_base+i32(91384))))
 			t12 := v0
 			p11 := i32(0)
 			if v2 == i32(1) {
@@ -79671,7 +79671,7 @@ l1:
 			}
 			mem[uint32(t37)] = byte(p38)
 			store32(mem, uint32(v1), uint32(v2))
-			_ = m._snprintf(v5+i32(8), i32(128), i32(36275), v1)
+			_ = m._snprintf(v5+i32(8), i32(128), i32(36377), v1)
 			mem = m.memory
 			t40 := int32(load32(mem, uint64(uint32(v0))+8))
 			m._redisAsyncHandleRead(t40)
@@ -79914,7 +79914,7 @@ func (m *Module) _ask_native(v0, v1 int32) int32 {
 	v5 = v1 + i32(68)
 	memory_copy(mem, uint32(t4), uint32(v5), uint32(v4))
 	store32(mem, uint64(uint32(v2))+20, uint32(v5))
-	store32(mem, uint64(uint32(v2))+16, uint32(i32(54993)))
+	store32(mem, uint64(uint32(v2))+16, uint32(i32(55288)))
 	t5 := int32(load32(mem, uint32(v0)))
 	v1 = t5
 	m._rlk_encode_args(v1+i32(48), i32(2), v2+i32(16), v2+i32(24))
@@ -79935,7 +79935,7 @@ func (m *Module) _ask_native(v0, v1 int32) int32 {
 			goto l0
 		}
 		store32(mem, uint64(uint32(v2))+12, uint32(v5))
-		store32(mem, uint64(uint32(v2))+8, uint32(i32(56558)))
+		store32(mem, uint64(uint32(v2))+8, uint32(i32(56853)))
 		t11 := int32(load32(mem, uint32(v0)))
 		v1 = t11
 		m._rlk_encode_args(v1+i32(48), i32(2), v2+i32(8), v2+i32(24))
@@ -79962,11 +79962,11 @@ func (m *Module) _ask_by_script(v0, v1 int32) int32 {
 	v3 = i32(0)
 	mem := m.memory
 	memory_zero(mem, uint32(v2+i32(96)), uint32(i32(76)))
-	t1 := int32(load32(mem, uint64(uint32(i32(81328)))+272))
+	t1 := int32(load32(mem, uint64(uint32(i32(81616)))+272))
 	t2 := v2
 	v4 = t1
 	store32(mem, uint64(uint32(t2))+100, uint32(v4))
-	store32(mem, uint64(uint32(v2))+96, uint32(i32(56124)))
+	store32(mem, uint64(uint32(v2))+96, uint32(i32(56419)))
 	store32(mem, uint64(uint32(v2))+104, uint32(v2+i32(180)))
 	memory_zero(mem, uint32(v2+i32(16)), uint32(i32(76)))
 	store32(mem, uint64(uint32(v2))+16, uint32(i32(4)))
@@ -80002,7 +80002,7 @@ func (m *Module) _ask_by_script(v0, v1 int32) int32 {
 	}
 l0:
 	store32(mem, uint32(v2), uint32(v5+i32(-3)))
-	t8 := m._snprintf(v2+i32(180), i32(12), i32(51428), v2)
+	t8 := m._snprintf(v2+i32(180), i32(12), i32(51518), v2)
 	mem = m.memory
 	store32(mem, uint64(uint32(v2))+24, uint32(t8))
 	t9 := int32(load32(mem, uint32(v0)))
@@ -80088,12 +80088,12 @@ func (m *Module) _on_type(v0, v1, v2 int32) {
 		}
 		t6 := int32(load32(mem, uint64(uint32(v1))+28))
 		v1 = t6
-		t7 := m._strcmp(v1, i32(43120))
+		t7 := m._strcmp(v1, i32(43270))
 		mem = m.memory
 		if t7 == 0 {
 			return
 		}
-		t8 := m._strcmp(v1, i32(44517))
+		t8 := m._strcmp(v1, i32(44708))
 		mem = m.memory
 		if t8 == 0 {
 			return
@@ -80181,7 +80181,7 @@ func (m *Module) _rlk_link_fail(v0, v1, v2 int32) {
 		goto l0
 	}
 	store32(mem, uint32(v3), uint32(v2))
-	m._rlk_node_error_set(v0+i32(11400), v1, i32(36275), v3)
+	m._rlk_node_error_set(v0+i32(11400), v1, i32(36377), v3)
 	mem = m.memory
 l0:
 	mem[uint32(v0+i32(9328))] = byte(i32(1))
@@ -80260,11 +80260,11 @@ func (m *Module) _rlk_link_write(v0, v1, v2 int32) {
 			}
 		}
 	l0:
-		if v0+i32(11404) == i32(43072) {
+		if v0+i32(11404) == i32(43222) {
 			goto l2
 		}
-		store32(mem, uint32(v3), uint32(i32(43072)))
-		m._rlk_node_error_set(v0+i32(11400), i32(1), i32(36275), v3)
+		store32(mem, uint32(v3), uint32(i32(43222)))
+		m._rlk_node_error_set(v0+i32(11400), i32(1), i32(36377), v3)
 		mem = m.memory
 	l2:
 		mem[uint32(v0+i32(9328))] = byte(i32(1))
@@ -80310,11 +80310,11 @@ func (m *Module) _rlk_link_write_secret(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		if v0+i32(11404) == i32(43072) {
+		if v0+i32(11404) == i32(43222) {
 			goto l4
 		}
-		store32(mem, uint32(v3), uint32(i32(43072)))
-		m._rlk_node_error_set(v0+i32(11400), i32(1), i32(36275), v3)
+		store32(mem, uint32(v3), uint32(i32(43222)))
+		m._rlk_node_error_set(v0+i32(11400), i32(1), i32(36377), v3)
 		mem = m.memory
 	l4:
 		mem[uint32(v0+i32(9328))] = byte(i32(1))
@@ -80359,11 +80359,11 @@ func (m *Module) _rlk_link_ask(v0, v1, v2, v3, v4 int32) {
 			}
 		}
 	l0:
-		if v0+i32(11404) == i32(43072) {
+		if v0+i32(11404) == i32(43222) {
 			goto l2
 		}
-		store32(mem, uint32(v5), uint32(i32(43072)))
-		m._rlk_node_error_set(v0+i32(11400), i32(1), i32(36275), v5)
+		store32(mem, uint32(v5), uint32(i32(43222)))
+		m._rlk_node_error_set(v0+i32(11400), i32(1), i32(36377), v5)
 		mem = m.memory
 	l2:
 		mem[uint32(v0+i32(9328))] = byte(i32(1))
@@ -80414,7 +80414,7 @@ func (m *Module) _rlk_link_refused(v0, v1 int32) {
 		}
 		store32(mem, uint32(v2), uint32(v2+i32(8)|i32(4)))
 		t1 := int32(load32(mem, uint64(uint32(v2))+8))
-		m._rlk_node_error_set(v1, t1, i32(36275), v2)
+		m._rlk_node_error_set(v1, t1, i32(36377), v2)
 		mem = m.memory
 	}
 l0:
@@ -80431,7 +80431,7 @@ func (m *Module) _rlk_link_unexpected(v0, v1 int32) {
 	m.___stack_pointer = v2
 	mem := m.memory
 	store32(mem, uint32(v2), uint32(v1))
-	m._rlk_node_error_set(v0+i32(11400), i32(10), i32(35433), v2)
+	m._rlk_node_error_set(v0+i32(11400), i32(10), i32(35535), v2)
 	mem = m.memory
 	mem[uint32(v0+i32(9328))] = byte(i32(1))
 	t1 := int32(load32(mem, uint32(v0)))
@@ -80501,7 +80501,7 @@ func (m *Module) fn813(v0, v1, v2 int32) {
 			{
 				{
 					t6 := int32(load32(mem, uint64(uint32(v1))+28))
-					t7 := m._rlk_reply_denies(t6, i32(73791))
+					t7 := m._rlk_reply_denies(t6, i32(73985))
 					mem = m.memory
 					if t7 == 0 {
 						goto l3
@@ -80511,7 +80511,7 @@ func (m *Module) fn813(v0, v1, v2 int32) {
 				}
 			l3:
 				t8 := int32(load32(mem, uint64(uint32(v1))+28))
-				t9 := m._rlk_wire_is_error(t8, i32(54084))
+				t9 := m._rlk_wire_is_error(t8, i32(54379))
 				mem = m.memory
 				if t9 == 0 {
 					goto l2
@@ -80571,11 +80571,11 @@ func (m *Module) fn813(v0, v1, v2 int32) {
 						}
 					}
 				l8:
-					if v4+i32(11404) == i32(43072) {
+					if v4+i32(11404) == i32(43222) {
 						goto l9
 					}
-					store32(mem, uint32(v3), uint32(i32(43072)))
-					m._rlk_node_error_set(v4+i32(11400), i32(1), i32(36275), v3)
+					store32(mem, uint32(v3), uint32(i32(43222)))
+					m._rlk_node_error_set(v4+i32(11400), i32(1), i32(36377), v3)
 					mem = m.memory
 				l9:
 					mem[uint64(uint32(v4))+9328] = byte(i32(1))
@@ -80742,7 +80742,7 @@ func (m *Module) fn813(v0, v1, v2 int32) {
 					if v7 != 0 {
 						p66 = i32(1)
 					}
-					m._rlk_node_error_set(t67, p66, i32(36275), v3+i32(32))
+					m._rlk_node_error_set(t67, p66, i32(36377), v3+i32(32))
 					mem = m.memory
 				}
 			l20:
@@ -80861,7 +80861,7 @@ func (m *Module) fn813(v0, v1, v2 int32) {
 			m._rlk_timer_stop(t97+i32(96), v4+i32(9288))
 			mem = m.memory
 			t98 := int32(load32(mem, uint64(uint32(v4))+4))
-			m._rlk_node_down(t98, i32(78864))
+			m._rlk_node_down(t98, i32(79056))
 			mem = m.memory
 			goto l0
 		}
@@ -80873,22 +80873,22 @@ func (m *Module) fn813(v0, v1, v2 int32) {
 		{
 			t100 := int32(load32(mem, uint64(uint32(v1))+28))
 			v2 = t100
-			t101 := m._rlk_wire_is_error(v2, i32(52551))
+			t101 := m._rlk_wire_is_error(v2, i32(52846))
 			mem = m.memory
 			if t101 != 0 {
 				goto l27
 			}
-			t102 := m._rlk_wire_is_error(v2, i32(56513))
+			t102 := m._rlk_wire_is_error(v2, i32(56808))
 			mem = m.memory
 			if t102 != 0 {
 				goto l27
 			}
-			t103 := m._rlk_wire_is_error(v2, i32(54741))
+			t103 := m._rlk_wire_is_error(v2, i32(55036))
 			mem = m.memory
 			if t103 != 0 {
 				goto l27
 			}
-			t104 := m._rlk_wire_is_error(v2, i32(58320))
+			t104 := m._rlk_wire_is_error(v2, i32(58615))
 			mem = m.memory
 			if t104 != 0 {
 				goto l27
@@ -80897,7 +80897,7 @@ func (m *Module) fn813(v0, v1, v2 int32) {
 			v1 = t105
 			t106 := int32(load32(mem, uint64(uint32(v4))+4))
 			v6 = t106
-			t107 := m._rlk_wire_is_error(v2, i32(58207))
+			t107 := m._rlk_wire_is_error(v2, i32(58502))
 			mem = m.memory
 			v0 = t107
 			{
@@ -80908,7 +80908,7 @@ func (m *Module) fn813(v0, v1, v2 int32) {
 					if v0 != 0 {
 						goto l29
 					}
-					t108 := m._rlk_wire_is_error(v2, i32(54729))
+					t108 := m._rlk_wire_is_error(v2, i32(55024))
 					mem = m.memory
 					if t108 == 0 {
 						goto l30
@@ -80969,7 +80969,7 @@ func (m *Module) fn813(v0, v1, v2 int32) {
 			if t124 != 0 {
 				goto l0
 			}
-			t125 := m._rlk_reply_denies(v2, i32(73605))
+			t125 := m._rlk_reply_denies(v2, i32(73799))
 			mem = m.memory
 			if t125 == 0 {
 				goto l0
@@ -80998,7 +80998,7 @@ func (m *Module) fn813(v0, v1, v2 int32) {
 			t128 := int32(load32(mem, uint32(v2)))
 			v0 = t128
 			store32(mem, uint64(uint32(v3))+16, uint32(v2+i32(4)))
-			m._rlk_node_error_set(v1, v0, i32(36275), v3+i32(16))
+			m._rlk_node_error_set(v1, v0, i32(36377), v3+i32(16))
 			mem = m.memory
 		}
 	l35:
@@ -81257,11 +81257,11 @@ l4:
 			}
 		}
 	l5:
-		if v0+i32(11404) == i32(43072) {
+		if v0+i32(11404) == i32(43222) {
 			goto l7
 		}
-		store32(mem, uint32(v2), uint32(i32(43072)))
-		m._rlk_node_error_set(v0+i32(11400), i32(1), i32(36275), v2)
+		store32(mem, uint32(v2), uint32(i32(43222)))
+		m._rlk_node_error_set(v0+i32(11400), i32(1), i32(36377), v2)
 		mem = m.memory
 	l7:
 		mem[uint32(v0+i32(9328))] = byte(i32(1))
@@ -81350,7 +81350,7 @@ func (m *Module) _rlk_liveness_init(v0, v1 int32) {
 	store32(mem, uint64(uint32(v0))+272, uint32(v1))
 	store32(mem, uint32(v0+i32(268)), uint32(i32(146)))
 }
-func (m *Module) _on_next(v0 int32, v1 int64) {
+func (m *Module) fn819(v0 int32, v1 int64) {
 	var v2, v3, v4, v5 int32
 	var v6, v7 int64
 	t0 := m.___stack_pointer
@@ -81380,7 +81380,7 @@ func (m *Module) _on_next(v0 int32, v1 int64) {
 			store64(mem, uint32(v2+i32(8)+i32(8)), uint64(t6))
 			t7 := int64(load64(mem, uint64(uint32(v2))+56))
 			store64(mem, uint64(uint32(v2))+8, uint64(t7))
-			t8 := m._rlk_dial(v2+i32(8), i32(79060), v0+i32(8), v2+i32(104))
+			t8 := m._rlk_dial(v2+i32(8), i32(79252), v0+i32(8), v2+i32(104))
 			mem = m.memory
 			t9 := v0
 			v5 = t8
@@ -81517,7 +81517,7 @@ func (m *Module) fn822(v0 int32) {
 		if t0 == 0 {
 			return
 		}
-		t1 := m._rlk_io_command(v0, i32(149), i32(0), i32(79072), i32(14))
+		t1 := m._rlk_io_command(v0, i32(149), i32(0), i32(79264), i32(14))
 		mem = m.memory
 		if t1 != 0 {
 			return
@@ -81557,13 +81557,13 @@ func (m *Module) _on_pong(v0, v1, v2 int32) {
 				goto l3
 			case 1:
 				t2 := int32(load32(mem, uint64(uint32(v1))+28))
-				t3 := m._rlk_wire_is_error(t2, i32(56144))
+				t3 := m._rlk_wire_is_error(t2, i32(56439))
 				mem = m.memory
 				if t3 != 0 {
 					goto l1
 				}
 				t4 := int32(load32(mem, uint64(uint32(v1))+28))
-				t5 := m._rlk_wire_is_error(t4, i32(54967))
+				t5 := m._rlk_wire_is_error(t4, i32(55262))
 				mem = m.memory
 				if t5 == 0 {
 					goto l3
@@ -81628,7 +81628,7 @@ func (m *Module) _rlk_login_start(v0 int32) {
 			if t6 == 0 {
 				goto l2
 			}
-			t7 := m._strcmp(v4, i32(28868))
+			t7 := m._strcmp(v4, i32(28970))
 			mem = m.memory
 			var p8 int32
 			if t7 != i32(0) {
@@ -81668,7 +81668,7 @@ func (m *Module) _on_hello(v0, v1, v2 int32) {
 			t2 := int32(load32(m.memory, uint32(v1)))
 			switch t2 + i32(-2) {
 			default:
-				m._rlk_link_unexpected(v0, i32(54642))
+				m._rlk_link_unexpected(v0, i32(54937))
 				goto l0
 			case 0, 4:
 				{
@@ -81727,38 +81727,38 @@ func (m *Module) _send_facts(v0 int32) {
 			goto l0
 		}
 		store32(mem, uint32(v1), uint32(v3))
-		_ = m._snprintf(v1+i32(80), i32(16), i32(27359), v1)
+		_ = m._snprintf(v1+i32(80), i32(16), i32(27461), v1)
 		mem = m.memory
-		store32(mem, uint64(uint32(v1))+72, uint32(i32(54125)))
+		store32(mem, uint64(uint32(v1))+72, uint32(i32(54420)))
 		store32(mem, uint64(uint32(v1))+76, uint32(v1+i32(80)))
 		m._rlk_link_ask(v0, i32(153), i32(2), v1+i32(72), i32(0))
 		mem = m.memory
 	}
 l0:
-	store32(mem, uint64(uint32(v1))+68, uint32(i32(38663)))
-	store32(mem, uint64(uint32(v1))+64, uint32(i32(54724)))
+	store32(mem, uint64(uint32(v1))+68, uint32(i32(38813)))
+	store32(mem, uint64(uint32(v1))+64, uint32(i32(55019)))
 	m._rlk_link_ask(v0, i32(154), i32(2), v1+i32(64), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+60, uint32(i32(17108)))
-	store32(mem, uint64(uint32(v1))+56, uint32(i32(54724)))
+	store32(mem, uint64(uint32(v1))+60, uint32(i32(17200)))
+	store32(mem, uint64(uint32(v1))+56, uint32(i32(55019)))
 	m._rlk_link_ask(v0, i32(154), i32(2), v1+i32(56), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+52, uint32(i32(40924)))
-	store32(mem, uint64(uint32(v1))+48, uint32(i32(54724)))
+	store32(mem, uint64(uint32(v1))+52, uint32(i32(41074)))
+	store32(mem, uint64(uint32(v1))+48, uint32(i32(55019)))
 	m._rlk_link_ask(v0, i32(154), i32(2), v1+i32(48), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+44, uint32(i32(47846)))
-	store32(mem, uint64(uint32(v1))+40, uint32(i32(54724)))
+	store32(mem, uint64(uint32(v1))+44, uint32(i32(0xbbbb)))
+	store32(mem, uint64(uint32(v1))+40, uint32(i32(55019)))
 	m._rlk_link_ask(v0, i32(154), i32(2), v1+i32(40), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+36, uint32(i32(30545)))
-	store32(mem, uint64(uint32(v1))+32, uint32(i32(54724)))
+	store32(mem, uint64(uint32(v1))+36, uint32(i32(30647)))
+	store32(mem, uint64(uint32(v1))+32, uint32(i32(55019)))
 	m._rlk_link_ask(v0, i32(154), i32(2), v1+i32(32), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+28, uint32(i32(46622)))
-	store32(mem, uint64(uint32(v1))+24, uint32(i32(65827)))
-	store32(mem, uint64(uint32(v1))+20, uint32(i32(54121)))
-	store32(mem, uint64(uint32(v1))+16, uint32(i32(56529)))
+	store32(mem, uint64(uint32(v1))+28, uint32(i32(46835)))
+	store32(mem, uint64(uint32(v1))+24, uint32(i32(66021)))
+	store32(mem, uint64(uint32(v1))+20, uint32(i32(54416)))
+	store32(mem, uint64(uint32(v1))+16, uint32(i32(56824)))
 	t5 := v0
 	p4 := i32(3)
 	if uint32(v2) > uint32(i32(7)) {
@@ -81781,7 +81781,7 @@ func (m *Module) _on_auth(v0, v1, v2 int32) {
 			if uint32(v3+i32(-5)) < uint32(i32(2)) {
 				goto l1
 			}
-			m._rlk_link_unexpected(v0, i32(56171))
+			m._rlk_link_unexpected(v0, i32(56466))
 			return
 		}
 	l1:
@@ -81812,7 +81812,7 @@ func (m *Module) _on_select(v0, v1, v2 int32) {
 			if uint32(v3+i32(-5)) < uint32(i32(2)) {
 				goto l1
 			}
-			m._rlk_link_unexpected(v0, i32(54125))
+			m._rlk_link_unexpected(v0, i32(54420))
 			return
 		}
 	l1:
@@ -81821,7 +81821,7 @@ func (m *Module) _on_select(v0, v1, v2 int32) {
 		}
 		{
 			t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
-			t3 := m._rlk_reply_says(t2, i32(48975))
+			t3 := m._rlk_reply_says(t2, i32(49106))
 			if t3 == 0 {
 				goto l3
 			}
@@ -81852,7 +81852,7 @@ func (m *Module) _on_info(v0, v1, v2 int32) {
 			case 0:
 				goto l1
 			default:
-				m._rlk_link_unexpected(v0, i32(54724))
+				m._rlk_link_unexpected(v0, i32(55019))
 				return
 			case 5:
 				t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
@@ -81888,7 +81888,7 @@ func (m *Module) _on_config(v0, v1, v2 int32) {
 			case 0:
 				goto l1
 			default:
-				m._rlk_link_unexpected(v0, i32(54114))
+				m._rlk_link_unexpected(v0, i32(54409))
 				return
 			case 4:
 				t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
@@ -81947,40 +81947,40 @@ func (m *Module) _go_on(v0 int32) {
 					if t5 == 0 {
 						goto l2
 					}
-					p6 := i32(32127)
+					p6 := i32(32229)
 					if v2 == i32(1) {
-						p6 = i32(30556)
+						p6 = i32(30658)
 					}
 					v2 = p6
-					v3 = i32(52839)
+					v3 = i32(53134)
 					goto l3
 				}
 			l2:
 				if v2 != i32(2) {
 					goto l4
 				}
-				v3 = i32(52839)
-				v2 = i32(32127)
+				v3 = i32(53134)
+				v2 = i32(32229)
 				goto l3
 			l4:
 				v3 = v0 + i32(1404)
 				t7 := m._strlen(v3)
 				mem = m.memory
-				p8 := i32(52839)
+				p8 := i32(53134)
 				if uint32(t7) < uint32(i32(96)) {
 					p8 = v3
 				}
 				v3 = p8
-				p9 := i32(32127)
+				p9 := i32(32229)
 				if v2 == i32(1) {
-					p9 = i32(30556)
+					p9 = i32(30658)
 				}
 				v2 = p9
 			}
 		l3:
 			store32(mem, uint64(uint32(v1))+68, uint32(v3))
 			store32(mem, uint64(uint32(v1))+64, uint32(v2))
-			m._rlk_node_error_set(v0+i32(9556), i32(33), i32(0xdd00), v1+i32(64))
+			m._rlk_node_error_set(v0+i32(9556), i32(33), i32(56871), v1+i32(64))
 			mem = m.memory
 			goto l5
 		}
@@ -81995,7 +81995,7 @@ func (m *Module) _go_on(v0 int32) {
 			if t12 == 0 {
 				goto l6
 			}
-			m._rlk_link_fail(v0, i32(1), i32(0x777b))
+			m._rlk_link_fail(v0, i32(1), i32(30689))
 			mem = m.memory
 			goto l0
 		}
@@ -82040,7 +82040,7 @@ func (m *Module) _go_on(v0 int32) {
 				}
 			}
 		l9:
-			m._rlk_link_fail(v0, i32(7), i32(30731))
+			m._rlk_link_fail(v0, i32(7), i32(30833))
 			mem = m.memory
 			goto l0
 		}
@@ -82069,7 +82069,7 @@ func (m *Module) _go_on(v0 int32) {
 				mem = m.memory
 				v4 = t27
 				store32(mem, uint64(uint32(v1))+48, uint32(v3))
-				m._rlk_node_error_set(v2, v4, i32(38150), v1+i32(48))
+				m._rlk_node_error_set(v2, v4, i32(38300), v1+i32(48))
 				mem = m.memory
 				goto l10
 			}
@@ -82083,7 +82083,7 @@ func (m *Module) _go_on(v0 int32) {
 				mem = m.memory
 				v4 = t29
 				store32(mem, uint64(uint32(v1))+32, uint32(v3))
-				m._rlk_node_error_set(v2, v4, i32(38221), v1+i32(32))
+				m._rlk_node_error_set(v2, v4, i32(38371), v1+i32(32))
 				mem = m.memory
 				goto l10
 			}
@@ -82100,7 +82100,7 @@ func (m *Module) _go_on(v0 int32) {
 			v5 = t32
 			store32(mem, uint64(uint32(v1))+20, uint32(v3))
 			store32(mem, uint64(uint32(v1))+16, uint32(v5))
-			m._rlk_node_error_set(v2, v4, i32(36232), v1+i32(16))
+			m._rlk_node_error_set(v2, v4, i32(36334), v1+i32(16))
 			mem = m.memory
 		}
 	l10:
@@ -82131,7 +82131,7 @@ func (m *Module) _go_on(v0 int32) {
 			t41 := m._strchr(v2, i32(123))
 			mem = m.memory
 			v3 = t41
-			store32(mem, uint64(uint32(v1))+8, uint32(i32(7824)))
+			store32(mem, uint64(uint32(v1))+8, uint32(i32(7886)))
 			store32(mem, uint64(uint32(v1))+4, uint32(v2))
 			t43 := v1
 			p42 := i32(192)
@@ -82139,9 +82139,9 @@ func (m *Module) _go_on(v0 int32) {
 				p42 = i32(0)
 			}
 			store32(mem, uint32(t43), uint32(p42))
-			_ = m._snprintf(v1+i32(80), i32(202), i32(34708), v1)
+			_ = m._snprintf(v1+i32(80), i32(202), i32(34810), v1)
 			mem = m.memory
-			store32(mem, uint64(uint32(v1))+72, uint32(i32(54993)))
+			store32(mem, uint64(uint32(v1))+72, uint32(i32(55288)))
 			store32(mem, uint64(uint32(v1))+76, uint32(v1+i32(80)))
 			m._rlk_link_ask(v0, i32(156), i32(2), v1+i32(72), i32(0))
 			mem = m.memory
@@ -82193,7 +82193,7 @@ func (m *Module) _on_tag_shard(v0, v1, v2 int32) {
 			case 0:
 				store32(mem, uint32(v3), uint32(i32(191)))
 				store32(mem, uint64(uint32(v3))+4, uint32(v0+i32(1404)))
-				_ = m._snprintf(v0+i32(10264), i32(192), i32(34246), v3)
+				_ = m._snprintf(v0+i32(10264), i32(192), i32(34348), v3)
 				goto l0
 			case 3:
 				m._rlk_server_error_shard(v0, v0+i32(10264), v1)
@@ -82261,7 +82261,7 @@ func (m *Module) _rlk_mismatch_args(v0, v1 int32) int32 {
 			store32(mem, uint64(uint32(v2))+4, uint32(v5))
 			store32(mem, uint64(uint32(v2))+12, uint32(v4))
 			store32(mem, uint32(v2), uint32(v4-v5))
-			_ = m._snprintf(v2+i32(16), i32(1072), i32(34717), v2)
+			_ = m._snprintf(v2+i32(16), i32(1072), i32(34819), v2)
 			mem = m.memory
 			v5 = v2 + i32(16)
 		}
@@ -82269,12 +82269,12 @@ func (m *Module) _rlk_mismatch_args(v0, v1 int32) int32 {
 		_ = m._write_own_profile(v3, v0, v5)
 		mem = m.memory
 		v4 = i32(3)
-		v7 = i32(74924)
+		v7 = i32(75118)
 		t11 := int32(load32(mem, uint64(uint32(v3))+360))
 		t13 := v1
 		p12 := v3 + i32(408)
 		if t11 == i32(3) {
-			p12 = i32(74924)
+			p12 = i32(75118)
 		}
 		store32(mem, uint32(t13), uint32(p12))
 		t14 := int32(load32(mem, uint32(v3+i32(368))))
@@ -82286,9 +82286,9 @@ func (m *Module) _rlk_mismatch_args(v0, v1 int32) int32 {
 			}
 			t16 := m._rlk_server_info_is_cluster(v0)
 			mem = m.memory
-			p17 := i32(30476)
+			p17 := i32(0x7772)
 			if t16 != 0 {
-				p17 = i32(74924)
+				p17 = i32(75118)
 			}
 			v7 = p17
 		}
@@ -82307,12 +82307,12 @@ func (m *Module) _write_own_profile(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	t1 := int32(load32(mem, uint32(v0+i32(368))))
 	v4 = t1 + i32(5)
-	t2 := m._strcspn(v4, i32(64786))
+	t2 := m._strcspn(v4, i32(64980))
 	mem = m.memory
 	v5 = t2
 	store32(mem, uint64(uint32(v3))+20, uint32(v4))
 	store32(mem, uint64(uint32(v3))+16, uint32(v5))
-	_ = m._snprintf(v3+i32(32), i32(72), i32(34246), v3+i32(16))
+	_ = m._snprintf(v3+i32(32), i32(72), i32(34348), v3+i32(16))
 	mem = m.memory
 	v4 = v0 + i32(408)
 	t4 := int32(load32(mem, uint64(uint32(v1))+4))
@@ -82350,7 +82350,7 @@ l2:
 	v1 = int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24) + i32(1)
 l1:
 	store32(mem, uint32(v3), uint32(v1))
-	t9 := m._sprintf(v4, i32(74352), v3)
+	t9 := m._sprintf(v4, i32(74546), v3)
 	mem = m.memory
 	v1 = v0 + i32(360) + t9 + i32(48)
 	{
@@ -82362,11 +82362,11 @@ l1:
 		if t11 != 0 {
 			goto l3
 		}
-		v4 = i32(74924)
+		v4 = i32(75118)
 		goto l4
 	}
 l3:
-	v4 = i32(63972)
+	v4 = i32(64166)
 l4:
 	t12 := m.___stpcpy(v1, v4)
 	mem = m.memory
@@ -82463,7 +82463,7 @@ func (m *Module) _add_list(v0, v1, v2, v3 int32) int32 {
 				l4:
 					store32(mem, uint64(uint32(v4))+4, uint32(v10))
 					store32(mem, uint32(v4), uint32(v4+i32(1104)))
-					_ = m._snprintf(v4+i32(16), i32(544), i32(34875), v4)
+					_ = m._snprintf(v4+i32(16), i32(544), i32(34977), v4)
 					mem = m.memory
 					{
 						t15 := int32(load32(mem, uint32(v9+i32(1684))))
@@ -82629,7 +82629,7 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 			store32(mem, uint64(uint32(v3))+20, uint32(v4))
 			store32(mem, uint64(uint32(v3))+28, uint32(v2))
 			store32(mem, uint64(uint32(v3))+16, uint32(v2-v4))
-			_ = m._snprintf(v3+i32(400), i32(1072), i32(34717), v3+i32(16))
+			_ = m._snprintf(v3+i32(400), i32(1072), i32(34819), v3+i32(16))
 			mem = m.memory
 			m._rlk_profile_format(v3+i32(56), v3+i32(64), v3+i32(400))
 			mem = m.memory
@@ -82648,7 +82648,7 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 				t35 := v3
 				v2 = v2 + i32(1)
 				store32(mem, uint64(uint32(t35))+40, uint32(v2))
-				t36 := m._strcspn(v2, i32(74715))
+				t36 := m._strcspn(v2, i32(74909))
 				mem = m.memory
 				store32(mem, uint64(uint32(v3))+44, uint32(t36))
 				t37 := int64(load64(mem, uint64(uint32(v3))+56))
@@ -83012,9 +83012,9 @@ func (m *Module) _compare_all(v0 int32) int32 {
 				v3 = t45
 				t46 := int32(load16(mem, uint64(uint32(v5))+14))
 				store32(mem, uint64(uint32(v1))+20, uint32(t46))
-				store32(mem, uint64(uint32(v1))+16, uint32(i32(42605)))
+				store32(mem, uint64(uint32(v1))+16, uint32(i32(42755)))
 				store32(mem, uint64(uint32(v1))+24, uint32(v3+(v1+i32(448))+i32(18)))
-				m._rlk_trace(v0, i32(34242), v1+i32(16))
+				m._rlk_trace(v0, i32(34344), v1+i32(16))
 				mem = m.memory
 				t47 := int32(load32(mem, uint64(uint32(v1))+2520))
 				v2 = t47
@@ -83086,9 +83086,9 @@ func (m *Module) _compare_all(v0 int32) int32 {
 					v3 = t55
 					t56 := int32(load16(mem, uint64(uint32(v4))+14))
 					store32(mem, uint64(uint32(v1))+4, uint32(t56))
-					store32(mem, uint32(v1), uint32(i32(44224)))
+					store32(mem, uint32(v1), uint32(i32(44415)))
 					store32(mem, uint64(uint32(v1))+8, uint32(v7+v3+i32(5708)))
-					m._rlk_trace(v0, i32(34242), v1)
+					m._rlk_trace(v0, i32(34344), v1)
 					mem = m.memory
 					t57 := int32(load32(mem, uint64(uint32(v7))+7760))
 					v5 = t57
@@ -83816,7 +83816,7 @@ func (m *Module) _compare_each(v0, v1, v2 int32) {
 							}
 						l38:
 							store32(mem, uint32(v3), uint32(v3+i32(816)))
-							m._rlk_warn(v17, i32(0), v12, v7, i32(36275), v3)
+							m._rlk_warn(v17, i32(0), v12, v7, i32(36377), v3)
 							mem = m.memory
 						}
 					l32:
@@ -83962,7 +83962,7 @@ func (m *Module) _refresh_all(v0 int32) {
 		if t2 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(81328)))+80))
+		t3 := int32(load32(mem, uint64(uint32(i32(81616)))+80))
 		v3 = t3
 		v4 = v1 + i32(16)
 		v5 = v4 + i32(8)
@@ -83978,9 +83978,9 @@ func (m *Module) _refresh_all(v0 int32) {
 			v2 = t5 + v6
 			t6 := int32(load32(mem, uint32(v2)))
 			v8 = t6
-			store32(mem, uint64(uint32(v1))+8, uint32(i32(61748)))
+			store32(mem, uint64(uint32(v1))+8, uint32(i32(61920)))
 			store32(mem, uint64(uint32(v1))+4, uint32(v3))
-			store32(mem, uint32(v1), uint32(i32(56124)))
+			store32(mem, uint32(v1), uint32(i32(56419)))
 			{
 				{
 					t7 := int32(load32(mem, uint32(v2+i32(11728))))
@@ -84256,7 +84256,7 @@ l5:
 		if t2 == 0 {
 			goto l1
 		}
-		t3 := m._strcspn(v3, i32(74920))
+		t3 := m._strcspn(v3, i32(75114))
 		mem = m.memory
 		t4 := v0
 		v5 = v3 + t3
@@ -84423,7 +84423,7 @@ func (m *Module) _rlk_profile_format(v0, v1, v2 int32) {
 		store32(mem, uint64(uint32(v3))+8, uint32(v5))
 		store32(mem, uint32(v3), uint32(i32(151)))
 		store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(16)))
-		t4 := m._sprintf(v1, i32(27026), v3)
+		t4 := m._sprintf(v1, i32(27128), v3)
 		mem = m.memory
 		v4 = t4
 	}
@@ -84439,7 +84439,7 @@ func (m *Module) _rlk_profile_begin(v0, v1, v2 int32) int32 {
 	m.___stack_pointer = v3
 	mem := m.memory
 	store32(mem, uint64(uint32(v3))+16, uint32(v1))
-	t1 := m._sprintf(v0, i32(74352), v3+i32(16))
+	t1 := m._sprintf(v0, i32(74546), v3+i32(16))
 	mem = m.memory
 	v4 = v0 + t1
 	{
@@ -84480,7 +84480,7 @@ func (m *Module) _rlk_profile_begin(v0, v1, v2 int32) int32 {
 		store32(mem, uint64(uint32(v3))+8, uint32(v1))
 		store32(mem, uint32(v3), uint32(i32(151)))
 		store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(32)))
-		t5 := m._sprintf(v4, i32(27026), v3)
+		t5 := m._sprintf(v4, i32(27128), v3)
 		v0 = t5
 	}
 l1:
@@ -84501,17 +84501,17 @@ func (m *Module) _add_name(v0, v1, v2 int32) int32 {
 	{
 		{
 			{
-				t1 := m._strncmp(v1, i32(65725), i32(4))
+				t1 := m._strncmp(v1, i32(65919), i32(4))
 				mem = m.memory
 				if t1 == 0 {
 					goto l0
 				}
-				t2 := m._strncmp(v1, i32(59062), i32(10))
+				t2 := m._strncmp(v1, i32(59357), i32(10))
 				mem = m.memory
 				if t2 == 0 {
 					goto l0
 				}
-				t3 := m._strncmp(v1, i32(59084), i32(6))
+				t3 := m._strncmp(v1, i32(59379), i32(6))
 				mem = m.memory
 				if t3 != 0 {
 					goto l1
@@ -84523,7 +84523,7 @@ func (m *Module) _add_name(v0, v1, v2 int32) int32 {
 			v1 = t4
 			store32(mem, uint64(uint32(v3))+20, uint32(v2))
 			store32(mem, uint64(uint32(v3))+16, uint32(v1))
-			_ = m._snprintf(v3+i32(48), i32(1024), i32(35031), v3+i32(16))
+			_ = m._snprintf(v3+i32(48), i32(1024), i32(35133), v3+i32(16))
 			mem = m.memory
 			v1 = v3 + i32(48)
 			goto l2
@@ -84535,14 +84535,14 @@ func (m *Module) _add_name(v0, v1, v2 int32) int32 {
 		}
 		store32(mem, uint64(uint32(v3))+36, uint32(v2))
 		store32(mem, uint64(uint32(v3))+32, uint32(v1))
-		_ = m._snprintf(v3+i32(48), i32(1024), i32(35040), v3+i32(32))
+		_ = m._snprintf(v3+i32(48), i32(1024), i32(35142), v3+i32(32))
 		mem = m.memory
 		v1 = v3 + i32(48)
 	}
 l2:
 	{
 		{
-			t8 := m._rlk_percent_write(v3+i32(1072), v1, i32(1024), i32(73956))
+			t8 := m._rlk_percent_write(v3+i32(1072), v1, i32(1024), i32(74150))
 			mem = m.memory
 			v2 = t8 - (v3 + i32(1072))
 			if uint32(v2) > uint32(i32(72)) {
@@ -84578,7 +84578,7 @@ l2:
 		store32(mem, uint64(uint32(v3))+8, uint32(v4))
 		store32(mem, uint32(v3), uint32(i32(63)))
 		store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(1072)))
-		t11 := m._sprintf(v0, i32(27026), v3)
+		t11 := m._sprintf(v0, i32(27128), v3)
 		v2 = t11
 	}
 l4:
@@ -84591,7 +84591,7 @@ func (m *Module) _rlk_profile_add_third_voter(v0, v1, v2, v3 int32) int32 {
 	v4 = t0 - i32(16)
 	m.___stack_pointer = v4
 	store32(m.memory, uint32(v4), uint32(v1))
-	t1 := m._sprintf(v0, i32(63987), v4)
+	t1 := m._sprintf(v0, i32(64181), v4)
 	t2 := m._add_name(v0+t1, v2, v3)
 	v0 = t2
 	m.___stack_pointer = v4 + i32(16)
@@ -84773,7 +84773,7 @@ l0:
 				v11 = i32(1)
 				{
 					t12 := int32(int8(mem[uint32(v5)]))
-					t13 := m._memchr(i32(16851), t12, i32(3))
+					t13 := m._memchr(i32(16943), t12, i32(3))
 					mem = m.memory
 					if t13 != 0 {
 						goto l17
@@ -84790,7 +84790,7 @@ l0:
 						v8 = v8 + i32(-1)
 						v1 = v10 + i32(1)
 						t14 := int32(int8(mem[uint32(v10)]))
-						t15 := m._memchr(i32(16851), t14, i32(3))
+						t15 := m._memchr(i32(16943), t14, i32(3))
 						mem = m.memory
 						if t15 != 0 {
 							goto l19
@@ -84916,19 +84916,19 @@ func (m *Module) _rlk_other_name(v0, v1 int32) {
 	mem := m.memory
 	t1 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+40, uint64(t1))
-	m._read_part(v2+i32(40), i32(58738), v2+i32(192), i32(65))
+	m._read_part(v2+i32(40), i32(59033), v2+i32(192), i32(65))
 	mem = m.memory
 	t2 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+32, uint64(t2))
-	m._read_part(v2+i32(32), i32(58998), v2+i32(176), i32(16))
+	m._read_part(v2+i32(32), i32(59293), v2+i32(176), i32(16))
 	mem = m.memory
 	t3 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+24, uint64(t3))
-	m._read_part(v2+i32(24), i32(58797), v2+i32(128), i32(33))
+	m._read_part(v2+i32(24), i32(59092), v2+i32(128), i32(33))
 	mem = m.memory
 	t4 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+16, uint64(t4))
-	m._read_part(v2+i32(16), i32(58769), v2+i32(48), i32(65))
+	m._read_part(v2+i32(16), i32(59064), v2+i32(48), i32(65))
 	mem = m.memory
 	{
 		{
@@ -84942,9 +84942,9 @@ func (m *Module) _rlk_other_name(v0, v1 int32) {
 			}
 		}
 	l0:
-		t7 := int64(load64(mem, uint64(uint32(i32(0)))+28663))
+		t7 := int64(load64(mem, uint64(uint32(i32(0)))+28765))
 		store64(mem, uint32(v0+i32(7)), uint64(t7))
-		t8 := int64(load64(mem, uint64(uint32(i32(0)))+28656))
+		t8 := int64(load64(mem, uint64(uint32(i32(0)))+28758))
 		store64(mem, uint32(v0), uint64(t8))
 		goto l2
 	}
@@ -84953,7 +84953,7 @@ l1:
 	store32(mem, uint64(uint32(v2))+8, uint32(v2+i32(176)))
 	store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(48)))
 	store32(mem, uint32(v2), uint32(v2+i32(192)))
-	_ = m._snprintf(v0, i32(256), i32(66186), v2)
+	_ = m._snprintf(v0, i32(256), i32(66380), v2)
 l2:
 	m.___stack_pointer = v2 + i32(272)
 }
@@ -85571,7 +85571,7 @@ l12:
 					goto l11
 				}
 				t20 := int32(load32(mem, uint32(v10+i32(-8))))
-				t21 := m._memcmp(t20, i32(63989), i32(7))
+				t21 := m._memcmp(t20, i32(64183), i32(7))
 				mem = m.memory
 				var p22 int32
 				if t21 == 0 {
@@ -85620,7 +85620,7 @@ l17:
 					goto l16
 				}
 				t26 := int32(load32(mem, uint32(v10+i32(-8))))
-				t27 := m._memcmp(t26, i32(63989), i32(7))
+				t27 := m._memcmp(t26, i32(64183), i32(7))
 				mem = m.memory
 				var p28 int32
 				if t27 == 0 {
@@ -85726,7 +85726,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 			store32(mem, uint32(v4), uint32(v1+i32(404)))
 			store32(mem, uint64(uint32(v4))+8, uint32(v4+i32(944)))
 			store32(mem, uint64(uint32(v4))+4, uint32(v4+i32(432)))
-			_ = m._snprintf(v3, i32(1536), i32(33343), v4)
+			_ = m._snprintf(v3, i32(1536), i32(33445), v4)
 			mem = m.memory
 			goto l2
 		}
@@ -85737,21 +85737,21 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 				store32(mem, uint64(uint32(v4))+56, uint32(v2))
 				store32(mem, uint64(uint32(v4))+52, uint32(v6))
 				store32(mem, uint64(uint32(v4))+48, uint32(v1))
-				_ = m._snprintf(v3, i32(1536), i32(33581), v4+i32(48))
+				_ = m._snprintf(v3, i32(1536), i32(33683), v4+i32(48))
 				mem = m.memory
 				goto l2
 			}
 			store32(mem, uint64(uint32(v4))+40, uint32(v2))
 			store32(mem, uint64(uint32(v4))+36, uint32(v6))
 			store32(mem, uint64(uint32(v4))+32, uint32(v1))
-			_ = m._snprintf(v3, i32(1536), i32(33223), v4+i32(32))
+			_ = m._snprintf(v3, i32(1536), i32(33325), v4+i32(32))
 			mem = m.memory
 			goto l2
 		}
 		store32(mem, uint64(uint32(v4))+24, uint32(v2))
 		store32(mem, uint64(uint32(v4))+20, uint32(v6))
 		store32(mem, uint64(uint32(v4))+16, uint32(v1+i32(404)))
-		_ = m._snprintf(v3, i32(1536), i32(33458), v4+i32(16))
+		_ = m._snprintf(v3, i32(1536), i32(33560), v4+i32(16))
 		mem = m.memory
 		goto l2
 	case 1:
@@ -85814,7 +85814,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 		store32(mem, uint64(uint32(v4))+64, uint32(v1+i32(404)))
 		store32(mem, uint64(uint32(v4))+72, uint32(v4+i32(944)))
 		store32(mem, uint64(uint32(v4))+68, uint32(v4+i32(432)))
-		_ = m._snprintf(v3, i32(1536), i32(29876), v4+i32(64))
+		_ = m._snprintf(v3, i32(1536), i32(29978), v4+i32(64))
 		mem = m.memory
 		goto l2
 	case 3:
@@ -85825,9 +85825,9 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 		t29 := v2
 		v5 = t28
 		v6 = t29 - v5*i32(1000)
-		p30 := i32(36304)
+		p30 := i32(36406)
 		if v6 != 0 {
-			p30 = i32(31986)
+			p30 = i32(32088)
 		}
 		store32(mem, uint64(uint32(t27))+116, uint32(p30))
 		t32 := v4
@@ -85836,7 +85836,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 			p31 = v2
 		}
 		store32(mem, uint64(uint32(t32))+112, uint32(p31))
-		_ = m._snprintf(v4+i32(432), i32(24), i32(35340), v4+i32(112))
+		_ = m._snprintf(v4+i32(432), i32(24), i32(35442), v4+i32(112))
 		mem = m.memory
 		t34 := int32(load32(mem, uint64(uint32(v0))+4))
 		t35 := v4
@@ -85845,9 +85845,9 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 		t37 := v2
 		v5 = t36
 		v6 = t37 - v5*i32(1000)
-		p38 := i32(36304)
+		p38 := i32(36406)
 		if v6 != 0 {
-			p38 = i32(31986)
+			p38 = i32(32088)
 		}
 		store32(mem, uint64(uint32(t35))+100, uint32(p38))
 		t40 := v4
@@ -85856,12 +85856,12 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 			p39 = v2
 		}
 		store32(mem, uint64(uint32(t40))+96, uint32(p39))
-		_ = m._snprintf(v4+i32(944), i32(24), i32(35340), v4+i32(96))
+		_ = m._snprintf(v4+i32(944), i32(24), i32(35442), v4+i32(96))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+80, uint32(v1+i32(404)))
 		store32(mem, uint64(uint32(v4))+88, uint32(v4+i32(944)))
 		store32(mem, uint64(uint32(v4))+84, uint32(v4+i32(432)))
-		_ = m._snprintf(v3, i32(1536), i32(55138), v4+i32(80))
+		_ = m._snprintf(v3, i32(1536), i32(55433), v4+i32(80))
 		mem = m.memory
 		goto l2
 	case 15:
@@ -85892,7 +85892,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 							goto l17
 						}
 						t46 := int32(load32(mem, uint32(v5+i32(-8))))
-						t47 := m._memcmp(t46, i32(63989), i32(7))
+						t47 := m._memcmp(t46, i32(64183), i32(7))
 						mem = m.memory
 						var p48 int32
 						if t47 == 0 {
@@ -85942,7 +85942,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 								goto l21
 							}
 							t54 := int32(load32(mem, uint32(v5+i32(-8))))
-							t55 := m._memcmp(t54, i32(63989), i32(7))
+							t55 := m._memcmp(t54, i32(64183), i32(7))
 							mem = m.memory
 							var p56 int32
 							if t55 == 0 {
@@ -85976,20 +85976,20 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 		l19:
 			v2 = v1 + i32(404)
 		l23:
-			v5 = i32(47634)
-			v6 = i32(38904)
+			v5 = i32(47847)
+			v6 = i32(39054)
 			goto l25
 		}
 	l15:
 		v2 = v1 + i32(404)
 	l24:
-		v5 = i32(46076)
-		v6 = i32(31428)
+		v5 = i32(46289)
+		v6 = i32(31530)
 	l25:
 		store32(mem, uint64(uint32(v4))+136, uint32(v5))
 		store32(mem, uint64(uint32(v4))+132, uint32(v6))
 		store32(mem, uint64(uint32(v4))+128, uint32(v2))
-		_ = m._snprintf(v3, i32(1536), i32(55270), v4+i32(128))
+		_ = m._snprintf(v3, i32(1536), i32(55565), v4+i32(128))
 		mem = m.memory
 		goto l2
 	case 7:
@@ -86032,7 +86032,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 			m._count(v4+i32(944), v0, i32(0), v1, i32(0), v4+i32(176))
 			mem = m.memory
 			v5 = v1 + i32(404)
-			v2 = i32(27749)
+			v2 = i32(27851)
 			{
 				t64 := int32(load32(mem, uint64(uint32(v4))+944))
 				v6 = t64
@@ -86079,7 +86079,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 			l33:
 				m._count(v4+i32(944), v0, i32(1), v1, i32(1), v4+i32(176))
 				mem = m.memory
-				v2 = i32(30289)
+				v2 = i32(30391)
 				t73 := int32(load32(mem, uint64(uint32(v4))+944))
 				v6 = t73
 				t74 := int32(load32(mem, uint64(uint32(v4))+948))
@@ -86092,11 +86092,11 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 				}
 			}
 		l34:
-			v2 = i32(27880)
+			v2 = i32(27982)
 		l31:
 			store32(mem, uint64(uint32(v4))+164, uint32(v2))
 			store32(mem, uint64(uint32(v4))+160, uint32(v5))
-			_ = m._snprintf(v3, i32(1536), i32(44522), v4+i32(160))
+			_ = m._snprintf(v3, i32(1536), i32(44713), v4+i32(160))
 			mem = m.memory
 			goto l2
 		}
@@ -86109,7 +86109,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 				if v6 != 0 {
 					goto l35
 				}
-				v2 = i32(27762)
+				v2 = i32(27864)
 				goto l36
 			}
 		l35:
@@ -86140,16 +86140,16 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 				}
 			}
 		l38:
-			p80 := i32(27762)
+			p80 := i32(27864)
 			if v1&i32(1) != 0 {
-				p80 = i32(30279)
+				p80 = i32(30381)
 			}
 			v2 = p80
 		}
 	l36:
 		store32(mem, uint64(uint32(v4))+148, uint32(v2))
 		store32(mem, uint64(uint32(v4))+144, uint32(v0))
-		_ = m._snprintf(v3, i32(1536), i32(47472), v4+i32(144))
+		_ = m._snprintf(v3, i32(1536), i32(47685), v4+i32(144))
 	}
 l2:
 	m.___stack_pointer = v4 + i32(1488)
@@ -86220,28 +86220,28 @@ func (m *Module) _name_unpaired(v0, v1, v2, v3 int32) {
 				if v5 != 0 {
 					goto l5
 				}
-				v1 = i32(74924)
+				v1 = i32(75118)
 				goto l6
 			}
 		l5:
 			mem[uint32(v5)] = byte(i32(0))
-			v1 = i32(74421)
+			v1 = i32(74615)
 		l6:
 			store32(mem, uint64(uint32(v4))+8, uint32(v1))
 			t11 := v4
-			p10 := i32(74924)
+			p10 := i32(75118)
 			if v8 != 0 {
-				p10 = i32(74440)
+				p10 = i32(74634)
 			}
 			store32(mem, uint32(t11), uint32(p10))
 			t13 := v4
-			p12 := i32(74924)
+			p12 := i32(75118)
 			if v5 != 0 {
 				p12 = v5 + i32(1)
 			}
 			store32(mem, uint64(uint32(t13))+12, uint32(p12))
 			store32(mem, uint64(uint32(v4))+4, uint32(v4+i32(16)))
-			t14 := m._snprintf(v3+v8, i32(512)-v8, i32(34726), v4)
+			t14 := m._snprintf(v3+v8, i32(512)-v8, i32(34828), v4)
 			mem = m.memory
 			v8 = t14 + v8
 			t15 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -86329,16 +86329,16 @@ l2:
 l7:
 	{
 		{
-			t2 := m._strcspn(v0, i32(74715))
+			t2 := m._strcspn(v0, i32(74909))
 			v3 = t2
 			if v3 == 0 {
 				goto l6
 			}
-			t3 := m._strspn(v0, i32(52493))
+			t3 := m._strspn(v0, i32(52788))
 			if t3 != v3 {
 				goto l6
 			}
-			t4 := m._strncmp(v0, i32(74482), i32(4))
+			t4 := m._strncmp(v0, i32(74676), i32(4))
 			if t4 == 0 {
 				goto l6
 			}
@@ -86425,97 +86425,97 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 	v1 = i32(0)
 	mem := m.memory
 	{
-		t0 := m._rlk_wire_is_error(v0, i32(54137))
+		t0 := m._rlk_wire_is_error(v0, i32(54432))
 		mem = m.memory
 		if t0 != 0 {
 			goto l0
 		}
 		v1 = i32(1)
-		t1 := m._rlk_wire_is_error(v0, i32(56144))
+		t1 := m._rlk_wire_is_error(v0, i32(56439))
 		mem = m.memory
 		if t1 != 0 {
 			goto l0
 		}
 		v1 = i32(2)
-		t2 := m._rlk_wire_is_error(v0, i32(54967))
+		t2 := m._rlk_wire_is_error(v0, i32(55262))
 		mem = m.memory
 		if t2 != 0 {
 			goto l0
 		}
 		v1 = i32(3)
-		t3 := m._rlk_wire_is_error(v0, i32(56105))
+		t3 := m._rlk_wire_is_error(v0, i32(56400))
 		mem = m.memory
 		if t3 != 0 {
 			goto l0
 		}
 		v1 = i32(4)
-		t4 := m._rlk_wire_is_error(v0, i32(52551))
+		t4 := m._rlk_wire_is_error(v0, i32(52846))
 		mem = m.memory
 		if t4 != 0 {
 			goto l0
 		}
 		v1 = i32(5)
-		t5 := m._rlk_wire_is_error(v0, i32(54741))
+		t5 := m._rlk_wire_is_error(v0, i32(55036))
 		mem = m.memory
 		if t5 != 0 {
 			goto l0
 		}
 		v1 = i32(6)
-		t6 := m._rlk_wire_is_error(v0, i32(56513))
+		t6 := m._rlk_wire_is_error(v0, i32(56808))
 		mem = m.memory
 		if t6 != 0 {
 			goto l0
 		}
 		v1 = i32(7)
-		t7 := m._rlk_wire_is_error(v0, i32(56541))
+		t7 := m._rlk_wire_is_error(v0, i32(56836))
 		mem = m.memory
 		if t7 != 0 {
 			goto l0
 		}
 		v1 = i32(8)
-		t8 := m._rlk_wire_is_error(v0, i32(54974))
+		t8 := m._rlk_wire_is_error(v0, i32(55269))
 		mem = m.memory
 		if t8 != 0 {
 			goto l0
 		}
 		v1 = i32(9)
-		t9 := m._rlk_wire_is_error(v0, i32(54360))
+		t9 := m._rlk_wire_is_error(v0, i32(54655))
 		mem = m.memory
 		if t9 != 0 {
 			goto l0
 		}
 		v1 = i32(10)
-		t10 := m._rlk_wire_is_error(v0, i32(54093))
+		t10 := m._rlk_wire_is_error(v0, i32(54388))
 		mem = m.memory
 		if t10 != 0 {
 			goto l0
 		}
 		v1 = i32(11)
-		t11 := m._rlk_wire_is_error(v0, i32(58207))
+		t11 := m._rlk_wire_is_error(v0, i32(58502))
 		mem = m.memory
 		if t11 != 0 {
 			goto l0
 		}
 		v1 = i32(12)
-		t12 := m._rlk_wire_is_error(v0, i32(56129))
+		t12 := m._rlk_wire_is_error(v0, i32(56424))
 		mem = m.memory
 		if t12 != 0 {
 			goto l0
 		}
 		v1 = i32(13)
-		t13 := m._rlk_wire_is_error(v0, i32(54752))
+		t13 := m._rlk_wire_is_error(v0, i32(55047))
 		mem = m.memory
 		if t13 != 0 {
 			goto l0
 		}
 		v1 = i32(14)
-		t14 := m._rlk_wire_is_error(v0, i32(54729))
+		t14 := m._rlk_wire_is_error(v0, i32(55024))
 		mem = m.memory
 		if t14 != 0 {
 			goto l0
 		}
 		v1 = i32(15)
-		t15 := m._rlk_wire_is_error(v0, i32(56553))
+		t15 := m._rlk_wire_is_error(v0, i32(56848))
 		mem = m.memory
 		if t15 != 0 {
 			goto l0
@@ -86523,7 +86523,7 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 		v2 = i32(0)
 	l7:
 		{
-			t16 := int32(load32(mem, uint32(v2<<3+i32(79216))))
+			t16 := int32(load32(mem, uint32(v2<<3+i32(79408))))
 			t17 := m._strstr(v0, t16)
 			mem = m.memory
 			v3 = t17
@@ -86565,7 +86565,7 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 			if uint32(v3) >= uint32(v1) {
 				goto l1
 			}
-			t20 := int32(load32(mem, uint32(v2<<3+i32(79220))))
+			t20 := int32(load32(mem, uint32(v2<<3+i32(79412))))
 			return t20
 		}
 	l1:
@@ -86576,12 +86576,12 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 		return i32(1)
 	}
 l0:
-	t21 := int32(load32(mem, uint32(v1<<3+i32(79092))))
+	t21 := int32(load32(mem, uint32(v1<<3+i32(79284))))
 	return t21
 }
 func (m *Module) _rlk_reply_denied(v0 int32) int32 {
 	var v1, v2, v3, v4, v5 int32
-	t0 := m._strstr(v0, i32(74390))
+	t0 := m._strstr(v0, i32(74584))
 	v1 = t0
 	mem := m.memory
 	{
@@ -86592,7 +86592,7 @@ func (m *Module) _rlk_reply_denied(v0 int32) int32 {
 				goto l0
 			}
 			v2 = i32(0)
-			t2 := m._strstr(v0, i32(30151))
+			t2 := m._strstr(v0, i32(30253))
 			mem = m.memory
 			v3 = t2
 			if v3 == 0 {
@@ -86641,7 +86641,7 @@ func (m *Module) _rlk_reply_denied(v0 int32) int32 {
 				p5 = v1
 			}
 			v0 = p5
-			t6 := m._strstr(v0, i32(73950))
+			t6 := m._strstr(v0, i32(74144))
 			mem = m.memory
 			v2 = t6
 			if v2 == 0 {
@@ -86687,11 +86687,11 @@ func (m *Module) _rlk_reply_denied(v0 int32) int32 {
 		}
 	l7:
 		v2 = i32(3)
-		t10 := m._strstr(v0, i32(41663))
+		t10 := m._strstr(v0, i32(41813))
 		if t10 != 0 {
 			goto l1
 		}
-		t11 := m._strstr(v0, i32(26524))
+		t11 := m._strstr(v0, i32(26626))
 		p12 := i32(1)
 		if t11 != 0 {
 			p12 = i32(2)
@@ -86705,7 +86705,7 @@ func (m *Module) _rlk_reply_denies(v0, v1 int32) int32 {
 	var v2 int32
 	v2 = i32(0)
 	{
-		t0 := m._rlk_wire_is_error(v0, i32(54967))
+		t0 := m._rlk_wire_is_error(v0, i32(55262))
 		if t0 == 0 {
 			goto l0
 		}
@@ -86713,7 +86713,7 @@ func (m *Module) _rlk_reply_denies(v0, v1 int32) int32 {
 		if t1 != i32(1) {
 			goto l0
 		}
-		t2 := m._strstr(v0, i32(74390))
+		t2 := m._strstr(v0, i32(74584))
 		v2 = t2
 		p3 := v0
 		if v2 != 0 {
@@ -86771,7 +86771,7 @@ func (m *Module) _rlk_recheck_begin(v0 int32) {
 			v1 = t5
 		}
 	l3:
-		m._rlk_encode_get(v2, v1, i32(74924))
+		m._rlk_encode_get(v2, v1, i32(75118))
 		mem = m.memory
 		{
 			t6 := int32(load32(mem, uint32(v0)))
@@ -86879,7 +86879,7 @@ func (m *Module) _on_incarnation(v0, v1, v2 int32) {
 			mem[uint32(v0+i32(11217))] = byte(i32(1))
 			t15 := int32(load32(mem, uint32(v0)))
 			v1 = t15
-			store32(mem, uint64(uint32(v3))+12, uint32(i32(56563)))
+			store32(mem, uint64(uint32(v3))+12, uint32(i32(56858)))
 			m._rlk_encode_args(v1+i32(48), i32(1), v3+i32(12), i32(0))
 			mem = m.memory
 			{
@@ -86928,7 +86928,7 @@ func (m *Module) _on_incarnation(v0, v1, v2 int32) {
 			v6 = t27
 		}
 	l8:
-		m._rlk_encode_get(v1, v6, i32(32149))
+		m._rlk_encode_get(v1, v6, i32(32251))
 		mem = m.memory
 		{
 			t28 := int32(load32(mem, uint32(v0)))
@@ -87070,7 +87070,7 @@ func (m *Module) _on_lives(v0, v1, v2 int32) {
 		mem[uint32(v0+i32(11217))] = byte(v5)
 		t13 := int32(load32(mem, uint32(v0)))
 		v1 = t13
-		store32(mem, uint64(uint32(v3))+12, uint32(i32(56563)))
+		store32(mem, uint64(uint32(v3))+12, uint32(i32(56858)))
 		m._rlk_encode_args(v1+i32(48), i32(1), v3+i32(12), i32(0))
 		mem = m.memory
 		{
@@ -87158,7 +87158,7 @@ func (m *Module) _rlk_restart_guard_finish(v0 int32, v1, v2 int64) {
 		if t17 != 0 {
 			goto l0
 		}
-		t18 := m._strcspn(v0+i32(11152), i32(74715))
+		t18 := m._strcspn(v0+i32(11152), i32(74909))
 		mem = m.memory
 		v5 = t18
 		if v5 == 0 {
@@ -87226,13 +87226,13 @@ l0:
 	store64(mem, uint64(uint32(v3))+192, uint64(v2))
 	mem[uint64(uint32(v3))+200] = byte(v10)
 	t31 := v3
-	p30 := i32(74924)
+	p30 := i32(75118)
 	if v5 != 0 {
 		p30 = v0 + v5<<6 + i32(8182)
 	}
 	store32(mem, uint64(uint32(t31))+184, uint32(p30))
 	v5 = v0 + i32(10992)
-	_ = m._snprintf(v5, i32(160), i32(35046), v3)
+	_ = m._snprintf(v5, i32(160), i32(35148), v3)
 	mem = m.memory
 	store64(mem, uint32(v0+i32(9752)), uint64(v1))
 	t33 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -87292,7 +87292,7 @@ func (m *Module) _rlk_restart_guard_set_born(v0 int32, v1 int64) {
 	store32(mem, uint32(v2+i32(16)), uint32(v0+i32(10784)))
 	store64(mem, uint64(uint32(v2))+8, uint64(v1))
 	store32(mem, uint32(v2), uint32(v0+i32(10851)))
-	_ = m._snprintf(v0+i32(10992), i32(160), i32(35046), v2)
+	_ = m._snprintf(v0+i32(10992), i32(160), i32(35148), v2)
 	mem = m.memory
 	store64(mem, uint64(uint32(v0))+10960, uint64(v1))
 	m.___stack_pointer = v2 + i32(32)
@@ -87498,7 +87498,7 @@ func (m *Module) fn876(v0, v1, v2 int32) {
 			mem = m.memory
 			goto l0
 		}
-		m._rlk_link_unexpected(v0, i32(56563))
+		m._rlk_link_unexpected(v0, i32(56858))
 		mem = m.memory
 		goto l0
 	l3:
@@ -87542,7 +87542,7 @@ func (m *Module) fn877(v0, v1, v2 int32) {
 					t7 := int32(load32(mem, uint64(uint32(v1))+28))
 					store32(mem, uint64(uint32(v3))+32, uint32(t7))
 					v4 = v0 + i32(9880)
-					_ = m._snprintf(v4, i32(160), i32(36275), v3+i32(32))
+					_ = m._snprintf(v4, i32(160), i32(36377), v3+i32(32))
 					mem = m.memory
 					t9 := m._strlen(v4)
 					mem = m.memory
@@ -87550,7 +87550,7 @@ func (m *Module) fn877(v0, v1, v2 int32) {
 					if t9 == t10 {
 						goto l4
 					}
-					m._rlk_link_fail(v0, i32(1), i32(43504))
+					m._rlk_link_fail(v0, i32(1), i32(0xaaaf))
 					mem = m.memory
 					goto l0
 				}
@@ -87585,22 +87585,22 @@ func (m *Module) fn877(v0, v1, v2 int32) {
 								store32(mem, uint32(v3+i32(16)), uint32(t20))
 								store64(mem, uint64(uint32(v3))+8, uint64(v6))
 								store32(mem, uint32(v3), uint32(v0+i32(10851)))
-								_ = m._snprintf(v3+i32(96), i32(160), i32(51327), v3)
+								_ = m._snprintf(v3+i32(96), i32(160), i32(51417), v3)
 								mem = m.memory
 								{
 									t22 := int32(mem[uint64(uint32(v0))+9872])
 									if t22 == 0 {
-										store32(mem, uint64(uint32(v3))+72, uint32(i32(52566)))
+										store32(mem, uint64(uint32(v3))+72, uint32(i32(52861)))
 										store32(mem, uint64(uint32(v3))+64, uint32(v1))
-										store32(mem, uint64(uint32(v3))+60, uint32(i32(54110)))
+										store32(mem, uint64(uint32(v3))+60, uint32(i32(54405)))
 										store32(mem, uint64(uint32(v3))+68, uint32(v3+i32(96)))
 										m._rlk_link_ask(v0, i32(162), i32(4), v3+i32(60), i32(0))
 										mem = m.memory
 										goto l0
 									}
-									store32(mem, uint64(uint32(v3))+88, uint32(i32(54606)))
+									store32(mem, uint64(uint32(v3))+88, uint32(i32(54901)))
 									store32(mem, uint64(uint32(v3))+80, uint32(v1))
-									store32(mem, uint64(uint32(v3))+76, uint32(i32(54110)))
+									store32(mem, uint64(uint32(v3))+76, uint32(i32(54405)))
 									store32(mem, uint64(uint32(v3))+92, uint32(v0+i32(9880)))
 									store32(mem, uint64(uint32(v3))+84, uint32(v3+i32(96)))
 									m._rlk_link_ask(v0, i32(162), i32(5), v3+i32(76), i32(0))
@@ -87637,13 +87637,13 @@ func (m *Module) fn877(v0, v1, v2 int32) {
 					goto l0
 				}
 			default:
-				m._rlk_link_unexpected(v0, i32(54110))
+				m._rlk_link_unexpected(v0, i32(54405))
 				mem = m.memory
 				goto l0
 			case 5:
 				{
 					t23 := int32(load32(mem, uint64(uint32(v1))+28))
-					t24 := m._rlk_reply_says(t23, i32(36321))
+					t24 := m._rlk_reply_says(t23, i32(36423))
 					mem = m.memory
 					if t24 != 0 {
 						goto l11
@@ -87877,21 +87877,21 @@ func (m *Module) fn879(v0, v1, v2 int32) {
 			l6:
 				store64(mem, uint32(v0+i32(9760)), uint64(i64(0)))
 				store32(mem, uint64(uint32(v0))+9876, uint32(v1+i32(1)))
-				store32(mem, uint64(uint32(v3))+28, uint32(i32(56563)))
+				store32(mem, uint64(uint32(v3))+28, uint32(i32(56858)))
 				m._rlk_link_ask(v0, i32(163), i32(1), v3+i32(28), i32(0))
 				mem = m.memory
-				store32(mem, uint64(uint32(v3))+20, uint32(i32(54121)))
-				store32(mem, uint64(uint32(v3))+16, uint32(i32(58712)))
-				store32(mem, uint64(uint32(v3))+12, uint32(i32(54606)))
-				store32(mem, uint64(uint32(v3))+8, uint32(i32(58712)))
+				store32(mem, uint64(uint32(v3))+20, uint32(i32(54416)))
+				store32(mem, uint64(uint32(v3))+16, uint32(i32(59007)))
+				store32(mem, uint64(uint32(v3))+12, uint32(i32(54901)))
+				store32(mem, uint64(uint32(v3))+8, uint32(i32(59007)))
 				store32(mem, uint64(uint32(v3))+4, uint32(v5))
-				store32(mem, uint32(v3), uint32(i32(54110)))
+				store32(mem, uint32(v3), uint32(i32(54405)))
 				m._rlk_link_ask(v0, i32(164), i32(6), v3, i32(0))
 				goto l0
 			}
 		}
 	l4:
-		m._rlk_link_unexpected(v0, i32(47228))
+		m._rlk_link_unexpected(v0, i32(47441))
 	}
 l0:
 	m.___stack_pointer = v3 + i32(32)
@@ -87919,7 +87919,7 @@ func (m *Module) _rlk_restart_guard_read_history(v0, v1 int32) {
 	t1 := int32(load32(mem, uint32(v1)))
 	v3 = t1
 	store32(mem, uint32(v2), uint32(v2+i32(56)))
-	v4 = i32(74924)
+	v4 = i32(75118)
 	{
 		if v3 != i32(1) {
 			goto l0
@@ -87929,7 +87929,7 @@ func (m *Module) _rlk_restart_guard_read_history(v0, v1 int32) {
 		t3 := m._strlen(v4)
 		mem = m.memory
 		t4 := int32(load32(mem, uint64(uint32(v1))+24))
-		p5 := i32(74924)
+		p5 := i32(75118)
 		if t3 == t4 {
 			p5 = v4
 		}
@@ -87941,7 +87941,7 @@ l0:
 l4:
 	{
 		{
-			t6 := m._strspn(v4, i32(59232))
+			t6 := m._strspn(v4, i32(59527))
 			mem = m.memory
 			v5 = t6
 			if uint32(v5+i32(-17)) < uint32(i32(-16)) {
@@ -88021,7 +88021,7 @@ func (m *Module) _rlk_restart_guard_on_reply(v0, v1 int32) {
 		}
 	}
 l0:
-	m._rlk_link_unexpected(v0, i32(28173))
+	m._rlk_link_unexpected(v0, i32(28275))
 	mem = m.memory
 	goto l2
 l1:
@@ -88040,7 +88040,7 @@ l1:
 		}
 		t15 := int32(load32(mem, uint64(uint32(v6))+28))
 		store32(mem, uint32(v2), uint32(t15))
-		_ = m._snprintf(v0+i32(11152), i32(64), i32(36275), v2)
+		_ = m._snprintf(v0+i32(11152), i32(64), i32(36377), v2)
 		mem = m.memory
 		t17 := int32(load32(mem, uint64(uint32(v1))+36))
 		v5 = t17
@@ -88124,17 +88124,17 @@ func (m *Module) _check_and_finish(v0 int32) {
 			store32(mem, uint32(v1+i32(16)), uint32(v0+i32(10784)))
 			store64(mem, uint64(uint32(v1))+8, uint64(v3))
 			store32(mem, uint32(v1), uint32(v0+i32(10851)))
-			_ = m._snprintf(v1+i32(64), i32(160), i32(35046), v1)
+			_ = m._snprintf(v1+i32(64), i32(160), i32(35148), v1)
 			mem = m.memory
-			store32(mem, uint64(uint32(v1))+56, uint32(i32(63972)))
-			store32(mem, uint64(uint32(v1))+52, uint32(i32(61748)))
-			store32(mem, uint64(uint32(v1))+48, uint32(i32(58712)))
+			store32(mem, uint64(uint32(v1))+56, uint32(i32(64166)))
+			store32(mem, uint64(uint32(v1))+52, uint32(i32(61920)))
+			store32(mem, uint64(uint32(v1))+48, uint32(i32(59007)))
 			store32(mem, uint64(uint32(v1))+44, uint32(v2))
 			store32(mem, uint64(uint32(v1))+40, uint32(v2))
-			store32(mem, uint64(uint32(v1))+36, uint32(i32(59941)))
-			t8 := int32(load32(mem, uint64(uint32(i32(81328)))+16))
+			store32(mem, uint64(uint32(v1))+36, uint32(i32(60154)))
+			t8 := int32(load32(mem, uint64(uint32(i32(81616)))+16))
 			store32(mem, uint64(uint32(v1))+32, uint32(t8))
-			store32(mem, uint64(uint32(v1))+28, uint32(i32(56124)))
+			store32(mem, uint64(uint32(v1))+28, uint32(i32(56419)))
 			store32(mem, uint64(uint32(v1))+60, uint32(v1+i32(64)))
 			m._rlk_link_ask(v0, i32(166), i32(9), v1+i32(28), i32(0))
 			mem = m.memory
@@ -88160,7 +88160,7 @@ func (m *Module) _on_checked(v0, v1, v2 int32) {
 		case 0:
 			goto l1
 		default:
-			m._rlk_link_unexpected(v0, i32(28194))
+			m._rlk_link_unexpected(v0, i32(28296))
 			return
 		case 3:
 			{
@@ -88179,11 +88179,11 @@ func (m *Module) _on_checked(v0, v1, v2 int32) {
 			}
 			{
 				t5 := int32(load32(m.memory, uint64(uint32(v1))+28))
-				t6 := m._rlk_wire_is_error(t5, i32(58320))
+				t6 := m._rlk_wire_is_error(t5, i32(58615))
 				if t6 == 0 {
 					goto l5
 				}
-				m._rlk_node_error_set(v0+i32(9556), i32(38), i32(37979), i32(0))
+				m._rlk_node_error_set(v0+i32(9556), i32(38), i32(38129), i32(0))
 				goto l1
 			}
 		l5:
@@ -88191,7 +88191,7 @@ func (m *Module) _on_checked(v0, v1, v2 int32) {
 			if t7 != i32(6) {
 				goto l1
 			}
-			m._rlk_server_error_about(v0, v0+i32(9556), i32(30311), i32(38), v1, i32(1))
+			m._rlk_server_error_about(v0, v0+i32(9556), i32(30413), i32(38), v1, i32(1))
 		}
 	}
 l1:
@@ -88209,9 +88209,9 @@ func (m *Module) _rlk_restart_guard_run_script(v0, v1, v2, v3, v4 int32) {
 	store64(mem, uint64(uint32(v5))+184, uint64(i64(0)))
 	store64(mem, uint64(uint32(v5))+176, uint64(i64(0)))
 	memory_zero(mem, uint32(v5+i32(80)), uint32(i32(88)))
-	store32(mem, uint64(uint32(v5))+40, uint32(i32(61748)))
+	store32(mem, uint64(uint32(v5))+40, uint32(i32(61920)))
 	store32(mem, uint64(uint32(v5))+36, uint32(v2))
-	store32(mem, uint64(uint32(v5))+32, uint32(i32(56124)))
+	store32(mem, uint64(uint32(v5))+32, uint32(i32(56419)))
 	{
 		{
 			t1 := int32(load32(mem, uint64(uint32(v0))+11728))
@@ -88232,17 +88232,17 @@ l1:
 	t4 := m._rlk_server_info_durable(v0)
 	mem = m.memory
 	t6 := v5
-	p5 := i32(63972)
+	p5 := i32(64166)
 	if t4 != 0 {
-		p5 = i32(61748)
+		p5 = i32(61920)
 	}
 	store32(mem, uint64(uint32(t6))+52, uint32(p5))
 	t7 := m._rlk_server_info_loaded_all(v0)
 	mem = m.memory
 	t9 := v5
-	p8 := i32(63972)
+	p8 := i32(64166)
 	if t7 != 0 {
-		p8 = i32(61748)
+		p8 = i32(61920)
 	}
 	store32(mem, uint64(uint32(t9))+56, uint32(p8))
 	store32(mem, uint64(uint32(v5))+64, uint32(v5+i32(80)))
@@ -88303,7 +88303,7 @@ l5:
 			p23 = i64(0)
 		}
 		store64(mem, uint64(uint32(t22))+24, uint64(p23))
-		_ = m._snprintf(v5+i32(80), i32(88), i32(27184), v5+i32(16))
+		_ = m._snprintf(v5+i32(80), i32(88), i32(27286), v5+i32(16))
 		mem = m.memory
 	}
 l6:
@@ -88313,7 +88313,7 @@ l6:
 			goto l7
 		}
 		store32(mem, uint32(v5), uint32(v0+i32(10784)))
-		_ = m._snprintf(v5+i32(176), i32(16), i32(34199), v5)
+		_ = m._snprintf(v5+i32(176), i32(16), i32(34301), v5)
 	}
 l7:
 	m._rlk_link_ask(v0, v1, v4+i32(9), v5+i32(32), i32(0))
@@ -88327,7 +88327,7 @@ func (m *Module) _rlk_restart_guard_by_script(v0 int32) {
 	t1 := m._rlk_mismatch_args(v0, v1+i32(4))
 	v2 = t1
 	m._rlk_term_record_identify(v0)
-	t2 := int32(load32(m.memory, uint64(uint32(i32(81328)))+64))
+	t2 := int32(load32(m.memory, uint64(uint32(i32(81616)))+64))
 	m._rlk_restart_guard_run_script(v0, i32(167), t2, v1+i32(4), v2)
 	m.___stack_pointer = v1 + i32(16)
 }
@@ -88372,7 +88372,7 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 		l2:
 			m._rlk_server_error_note_right(v0, v1, i32(4))
 			mem = m.memory
-			v5 = i32(30347)
+			v5 = i32(30449)
 			{
 				t9 := int32(load32(mem, uint32(v0+i32(1676))))
 				if t9 != 0 {
@@ -88385,7 +88385,7 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 					if t11 == 0 {
 						goto l4
 					}
-					m._rlk_server_error_about(v0, v0+i32(9556), i32(30300), i32(0), v1, i32(4))
+					m._rlk_server_error_about(v0, v0+i32(9556), i32(30402), i32(0), v1, i32(4))
 					mem = m.memory
 					t12 := int32(mem[uint32(v4+i32(59))])
 					if t12 != 0 {
@@ -88410,21 +88410,21 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 					v1 = v0 + i32(9876)
 					t16 := int32(load32(mem, uint32(v1)))
 					store32(mem, uint32(v1), uint32(t16+i32(1)))
-					store32(mem, uint64(uint32(v3))+28, uint32(i32(56563)))
+					store32(mem, uint64(uint32(v3))+28, uint32(i32(56858)))
 					m._rlk_link_ask(v0, i32(163), i32(1), v3+i32(28), i32(0))
 					mem = m.memory
-					store32(mem, uint64(uint32(v3))+24, uint32(i32(54121)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(58712)))
-					store32(mem, uint64(uint32(v3))+16, uint32(i32(54606)))
-					store32(mem, uint64(uint32(v3))+12, uint32(i32(58712)))
+					store32(mem, uint64(uint32(v3))+24, uint32(i32(54416)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(59007)))
+					store32(mem, uint64(uint32(v3))+16, uint32(i32(54901)))
+					store32(mem, uint64(uint32(v3))+12, uint32(i32(59007)))
 					store32(mem, uint64(uint32(v3))+8, uint32(v5))
-					store32(mem, uint64(uint32(v3))+4, uint32(i32(54110)))
+					store32(mem, uint64(uint32(v3))+4, uint32(i32(54405)))
 					m._rlk_link_ask(v0, i32(164), i32(6), v3+i32(4), i32(0))
 					mem = m.memory
 					goto l0
 				}
 			l4:
-				v5 = i32(47440)
+				v5 = i32(47653)
 				t17 := int32(mem[uint32(v4+i32(59))])
 				if t17 != 0 {
 					goto l3
@@ -88437,7 +88437,7 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 				if t19 != 0 {
 					goto l5
 				}
-				v5 = i32(48370)
+				v5 = i32(48501)
 			}
 		l3:
 			m._rlk_server_error_about(v0, v0+i32(9556), v5, i32(0), v1, i32(4))
@@ -88459,7 +88459,7 @@ func (m *Module) _quote(v0, v1, v2, v3, v4, v5 int32) {
 	v6 = i32(0)
 	mem := m.memory
 	{
-		p0 := i32(81664)
+		p0 := i32(81952)
 		if v3 != 0 {
 			p0 = v2
 		}
@@ -88470,7 +88470,7 @@ func (m *Module) _quote(v0, v1, v2, v3, v4, v5 int32) {
 			p1 = v3
 		}
 		v2 = p1
-		t3 := m._memmem(t2, v2, i32(81728), i32(26))
+		t3 := m._memmem(t2, v2, i32(82016), i32(26))
 		mem = m.memory
 		v8 = t3
 		p4 := v2
@@ -88481,7 +88481,7 @@ func (m *Module) _quote(v0, v1, v2, v3, v4, v5 int32) {
 		if v9 == 0 {
 			goto l0
 		}
-		p5 := i32(81696)
+		p5 := i32(81984)
 		if v3 != 0 {
 			p5 = v4
 		}
@@ -88687,9 +88687,9 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 	default:
 		goto l3
 	case 2:
-		t2 := int64(load64(mem, uint64(uint32(i32(0)))+65844))
+		t2 := int64(load64(mem, uint64(uint32(i32(0)))+66038))
 		store64(mem, uint32(v0+i32(8)), uint64(t2))
-		t3 := int64(load64(mem, uint64(uint32(i32(0)))+65836))
+		t3 := int64(load64(mem, uint64(uint32(i32(0)))+66030))
 		store64(mem, uint32(v0), uint64(t3))
 		goto l3
 	case 1:
@@ -88697,7 +88697,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		goto l3
 	case 0:
 		{
-			t4 := m._strstr(v1, i32(81755))
+			t4 := m._strstr(v1, i32(82043))
 			mem = m.memory
 			v4 = t4
 			if v4 == 0 {
@@ -88806,14 +88806,14 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 			}
 		l6:
 			mem[uint32(v0+v1)] = byte(i32(0))
-			t21 := m._strcmp(v0, i32(43179))
+			t21 := m._strcmp(v0, i32(43329))
 			mem = m.memory
 			if t21 != 0 {
 				goto l3
 			}
-			t22 := int32(load32(mem, uint64(uint32(i32(0)))+29635))
+			t22 := int32(load32(mem, uint64(uint32(i32(0)))+29737))
 			store32(mem, uint32(v0+i32(8)), uint32(t22))
-			t23 := int64(load64(mem, uint64(uint32(i32(0)))+29627))
+			t23 := int64(load64(mem, uint64(uint32(i32(0)))+29729))
 			store64(mem, uint32(v0), uint64(t23))
 			goto l3
 		}
@@ -88823,7 +88823,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		}
 		{
 			{
-				t24 := m._strstr(v1, i32(81765))
+				t24 := m._strstr(v1, i32(82053))
 				mem = m.memory
 				v1 = t24
 				if v1 != 0 {
@@ -88839,7 +88839,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		}
 	l11:
 		t26 := v1
-		v4 = i32(81328) + v2<<4
+		v4 = i32(81616) + v2<<4
 		t27 := int32(load32(mem, uint64(uint32(v4))+12))
 		if uint32(t26) >= uint32(t27) {
 			goto l3
@@ -88851,7 +88851,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 			goto l3
 		}
 		store32(mem, uint32(v3), uint32(v1))
-		_ = m._snprintf(v0, i32(128), i32(36275), v3)
+		_ = m._snprintf(v0, i32(128), i32(36377), v3)
 	}
 l3:
 	m.___stack_pointer = v3 + i32(16)
@@ -88885,7 +88885,7 @@ func (m *Module) _rlk_rights_note(v0, v1 int32) {
 		l3:
 			{
 				{
-					t5 := m._strcspn(v4, i32(74715))
+					t5 := m._strcspn(v4, i32(74909))
 					mem = m.memory
 					v6 = t5
 					if v6 != v5 {
@@ -88920,12 +88920,12 @@ func (m *Module) _rlk_rights_note(v0, v1 int32) {
 		}
 		store32(mem, uint64(uint32(v2))+4, uint32(v1))
 		t14 := v2
-		p13 := i32(74924)
+		p13 := i32(75118)
 		if v3 != 0 {
-			p13 = i32(74715)
+			p13 = i32(74909)
 		}
 		store32(mem, uint32(t14), uint32(p13))
-		_ = m._snprintf(v0+v3, i32(128)-v3, i32(34875), v2)
+		_ = m._snprintf(v0+v3, i32(128)-v3, i32(34977), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(16)
@@ -88938,7 +88938,7 @@ func (m *Module) _rlk_rights_forbid(v0 int32) int32 {
 		if t0 != 0 {
 			goto l0
 		}
-		t1 := m._rlk_reply_says(v0, i32(48975))
+		t1 := m._rlk_reply_says(v0, i32(49106))
 		v1 = t1
 	}
 l0:
@@ -88948,15 +88948,15 @@ func (m *Module) _rlk_rights_forbid_scripts(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m._strncmp(v0, i32(48971), i32(19))
+		t0 := m._strncmp(v0, i32(49102), i32(19))
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := m._strncmp(v0, i32(46195), i32(35))
+		t1 := m._strncmp(v0, i32(46408), i32(35))
 		if t1 == 0 {
 			goto l0
 		}
-		t2 := m._rlk_reply_denies(v0, i32(73605))
+		t2 := m._rlk_reply_denies(v0, i32(73799))
 		v1 = t2
 	}
 l0:
@@ -89018,7 +89018,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 	mem[uint32(v1)] = byte(i32(0))
 	mem[uint64(uint32(v4))+32] = byte(i32(0))
 	{
-		t1 := m._strncmp(v2, i32(74499), i32(6))
+		t1 := m._strncmp(v2, i32(74693), i32(6))
 		mem = m.memory
 		if t1 != 0 {
 			goto l0
@@ -89029,7 +89029,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 			goto l0
 		}
 		v2 = v2 + i32(6)
-		t3 := m._strspn(v2, i32(59232))
+		t3 := m._strspn(v2, i32(59527))
 		mem = m.memory
 		v2 = v2 + t3
 		t4 := m._strrchr(v2, i32(58))
@@ -89043,7 +89043,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 			goto l0
 		}
 		v2 = v2 + i32(1)
-		t6 := m._strspn(v2, i32(59091))
+		t6 := m._strspn(v2, i32(59386))
 		mem = m.memory
 		t7 := int32(mem[uint32(v2+t6)])
 		if t7 != 0 {
@@ -89053,7 +89053,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 		if t8 == 0 {
 			goto l0
 		}
-		t9 := m._strspn(v5+i32(1), i32(59232))
+		t9 := m._strspn(v5+i32(1), i32(59527))
 		mem = m.memory
 		t10 := int32(mem[uint32(t9+v5+i32(1))])
 		if t10 != 0 {
@@ -89088,18 +89088,18 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 		store32(mem, uint64(uint32(v4))+8, uint32(v2))
 		store32(mem, uint64(uint32(v4))+4, uint32(v6))
 		t16 := v4
-		p15 := i32(74924)
+		p15 := i32(75118)
 		if v0 != 0 {
-			p15 = i32(52452)
+			p15 = i32(52747)
 		}
 		store32(mem, uint64(uint32(t16))+12, uint32(p15))
 		t18 := v4
-		p17 := i32(74924)
+		p17 := i32(75118)
 		if v0 != 0 {
-			p17 = i32(52465)
+			p17 = i32(52760)
 		}
 		store32(mem, uint32(t18), uint32(p17))
-		t19 := m._snprintf(v4+i32(32), i32(192), i32(34715), v4)
+		t19 := m._snprintf(v4+i32(32), i32(192), i32(34817), v4)
 		mem = m.memory
 		if t19 > i32(191) {
 			goto l0
@@ -89167,7 +89167,7 @@ func (m *Module) fn897(v0, v1, v2, v3, v4 int32) {
 	m.___stack_pointer = v5
 	t1 := int32(load32(m.memory, uint64(uint32(v2))+28))
 	v6 = t1
-	p2 := i32(74924)
+	p2 := i32(75118)
 	if v6 != 0 {
 		p2 = v6
 	}
@@ -89180,7 +89180,7 @@ func (m *Module) fn897(v0, v1, v2, v3, v4 int32) {
 	t5 := int32(load32(m.memory, uint64(uint32(v2))+28))
 	t6 := v5 + i32(96)
 	v10 = t5
-	p7 := i32(74924)
+	p7 := i32(75118)
 	if v10 != 0 {
 		p7 = v10
 	}
@@ -89211,7 +89211,7 @@ func (m *Module) fn897(v0, v1, v2, v3, v4 int32) {
 		}
 	l2:
 		t13 := m._strlen(v3)
-		m._quote(v5+i32(96)|i32(1), i32(127), v3, t13, i32(81696), i32(0))
+		m._quote(v5+i32(96)|i32(1), i32(127), v3, t13, i32(81984), i32(0))
 	}
 l0:
 	{
@@ -89220,7 +89220,7 @@ l0:
 			goto l3
 		}
 		store32(m.memory, uint64(uint32(v5))+80, uint32(v5+i32(96)))
-		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(74603), v5+i32(80))
+		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(74797), v5+i32(80))
 		t16 := m._strlen(v8)
 		v9 = t16
 		t18 := v1
@@ -89237,29 +89237,29 @@ l3:
 			goto l4
 		}
 		{
-			t20 := m._rlk_wire_is_error(v6, i32(58207))
+			t20 := m._rlk_wire_is_error(v6, i32(58502))
 			if t20 != 0 {
 				goto l5
 			}
-			t21 := m._rlk_wire_is_error(v6, i32(56129))
+			t21 := m._rlk_wire_is_error(v6, i32(56424))
 			if t21 != 0 {
 				goto l5
 			}
-			t22 := m._rlk_wire_is_error(v6, i32(54752))
+			t22 := m._rlk_wire_is_error(v6, i32(55047))
 			if t22 != 0 {
 				goto l5
 			}
-			t23 := m._rlk_wire_is_error(v6, i32(54729))
+			t23 := m._rlk_wire_is_error(v6, i32(55024))
 			if t23 != 0 {
 				goto l5
 			}
-			t24 := m._rlk_reply_says(v6, i32(26515))
+			t24 := m._rlk_reply_says(v6, i32(26617))
 			if t24 == 0 {
 				goto l4
 			}
 		}
 	l5:
-		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(74655), i32(0))
+		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(74849), i32(0))
 		t26 := m._strlen(v8)
 		v9 = t26
 		store32(m.memory, uint32(v1), uint32(i32(61)))
@@ -89274,10 +89274,10 @@ l4:
 		v7 = t28
 		switch v7 + i32(-19) {
 		case 4:
-			_ = m._snprintf(v9, v2, i32(48246), i32(0))
+			_ = m._snprintf(v9, v2, i32(48377), i32(0))
 			goto l9
 		case 0:
-			_ = m._snprintf(v9, v2, i32(47765), i32(0))
+			_ = m._snprintf(v9, v2, i32(47978), i32(0))
 			goto l9
 		default:
 			t31 := v9
@@ -89304,21 +89304,21 @@ l10:
 	{
 		{
 			{
-				t38 := m._strncmp(v6, i32(74499), i32(6))
+				t38 := m._strncmp(v6, i32(74693), i32(6))
 				if t38 != 0 {
 					goto l11
 				}
-				v7 = i32(58207)
+				v7 = i32(58502)
 				goto l12
 			}
 		l11:
-			v7 = i32(26501)
-			t39 := m._rlk_reply_says(v6, i32(26515))
+			v7 = i32(26603)
+			t39 := m._rlk_reply_says(v6, i32(26617))
 			if t39 != 0 {
 				goto l12
 			}
-			v7 = i32(54093)
-			t40 := m._rlk_reply_says(v6, i32(28219))
+			v7 = i32(54388)
+			t40 := m._rlk_reply_says(v6, i32(28321))
 			if t40 == 0 {
 				goto l13
 			}
@@ -89340,10 +89340,10 @@ l10:
 					goto l14
 				}
 				store32(m.memory, uint64(uint32(v5))+72, uint32(v8))
-				store32(m.memory, uint64(uint32(v5))+68, uint32(i32(7824)))
+				store32(m.memory, uint64(uint32(v5))+68, uint32(i32(7886)))
 				store32(m.memory, uint64(uint32(v5))+64, uint32(v7))
 				v8 = i32(50)
-				t45 := m._snprintf(v5+i32(224), i32(384), i32(35536), v5+i32(64))
+				t45 := m._snprintf(v5+i32(224), i32(384), i32(35638), v5+i32(64))
 				v7 = t45
 				goto l15
 			}
@@ -89361,12 +89361,12 @@ l10:
 			if uint32(v8) > uint32(i32(64)) {
 				goto l13
 			}
-			m._quote(v5+i32(608), i32(65), v3, v8, i32(81792), i32(0))
+			m._quote(v5+i32(608), i32(65), v3, v8, i32(82080), i32(0))
 			store32(m.memory, uint64(uint32(v5))+48, uint32(v7))
 			store32(m.memory, uint64(uint32(v5))+56, uint32(v5+i32(688)))
 			store32(m.memory, uint64(uint32(v5))+52, uint32(v5+i32(608)))
 			v8 = i32(49)
-			t49 := m._snprintf(v5+i32(224), i32(384), i32(35471), v5+i32(48))
+			t49 := m._snprintf(v5+i32(224), i32(384), i32(35573), v5+i32(48))
 			v7 = t49
 		}
 	l15:
@@ -89389,21 +89389,21 @@ l17:
 	{
 		{
 			{
-				t50 := m._strncmp(v6, i32(74499), i32(6))
+				t50 := m._strncmp(v6, i32(74693), i32(6))
 				if t50 != 0 {
 					goto l18
 				}
-				v7 = i32(58207)
+				v7 = i32(58502)
 				goto l19
 			}
 		l18:
-			v7 = i32(26501)
-			t51 := m._rlk_reply_says(v6, i32(26515))
+			v7 = i32(26603)
+			t51 := m._rlk_reply_says(v6, i32(26617))
 			if t51 != 0 {
 				goto l19
 			}
-			v7 = i32(54093)
-			t52 := m._rlk_reply_says(v6, i32(28219))
+			v7 = i32(54388)
+			t52 := m._rlk_reply_says(v6, i32(28321))
 			if t52 == 0 {
 				goto l20
 			}
@@ -89420,12 +89420,12 @@ l17:
 		}
 		store32(m.memory, uint64(uint32(v5))+36, uint32(v0+i32(1404)))
 		t56 := v5
-		p55 := i32(32127)
+		p55 := i32(32229)
 		if v6 == i32(1) {
-			p55 = i32(30556)
+			p55 = i32(30658)
 		}
 		store32(m.memory, uint64(uint32(t56))+32, uint32(p55))
-		_ = m._snprintf(v5+i32(224), i32(304), i32(35202), v5+i32(32))
+		_ = m._snprintf(v5+i32(224), i32(304), i32(35304), v5+i32(32))
 		{
 			if v3 != 0 {
 				goto l21
@@ -89437,17 +89437,17 @@ l17:
 			}
 			store32(m.memory, uint64(uint32(v5))+16, uint32(v7))
 			t61 := v5
-			p60 := i32(48384)
+			p60 := i32(48515)
 			if v8 == i32(50) {
-				p60 = i32(43187)
+				p60 = i32(43337)
 			}
 			store32(m.memory, uint64(uint32(t61))+20, uint32(p60))
-			_ = m._snprintf(v5+i32(688), i32(192), i32(35981), v5+i32(16))
+			_ = m._snprintf(v5+i32(688), i32(192), i32(36083), v5+i32(16))
 			goto l22
 		}
 	l21:
 		store32(m.memory, uint32(v5), uint32(v9))
-		_ = m._snprintf(v5+i32(688), i32(192), i32(36275), v5)
+		_ = m._snprintf(v5+i32(688), i32(192), i32(36377), v5)
 	l22:
 		t64 := m._strlen(v5 + i32(688))
 		t65 := m._strlen(v5 + i32(224))
@@ -89468,7 +89468,7 @@ func (m *Module) _rlk_server_error_about(v0, v1, v2, v3, v4, v5 int32) {
 	m.___stack_pointer = v6
 	mem := m.memory
 	store32(mem, uint32(v6), uint32(v2))
-	m._rlk_node_error_set(v1, v3, i32(74624), v6)
+	m._rlk_node_error_set(v1, v3, i32(74818), v6)
 	mem = m.memory
 	t1 := v6
 	v3 = v0 + i32(892)
@@ -89557,28 +89557,28 @@ func (m *Module) _rlk_server_error_quote(v0, v1, v2 int32) {
 		v5 = t1
 		switch v5 + i32(-19) {
 		case 4:
-			t2 := int64(load64(mem, uint64(uint32(i32(0)))+48276))
+			t2 := int64(load64(mem, uint64(uint32(i32(0)))+48407))
 			store64(mem, uint32(v4+i32(30)), uint64(t2))
-			t3 := int64(load64(mem, uint64(uint32(i32(0)))+48270))
+			t3 := int64(load64(mem, uint64(uint32(i32(0)))+48401))
 			store64(mem, uint32(v4+i32(24)), uint64(t3))
-			t4 := int64(load64(mem, uint64(uint32(i32(0)))+48262))
+			t4 := int64(load64(mem, uint64(uint32(i32(0)))+48393))
 			store64(mem, uint32(v4+i32(16)), uint64(t4))
-			t5 := int64(load64(mem, uint64(uint32(i32(0)))+48254))
+			t5 := int64(load64(mem, uint64(uint32(i32(0)))+48385))
 			store64(mem, uint32(v4+i32(8)), uint64(t5))
-			t6 := int64(load64(mem, uint64(uint32(i32(0)))+48246))
+			t6 := int64(load64(mem, uint64(uint32(i32(0)))+48377))
 			store64(mem, uint32(v4), uint64(t6))
 			store32(mem, uint32(v0), uint32(v5))
 			return
 		case 0:
-			t7 := int64(load64(mem, uint64(uint32(i32(0)))+47796))
+			t7 := int64(load64(mem, uint64(uint32(i32(0)))+48009))
 			store64(mem, uint32(v4+i32(31)), uint64(t7))
-			t8 := int64(load64(mem, uint64(uint32(i32(0)))+47789))
+			t8 := int64(load64(mem, uint64(uint32(i32(0)))+48002))
 			store64(mem, uint32(v4+i32(24)), uint64(t8))
-			t9 := int64(load64(mem, uint64(uint32(i32(0)))+47781))
+			t9 := int64(load64(mem, uint64(uint32(i32(0)))+47994))
 			store64(mem, uint32(v4+i32(16)), uint64(t9))
-			t10 := int64(load64(mem, uint64(uint32(i32(0)))+47773))
+			t10 := int64(load64(mem, uint64(uint32(i32(0)))+47986))
 			store64(mem, uint32(v4+i32(8)), uint64(t10))
-			t11 := int64(load64(mem, uint64(uint32(i32(0)))+47765))
+			t11 := int64(load64(mem, uint64(uint32(i32(0)))+47978))
 			store64(mem, uint32(v4), uint64(t11))
 			store32(mem, uint32(v0), uint32(v5))
 			return
@@ -89605,7 +89605,7 @@ func (m *Module) _rlk_server_error_note_right(v0, v1, v2 int32) {
 	t1 := int32(load32(m.memory, uint64(uint32(v1))+28))
 	t2 := v3
 	v1 = t1
-	p3 := i32(74924)
+	p3 := i32(75118)
 	if v1 != 0 {
 		p3 = v1
 	}
@@ -89617,19 +89617,19 @@ func (m *Module) _rlk_server_error_is_temporary(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m._rlk_wire_is_error(v0, i32(52529))
+		t0 := m._rlk_wire_is_error(v0, i32(52824))
 		if t0 != 0 {
 			goto l0
 		}
-		t1 := m._rlk_wire_is_error(v0, i32(56513))
+		t1 := m._rlk_wire_is_error(v0, i32(56808))
 		if t1 != 0 {
 			goto l0
 		}
-		t2 := m._rlk_wire_is_error(v0, i32(54741))
+		t2 := m._rlk_wire_is_error(v0, i32(55036))
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := m._rlk_wire_is_error(v0, i32(52551))
+		t3 := m._rlk_wire_is_error(v0, i32(52846))
 		v1 = t3
 	}
 l0:
@@ -89639,7 +89639,7 @@ func (m *Module) _rlk_server_info_is_no_master(v0 int32) int32 {
 	v0 = v0 + i32(10584)
 	t0 := int32(m.memory[uint32(v0)])
 	if t0 != 0 {
-		t1 := m._strcmp(v0, i32(38897))
+		t1 := m._strcmp(v0, i32(39047))
 		var p2 int32
 		if t1 != i32(0) {
 			p2 = 1
@@ -89649,7 +89649,7 @@ func (m *Module) _rlk_server_info_is_no_master(v0 int32) int32 {
 	return i32(0)
 }
 func (m *Module) _rlk_server_info_is_sentinel(v0 int32) int32 {
-	t0 := m._strcmp(v0+i32(10648), i32(41672))
+	t0 := m._strcmp(v0+i32(10648), i32(41822))
 	var p1 int32
 	if t0 == 0 {
 		p1 = 1
@@ -89657,7 +89657,7 @@ func (m *Module) _rlk_server_info_is_sentinel(v0 int32) int32 {
 	return p1
 }
 func (m *Module) _rlk_server_info_is_cluster(v0 int32) int32 {
-	t0 := m._strcmp(v0+i32(10648), i32(38797))
+	t0 := m._strcmp(v0+i32(10648), i32(38947))
 	var p1 int32
 	if t0 == 0 {
 		p1 = 1
@@ -89679,11 +89679,11 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		}
 		mem[uint32(v0+i32(10849))] = byte(i32(1))
 		t2 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t2, i32(49906), v0+i32(10851))
+		_ = m._info_field(t2, i32(50037), v0+i32(10851))
 		mem = m.memory
 		{
 			t4 := int32(load32(mem, uint64(uint32(v1))+28))
-			t5 := m._info_field(t4, i32(34042), v2)
+			t5 := m._info_field(t4, i32(34144), v2)
 			mem = m.memory
 			if t5 == 0 {
 				goto l1
@@ -89697,18 +89697,18 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 	l1:
 		{
 			t7 := int32(load32(mem, uint64(uint32(v1))+28))
-			t8 := m._info_field(t7, i32(40936), v2)
+			t8 := m._info_field(t7, i32(41086), v2)
 			mem = m.memory
 			if t8 == 0 {
 				goto l2
 			}
-			m._rlk_node_error_set(v0+i32(9556), i32(34), i32(51443), i32(0))
+			m._rlk_node_error_set(v0+i32(9556), i32(34), i32(51533), i32(0))
 			mem = m.memory
 		}
 	l2:
 		{
 			t9 := int32(load32(mem, uint64(uint32(v1))+28))
-			t10 := m._info_field(t9, i32(46478), v2)
+			t10 := m._info_field(t9, i32(46691), v2)
 			mem = m.memory
 			if t10 == 0 {
 				goto l3
@@ -89721,12 +89721,12 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 	l3:
 		{
 			t12 := int32(load32(mem, uint64(uint32(v1))+28))
-			t13 := m._info_field(t12, i32(29483), v2)
+			t13 := m._info_field(t12, i32(29585), v2)
 			mem = m.memory
 			if t13 == 0 {
 				goto l4
 			}
-			t14 := m._memcmp(v2, i32(59988), i32(3))
+			t14 := m._memcmp(v2, i32(60160), i32(3))
 			mem = m.memory
 			t15 := v0 + i32(10779)
 			var p16 int32
@@ -89738,7 +89738,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 	l4:
 		{
 			t17 := int32(load32(mem, uint64(uint32(v1))+28))
-			t18 := m._info_field(t17, i32(32156), v2)
+			t18 := m._info_field(t17, i32(32258), v2)
 			mem = m.memory
 			if t18 == 0 {
 				goto l5
@@ -89753,13 +89753,13 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		}
 	l5:
 		t22 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t22, i32(49833), v0+i32(10784))
+		_ = m._info_field(t22, i32(49964), v0+i32(10784))
 		mem = m.memory
 		{
 			{
 				t24 := int32(load32(mem, uint64(uint32(v1))+28))
 				v4 = t24
-				t25 := m._info_field(v4, i32(51486), v2+i32(64))
+				t25 := m._info_field(v4, i32(51576), v2+i32(64))
 				mem = m.memory
 				if t25 != 0 {
 					goto l6
@@ -89769,12 +89769,12 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			}
 		l6:
 			v5 = i32(0)
-			t26 := m._memcmp(v2+i32(64), i32(59988), i32(3))
+			t26 := m._memcmp(v2+i32(64), i32(60160), i32(3))
 			mem = m.memory
 			if t26 != 0 {
 				goto l7
 			}
-			t27 := m._info_field(v4, i32(30563), v2+i32(64))
+			t27 := m._info_field(v4, i32(30665), v2+i32(64))
 			mem = m.memory
 			if t27 == 0 {
 				goto l7
@@ -89784,7 +89784,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 				goto l7
 			}
 			v5 = i32(0)
-			t29 := m._info_field(v4, i32(50594), v2+i32(64))
+			t29 := m._info_field(v4, i32(50725), v2+i32(64))
 			mem = m.memory
 			if t29 == 0 {
 				goto l7
@@ -89801,19 +89801,19 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		t32 := int32(mem[uint32(v6)])
 		mem[uint32(v6)] = byte(t32 | v5)
 		v5 = v0 + i32(10782)
-		t33 := m._info_field(v4, i32(54957), v2+i32(64))
+		t33 := m._info_field(v4, i32(55252), v2+i32(64))
 		mem = m.memory
 		t34 := int32(mem[uint32(v5)])
 		mem[uint32(v5)] = byte(t33 | t34)
 		t35 := int32(load32(mem, uint64(uint32(v1))+28))
 		v4 = v0 + i32(10648)
-		_ = m._info_field(t35, i32(47714), v4)
+		_ = m._info_field(t35, i32(47927), v4)
 		mem = m.memory
 		t37 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t37, i32(47725), v4)
+		_ = m._info_field(t37, i32(47938), v4)
 		mem = m.memory
 		t39 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t39, i32(26529), v0+i32(10712))
+		_ = m._info_field(t39, i32(26631), v0+i32(10712))
 		mem = m.memory
 		v4 = v0 + i32(10520)
 		t41 := int32(mem[uint32(v4)])
@@ -89821,14 +89821,14 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			goto l0
 		}
 		t42 := int32(load32(mem, uint64(uint32(v1))+28))
-		t43 := m._info_field(t42, i32(40951), v4)
+		t43 := m._info_field(t42, i32(41101), v4)
 		mem = m.memory
 		if t43 == 0 {
 			goto l0
 		}
-		t44 := int32(load16(mem, uint64(uint32(i32(0)))+32131))
+		t44 := int32(load16(mem, uint64(uint32(i32(0)))+32233))
 		store16(mem, uint32(v0+i32(10460)), uint16(t44))
-		t45 := int32(load32(mem, uint64(uint32(i32(0)))+32127))
+		t45 := int32(load32(mem, uint64(uint32(i32(0)))+32229))
 		store32(mem, uint64(uint32(v0))+10456, uint32(t45))
 	}
 l0:
@@ -89859,11 +89859,11 @@ l2:
 			}
 			v4 = i32(1)
 			v0 = v6 + i32(1)
-			t4 := m._strcspn(v0, i32(74919))
+			t4 := m._strcspn(v0, i32(75113))
 			v6 = t4
 			store32(m.memory, uint64(uint32(v3))+4, uint32(v0))
 			store32(m.memory, uint32(v3), uint32(v6))
-			_ = m._snprintf(v2, i32(64), i32(34246), v3)
+			_ = m._snprintf(v2, i32(64), i32(34348), v3)
 			goto l0
 		}
 	l1:
@@ -89892,7 +89892,7 @@ func (m *Module) _note_role(v0, v1, v2 int32) {
 		if t1 == 0 {
 			goto l1
 		}
-		t2 := m._strcmp(v4, i32(38897))
+		t2 := m._strcmp(v4, i32(39047))
 		if t2 != 0 {
 			goto l0
 		}
@@ -89902,23 +89902,23 @@ l1:
 	default:
 		goto l5
 	case 1:
-		t3 := m._memcmp(i32(38897), v1, i32(6))
+		t3 := m._memcmp(i32(39047), v1, i32(6))
 		if t3 != 0 {
 			goto l5
 		}
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+38900))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+39050))
 		store32(m.memory, uint32(v4+i32(3)), uint32(t4))
-		t5 := int32(load32(m.memory, uint64(uint32(i32(0)))+38897))
+		t5 := int32(load32(m.memory, uint64(uint32(i32(0)))+39047))
 		store32(m.memory, uint32(v4), uint32(t5))
 		goto l0
 	case 2:
-		t6 := m._memcmp(i32(51989), v1, v2)
+		t6 := m._memcmp(i32(52120), v1, v2)
 		if t6 != 0 {
 			goto l5
 		}
 		goto l6
 	case 0:
-		t7 := m._memcmp(i32(43362), v1, v2)
+		t7 := m._memcmp(i32(43553), v1, v2)
 		if t7 == 0 {
 			goto l6
 		}
@@ -89926,11 +89926,11 @@ l1:
 l5:
 	m._rlk_server_text(v0, v4, i32(64), v1, v2)
 	store32(m.memory, uint32(v3), uint32(v4))
-	m._rlk_node_error_set(v0+i32(9556), i32(32), i32(73516), v3)
+	m._rlk_node_error_set(v0+i32(9556), i32(32), i32(73710), v3)
 	goto l0
 l6:
 	store64(m.memory, uint64(uint32(v0))+10584, uint64(i64(27412377182954866)))
-	m._rlk_node_error_set(v0+i32(9556), i32(30), i32(38877), i32(0))
+	m._rlk_node_error_set(v0+i32(9556), i32(30), i32(39027), i32(0))
 l0:
 	m.___stack_pointer = v3 + i32(16)
 }
@@ -89947,11 +89947,11 @@ func (m *Module) _rlk_server_info_has_stayed_master(v0, v1 int32) int32 {
 		}
 		{
 			t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
-			t3 := m._info_field(t2, i32(46478), v2)
+			t3 := m._info_field(t2, i32(46691), v2)
 			if t3 == 0 {
 				goto l1
 			}
-			t4 := m._memcmp(v2, i32(38897), i32(7))
+			t4 := m._memcmp(v2, i32(39047), i32(7))
 			if t4 != 0 {
 				goto l0
 			}
@@ -89959,7 +89959,7 @@ func (m *Module) _rlk_server_info_has_stayed_master(v0, v1 int32) int32 {
 	l1:
 		{
 			t5 := int32(load32(m.memory, uint64(uint32(v1))+28))
-			t6 := m._info_field(t5, i32(49833), v2)
+			t6 := m._info_field(t5, i32(49964), v2)
 			if t6 != 0 {
 				goto l2
 			}
@@ -89978,11 +89978,11 @@ func (m *Module) _rlk_server_info_has_stayed_master(v0, v1 int32) int32 {
 	l3:
 		v3 = i32(1)
 		t8 := int32(load32(m.memory, uint64(uint32(v1))+28))
-		t9 := m._info_field(t8, i32(29483), v2)
+		t9 := m._info_field(t8, i32(29585), v2)
 		if t9 == 0 {
 			goto l0
 		}
-		t10 := m._memcmp(v2, i32(59988), i32(3))
+		t10 := m._memcmp(v2, i32(60160), i32(3))
 		var p11 int32
 		if t10 == 0 {
 			p11 = 1
@@ -90033,13 +90033,13 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 			{
 				t9 := int32(load32(mem, uint64(uint32(v4))+28))
 				v4 = t9
-				t10 := m._strcmp(v4, i32(26258))
+				t10 := m._strcmp(v4, i32(26360))
 				mem = m.memory
 				if t10 != 0 {
 					goto l2
 				}
 				t11 := int32(load32(mem, uint64(uint32(v5))+28))
-				t12 := m._strcmp(t11, i32(32145))
+				t12 := m._strcmp(t11, i32(32247))
 				mem = m.memory
 				t13 := v0
 				var p14 int32
@@ -90051,13 +90051,13 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 			}
 		l2:
 			{
-				t15 := m._strcmp(v4, i32(51431))
+				t15 := m._strcmp(v4, i32(51521))
 				mem = m.memory
 				if t15 != 0 {
 					goto l3
 				}
 				t16 := int32(load32(mem, uint64(uint32(v5))+28))
-				t17 := m._strcmp(t16, i32(30186))
+				t17 := m._strcmp(t16, i32(30288))
 				mem = m.memory
 				t18 := v0
 				var p19 int32
@@ -90069,13 +90069,13 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 			}
 		l3:
 			{
-				t20 := m._strcmp(v4, i32(43796))
+				t20 := m._strcmp(v4, i32(43987))
 				mem = m.memory
 				if t20 != 0 {
 					goto l4
 				}
 				t21 := int32(load32(mem, uint64(uint32(v5))+28))
-				t22 := m._strcmp(t21, i32(40220))
+				t22 := m._strcmp(t21, i32(40370))
 				mem = m.memory
 				t23 := v0
 				var p24 int32
@@ -90086,7 +90086,7 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 				goto l1
 			}
 		l4:
-			t25 := m._strcmp(v4, i32(46622))
+			t25 := m._strcmp(v4, i32(46835))
 			mem = m.memory
 			if t25 != 0 {
 				goto l1
@@ -90149,46 +90149,46 @@ func (m *Module) _rlk_server_info_hello(v0, v1 int32) {
 				{
 					t8 := int32(load32(mem, uint64(uint32(v10))+28))
 					v10 = t8
-					t9 := m._strcmp(v10, i32(38663))
+					t9 := m._strcmp(v10, i32(38813))
 					mem = m.memory
 					if t9 != 0 {
 						goto l2
 					}
 					t10 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint32(v2), uint64(t10))
-					_ = m._snprintf(v3, i32(64), i32(34246), v2)
+					_ = m._snprintf(v3, i32(64), i32(34348), v2)
 					mem = m.memory
 					goto l1
 				}
 			l2:
 				{
-					t12 := m._strcmp(v10, i32(40957))
+					t12 := m._strcmp(v10, i32(41107))
 					mem = m.memory
 					if t12 != 0 {
 						goto l3
 					}
 					t13 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint64(uint32(v2))+16, uint64(t13))
-					_ = m._snprintf(v4, i32(64), i32(34246), v2+i32(16))
+					_ = m._snprintf(v4, i32(64), i32(34348), v2+i32(16))
 					mem = m.memory
 					goto l1
 				}
 			l3:
 				{
-					t15 := m._strcmp(v10, i32(47799))
+					t15 := m._strcmp(v10, i32(48012))
 					mem = m.memory
 					if t15 != 0 {
 						goto l4
 					}
 					t16 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint64(uint32(v2))+32, uint64(t16))
-					_ = m._snprintf(v5, i32(64), i32(34246), v2+i32(32))
+					_ = m._snprintf(v5, i32(64), i32(34348), v2+i32(32))
 					mem = m.memory
 					goto l1
 				}
 			l4:
 				{
-					t18 := m._strcmp(v10, i32(46478))
+					t18 := m._strcmp(v10, i32(46691))
 					mem = m.memory
 					if t18 != 0 {
 						goto l5
@@ -90200,12 +90200,12 @@ func (m *Module) _rlk_server_info_hello(v0, v1 int32) {
 					goto l1
 				}
 			l5:
-				t21 := m._strcmp(v10, i32(40936))
+				t21 := m._strcmp(v10, i32(41086))
 				mem = m.memory
 				if t21 != 0 {
 					goto l1
 				}
-				m._rlk_node_error_set(v6, i32(34), i32(51443), i32(0))
+				m._rlk_node_error_set(v6, i32(34), i32(51533), i32(0))
 				mem = m.memory
 			}
 		l1:
@@ -90333,9 +90333,9 @@ l2:
 }
 func (m *Module) _rlk_server_info_unnoticed(v0 int32) int32 {
 	t0 := int32(m.memory[uint32(v0+i32(10850))])
-	p1 := i32(31322)
+	p1 := i32(31424)
 	if t0 != 0 {
-		p1 = i32(31335)
+		p1 = i32(31437)
 	}
 	return p1
 }
@@ -90347,12 +90347,12 @@ func (m *Module) _rlk_server_info_unseen(v0 int32) int32 {
 		if t0 != 0 {
 			goto l0
 		}
-		v1 = i32(54669)
+		v1 = i32(54964)
 		t1 := int32(m.memory[uint32(v0+i32(10849))])
 		if t1 != 0 {
 			goto l0
 		}
-		v1 = i32(54714)
+		v1 = i32(55009)
 		t2 := int32(m.memory[uint64(uint32(v0))+11272])
 		if t2 == 0 {
 			goto l0
@@ -90361,18 +90361,18 @@ func (m *Module) _rlk_server_info_unseen(v0 int32) int32 {
 	l2:
 		{
 			{
-				t3 := m._strcspn(v0, i32(16854))
+				t3 := m._strcspn(v0, i32(16946))
 				if t3 != i32(5) {
 					goto l1
 				}
-				t4 := m._memcmp(v0, i32(40223), i32(5))
+				t4 := m._memcmp(v0, i32(40373), i32(5))
 				if t4 != 0 {
 					goto l1
 				}
-				return i32(54691)
+				return i32(54986)
 			}
 		l1:
-			t5 := m._strcspn(v0, i32(74715))
+			t5 := m._strcspn(v0, i32(74909))
 			v0 = v0 + t5
 			t6 := int32(m.memory[uint32(v0)])
 			t7 := v0
@@ -90404,18 +90404,18 @@ func (m *Module) _rlk_server_info_unseen_code(v0, v1 int32) int32 {
 	l2:
 		{
 			{
-				t2 := m._strcspn(v0, i32(16854))
+				t2 := m._strcspn(v0, i32(16946))
 				if t2 != i32(5) {
 					goto l1
 				}
-				t3 := m._memcmp(v0, i32(40223), i32(5))
+				t3 := m._memcmp(v0, i32(40373), i32(5))
 				if t3 != 0 {
 					goto l1
 				}
 				return i32(27)
 			}
 		l1:
-			t4 := m._strcspn(v0, i32(74715))
+			t4 := m._strcspn(v0, i32(74909))
 			v0 = v0 + t4
 			t5 := int32(m.memory[uint32(v0)])
 			t6 := v0
@@ -90462,18 +90462,18 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 	{
 		t1 := int32(load32(mem, uint32(v0+i32(9276))))
 		if t1 == 0 {
-			m.___assert_fail(i32(63888), i32(51796), i32(314), i32(41088))
+			m.___assert_fail(i32(64082), i32(51886), i32(314), i32(41238))
 			panic("unreachable")
 		}
 		v2 = v0 + i32(7456)
 		t2 := int32(load32(mem, uint32(v2)))
 		if t2 != 0 {
-			m.___assert_fail(i32(56021), i32(51796), i32(315), i32(41088))
+			m.___assert_fail(i32(56316), i32(51886), i32(315), i32(41238))
 			panic("unreachable")
 		}
 		t3 := int32(mem[uint32(v0+i32(7779))])
 		if t3 != 0 {
-			m.___assert_fail(i32(50626), i32(51796), i32(316), i32(41088))
+			m.___assert_fail(i32(50757), i32(51886), i32(316), i32(41238))
 			panic("unreachable")
 		}
 		t4 := int32(load32(mem, uint32(v0)))
@@ -90481,7 +90481,7 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		v3 = t5
 		mem[uint32(v0+i32(7778))] = byte(i32(0))
 		store32(mem, uint64(uint32(v1))+48, uint32(v3+i32(312)))
-		_ = m._snprintf(v0+i32(7752), i32(26), i32(35148), v1+i32(48))
+		_ = m._snprintf(v0+i32(7752), i32(26), i32(35250), v1+i32(48))
 		mem = m.memory
 		t7 := v3 + i32(96)
 		v4 = v0 + i32(7720)
@@ -90515,7 +90515,7 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		t20 := int64(load64(mem, uint64(uint32(v1))+64))
 		store64(mem, uint32(v1), uint64(t20))
 		{
-			t21 := m._rlk_dial(v1, i32(81816), v0+i32(7460), v0+i32(7784))
+			t21 := m._rlk_dial(v1, i32(82104), v0+i32(7460), v0+i32(7784))
 			mem = m.memory
 			v3 = t21
 			if v3 != 0 {
@@ -90590,7 +90590,7 @@ func (m *Module) fn920(v0, v1 int32) {
 			t12 := int32(load32(mem, uint64(uint32(v2))+104))
 			v5 = t12
 			store32(mem, uint32(v2), uint32(v0))
-			m._rlk_node_error_set(v3+i32(328), v5, i32(36275), v2)
+			m._rlk_node_error_set(v3+i32(328), v5, i32(36377), v2)
 			mem = m.memory
 		}
 	l1:
@@ -90653,7 +90653,7 @@ func (m *Module) fn921(v0, v1 int32) {
 			t12 := int32(load32(mem, uint64(uint32(v2))+104))
 			v1 = t12
 			store32(mem, uint32(v2), uint32(v0))
-			m._rlk_node_error_set(v3+i32(328), v1, i32(36275), v2)
+			m._rlk_node_error_set(v3+i32(328), v1, i32(36377), v2)
 			mem = m.memory
 		}
 	l2:
@@ -90705,7 +90705,7 @@ func (m *Module) fn922(v0 int32) {
 				t9 := int32(load32(mem, uint64(uint32(v1))+56))
 				v4 = t9
 				store32(mem, uint64(uint32(v1))+32, uint32(v2))
-				m._rlk_node_error_set(v0+i32(328), v4, i32(36275), v1+i32(32))
+				m._rlk_node_error_set(v0+i32(328), v4, i32(36377), v1+i32(32))
 				mem = m.memory
 			}
 		l2:
@@ -90769,11 +90769,11 @@ func (m *Module) fn922(v0 int32) {
 				if t24 != 0 {
 					goto l7
 				}
-				if v0+i32(332) == i32(43072) {
+				if v0+i32(332) == i32(43222) {
 					goto l8
 				}
-				store32(mem, uint64(uint32(v1))+16, uint32(i32(43072)))
-				m._rlk_node_error_set(v0+i32(328), i32(1), i32(36275), v1+i32(16))
+				store32(mem, uint64(uint32(v1))+16, uint32(i32(43222)))
+				m._rlk_node_error_set(v0+i32(328), i32(1), i32(36377), v1+i32(16))
 				mem = m.memory
 			l8:
 				store16(mem, uint64(uint32(v0))+323, uint16(i32(1)))
@@ -90787,7 +90787,7 @@ func (m *Module) fn922(v0 int32) {
 			mem = m.memory
 		}
 	l5:
-		store32(mem, uint64(uint32(v1))+48, uint32(i32(57864)))
+		store32(mem, uint64(uint32(v1))+48, uint32(i32(58159)))
 		store32(mem, uint64(uint32(v1))+52, uint32(v0+i32(296)))
 		t27 := int32(mem[uint64(uint32(v0))+323])
 		if t27 != 0 {
@@ -90818,11 +90818,11 @@ func (m *Module) fn922(v0 int32) {
 			if t34 != 0 {
 				goto l10
 			}
-			if v0+i32(332) == i32(43072) {
+			if v0+i32(332) == i32(43222) {
 				goto l11
 			}
-			store32(mem, uint32(v1), uint32(i32(43072)))
-			m._rlk_node_error_set(v0+i32(328), i32(1), i32(36275), v1)
+			store32(mem, uint32(v1), uint32(i32(43222)))
+			m._rlk_node_error_set(v0+i32(328), i32(1), i32(36377), v1)
 			mem = m.memory
 		l11:
 			store16(mem, uint64(uint32(v0))+323, uint16(i32(1)))
@@ -90897,16 +90897,16 @@ func (m *Module) _on_greeted(v0, v1, v2 int32) {
 					goto l3
 				}
 				t13 := v0 + i32(332)
-				p12 := i32(54622)
+				p12 := i32(54917)
 				if v1 != 0 {
-					p12 = i32(56151)
+					p12 = i32(56446)
 				}
 				v1 = p12
 				if t13 == v1 {
 					goto l2
 				}
 				store32(mem, uint32(v3), uint32(v1))
-				m._rlk_node_error_set(v0+i32(328), i32(10), i32(36275), v3)
+				m._rlk_node_error_set(v0+i32(328), i32(10), i32(36377), v3)
 				mem = m.memory
 			}
 		l2:
@@ -90958,7 +90958,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 						{
 							t6 := int32(load32(mem, uint64(uint32(v1))+28))
 							v0 = t6
-							t7 := m._strncmp(v0, i32(54967), i32(6))
+							t7 := m._strncmp(v0, i32(55262), i32(6))
 							mem = m.memory
 							if t7 != 0 {
 								goto l4
@@ -90967,7 +90967,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 							goto l5
 						}
 					l4:
-						t8 := m._rlk_reply_says(v0, i32(48975))
+						t8 := m._rlk_reply_says(v0, i32(49106))
 						mem = m.memory
 						v0 = t8
 					}
@@ -91004,7 +91004,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 						goto l2
 					}
 					t17 := int32(load32(mem, uint64(uint32(v1))+28))
-					t18 := m._memcmp(t17, i32(0xbbbf), i32(9))
+					t18 := m._memcmp(t17, i32(48276), i32(9))
 					mem = m.memory
 					if t18 != 0 {
 						goto l2
@@ -91046,11 +91046,11 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 			if v4 != 0 {
 				goto l0
 			}
-			if v0+i32(332) == i32(57844) {
+			if v0+i32(332) == i32(58139) {
 				goto l7
 			}
-			store32(mem, uint32(v3), uint32(i32(57844)))
-			m._rlk_node_error_set(v0+i32(328), i32(10), i32(36275), v3)
+			store32(mem, uint32(v3), uint32(i32(58139)))
+			m._rlk_node_error_set(v0+i32(328), i32(10), i32(36377), v3)
 			mem = m.memory
 		l7:
 			store16(mem, uint64(uint32(v0))+323, uint16(i32(1)))
@@ -91135,7 +91135,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 					goto l2
 				}
 				t13 := int32(load32(mem, uint64(uint32(v1))+28))
-				t14 := m._memcmp(t13, i32(47605), i32(7))
+				t14 := m._memcmp(t13, i32(47818), i32(7))
 				mem = m.memory
 				if t14 != 0 {
 					goto l2
@@ -91154,11 +91154,11 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				}
 			}
 		l2:
-			if v0+i32(332) == i32(27893) {
+			if v0+i32(332) == i32(27995) {
 				goto l4
 			}
-			store32(mem, uint32(v3), uint32(i32(27893)))
-			m._rlk_node_error_set(v0+i32(328), i32(1), i32(36275), v3)
+			store32(mem, uint32(v3), uint32(i32(27995)))
+			m._rlk_node_error_set(v0+i32(328), i32(1), i32(36377), v3)
 			mem = m.memory
 		l4:
 			store16(mem, uint64(uint32(v0))+323, uint16(i32(1)))
@@ -91232,65 +91232,65 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 		}
 	l7:
 		t34 := int32(int8(mem[uint64(uint32(v1))+1]))
-		t35 := m._memchr(i32(81840), t34, i32(16))
+		t35 := m._memchr(i32(82128), t34, i32(16))
 		mem = m.memory
 		v6 = t35
 		if v6 == 0 {
 			goto l0
 		}
 		t36 := int32(int8(mem[uint64(uint32(v1))+2]))
-		t37 := m._memchr(i32(81840), t36, i32(16))
+		t37 := m._memchr(i32(82128), t36, i32(16))
 		mem = m.memory
 		v8 = t37
 		if v8 == 0 {
 			goto l0
 		}
 		t38 := int32(int8(mem[uint64(uint32(v1))+3]))
-		t39 := m._memchr(i32(81840), t38, i32(16))
+		t39 := m._memchr(i32(82128), t38, i32(16))
 		mem = m.memory
 		v9 = t39
 		if v9 == 0 {
 			goto l0
 		}
 		t40 := int32(int8(mem[uint64(uint32(v1))+4]))
-		t41 := m._memchr(i32(81840), t40, i32(16))
+		t41 := m._memchr(i32(82128), t40, i32(16))
 		mem = m.memory
 		v10 = t41
 		if v10 == 0 {
 			goto l0
 		}
 		t42 := int32(int8(mem[uint64(uint32(v1))+5]))
-		t43 := m._memchr(i32(81840), t42, i32(16))
+		t43 := m._memchr(i32(82128), t42, i32(16))
 		mem = m.memory
 		v11 = t43
 		if v11 == 0 {
 			goto l0
 		}
 		t44 := int32(int8(mem[uint64(uint32(v1))+6]))
-		t45 := m._memchr(i32(81840), t44, i32(16))
+		t45 := m._memchr(i32(82128), t44, i32(16))
 		mem = m.memory
 		v12 = t45
 		if v12 == 0 {
 			goto l0
 		}
 		t46 := int32(int8(mem[uint64(uint32(v1))+7]))
-		t47 := m._memchr(i32(81840), t46, i32(16))
+		t47 := m._memchr(i32(82128), t46, i32(16))
 		mem = m.memory
 		v13 = t47
 		if v13 == 0 {
 			goto l0
 		}
 		t48 := int32(int8(mem[uint64(uint32(v1))+8]))
-		t49 := m._memchr(i32(81840), t48, i32(16))
+		t49 := m._memchr(i32(82128), t48, i32(16))
 		mem = m.memory
 		v14 = t49
 		if v14 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v3))+20, uint32((v13-i32(81840)+(v12-i32(81840)+(v11-i32(81840)+(v10-i32(81840)+(v9-i32(81840)+(v8-i32(81840)+(v6-i32(81840))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(81840)+v14))
+		store32(mem, uint64(uint32(v3))+20, uint32((v13-i32(82128)+(v12-i32(82128)+(v11-i32(82128)+(v10-i32(82128)+(v9-i32(82128)+(v8-i32(82128)+(v6-i32(82128))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(82128)+v14))
 		v6 = v1 + v7
 		t50 := int32(int8(mem[uint32(v6+i32(9))]))
-		t51 := m._memchr(i32(81840), t50, i32(16))
+		t51 := m._memchr(i32(82128), t50, i32(16))
 		mem = m.memory
 		v8 = t51
 		if v8 == 0 {
@@ -91304,7 +91304,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 	l9:
 		{
 			t52 := v3
-			v7 = v7<<4 + (v8 - i32(81840))
+			v7 = v7<<4 + (v8 - i32(82128))
 			store32(mem, uint64(uint32(t52))+24, uint32(v7))
 			if v9 == v6 {
 				goto l8
@@ -91313,7 +91313,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 			v11 = v6 + i32(1)
 			v6 = v11
 			t53 := int32(int8(mem[uint32(v8)]))
-			t54 := m._memchr(i32(81840), t53, i32(16))
+			t54 := m._memchr(i32(82128), t53, i32(16))
 			mem = m.memory
 			v8 = t54
 			if v8 != 0 {
@@ -91338,7 +91338,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				goto l0
 			}
 			t55 := int32(int8(mem[uint64(uint32(v1))+17]))
-			t56 := m._memchr(i32(81840), t55, i32(10))
+			t56 := m._memchr(i32(82128), t55, i32(10))
 			mem = m.memory
 			v5 = t56
 			if v5 == 0 {
@@ -91351,7 +91351,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 		l12:
 			{
 				t57 := v3
-				v4 = v4*i32(10) + (v5 - i32(81840))
+				v4 = v4*i32(10) + (v5 - i32(82128))
 				store32(mem, uint64(uint32(t57))+28, uint32(v4))
 				if v6 == v1 {
 					goto l11
@@ -91360,7 +91360,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				v8 = v1 + i32(1)
 				v1 = v8
 				t58 := int32(int8(mem[uint32(v5)]))
-				t59 := m._memchr(i32(81840), t58, i32(10))
+				t59 := m._memchr(i32(82128), t58, i32(10))
 				mem = m.memory
 				v5 = t59
 				if v5 != 0 {
@@ -91384,7 +91384,7 @@ l0:
 func (m *Module) _rlk_subscriber_init(v0 int32) {
 	store32(m.memory, uint32(v0+i32(292)), uint32(i32(172)))
 }
-func (m *Module) fn927(v0 int32, v1 int64) {
+func (m *Module) _on_patience(v0 int32, v1 int64) {
 	var v2, v3, v4 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(208)
@@ -91466,7 +91466,7 @@ l0:
 		}
 		mem[uint64(uint32(v0))+200] = byte(i32(1))
 		v2 = i32(3)
-		v1 = i32(65774)
+		v1 = i32(65968)
 	l2:
 		if v3 != 0 {
 			goto l3
@@ -91556,12 +91556,12 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 					v1 = t6
 					store32(mem, uint64(uint32(v2))+20, uint32(v4))
 					t8 := v2
-					p7 := i32(27689)
+					p7 := i32(27791)
 					if v1 != 0 {
 						p7 = v3
 					}
 					store32(mem, uint64(uint32(t8))+16, uint32(p7))
-					m._rlk_node_error_set(v0, i32(14), i32(35346), v2+i32(16))
+					m._rlk_node_error_set(v0, i32(14), i32(35448), v2+i32(16))
 					mem = m.memory
 					goto l5
 				}
@@ -91570,23 +91570,23 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 				v1 = t3
 				store32(mem, uint64(uint32(v2))+36, uint32(v4))
 				t5 := v2
-				p4 := i32(54147)
+				p4 := i32(54442)
 				if v1 != 0 {
-					p4 = i32(54611)
+					p4 = i32(54906)
 				}
 				store32(mem, uint64(uint32(t5))+32, uint32(p4))
-				m._rlk_node_error_set(v0, i32(14), i32(35057), v2+i32(32))
+				m._rlk_node_error_set(v0, i32(14), i32(35159), v2+i32(32))
 				mem = m.memory
 				goto l5
 			}
 		case 1:
 			store32(mem, uint64(uint32(v2))+64, uint32(v3))
-			m._rlk_node_error_set(v0, i32(15), i32(66147), v2+i32(64))
+			m._rlk_node_error_set(v0, i32(15), i32(66341), v2+i32(64))
 			mem = m.memory
 			goto l5
 		case 5:
 			store32(mem, uint64(uint32(v2))+48, uint32(v3))
-			m._rlk_node_error_set(v0, i32(1), i32(36092), v2+i32(48))
+			m._rlk_node_error_set(v0, i32(1), i32(36194), v2+i32(48))
 			mem = m.memory
 			goto l5
 		default:
@@ -91596,7 +91596,7 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 					switch v4 + i32(-296) {
 					case 0:
 						v1 = i32(1)
-						v5 = i32(28531)
+						v5 = i32(28633)
 						goto l13
 					case 1, 7, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 31, 32, 33, 34, 35, 36, 37, 38, 39, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52, 53, 54, 55, 56, 57, 58, 59, 60, 61, 62, 63, 64, 65, 66, 67, 68, 69, 70, 71, 73, 74, 75:
 						goto l8
@@ -91610,7 +91610,7 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 						goto l7
 					default:
 						v1 = i32(11)
-						v5 = i32(28004)
+						v5 = i32(28106)
 						switch v4 + i32(-2) {
 						case 0:
 							goto l13
@@ -91640,7 +91640,7 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 					goto l11
 				default:
 					v1 = i32(11)
-					v5 = i32(28004)
+					v5 = i32(28106)
 					switch v4 + i32(-2) {
 					case 0:
 						goto l13
@@ -91659,38 +91659,38 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 			}
 		l10:
 			v1 = i32(12)
-			v5 = i32(37872)
+			v5 = i32(38022)
 			goto l13
 		l14:
 			v1 = i32(15)
-			v5 = i32(50567)
+			v5 = i32(50698)
 			goto l13
 		l15:
 			v1 = i32(16)
-			v5 = i32(50389)
+			v5 = i32(50520)
 			goto l13
 		l16:
 			v1 = i32(17)
-			v5 = i32(49847)
+			v5 = i32(49978)
 			goto l13
 		l7:
 			v1 = i32(13)
-			v5 = i32(43899)
+			v5 = i32(44090)
 			goto l13
 		l9:
 			v1 = i32(13)
-			v5 = i32(43849)
+			v5 = i32(44040)
 			goto l13
 		l11:
 			v1 = i32(1)
-			v5 = i32(55539)
+			v5 = i32(55834)
 			goto l13
 		l8:
 			v1 = i32(1)
 			v5 = v3
 		l13:
 			store32(mem, uint32(v2), uint32(v5))
-			m._rlk_node_error_set(v0, v1, i32(36275), v2)
+			m._rlk_node_error_set(v0, v1, i32(36377), v2)
 		}
 	}
 l5:
@@ -91761,7 +91761,7 @@ l5:
 				if t4 == 0 {
 					goto l3
 				}
-				t5 := m._strcspn(v1, i32(74032))
+				t5 := m._strcspn(v1, i32(74226))
 				m.memory[uint32(v1+t5)] = byte(i32(0))
 			}
 		l3:
@@ -91812,14 +91812,14 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 		if t1 == 0 {
 			goto l0
 		}
-		v3 = i32(26284)
+		v3 = i32(26386)
 		t2 := m._is_list(v1)
 		if t2 != 0 {
 			goto l1
 		}
 	}
 l0:
-	v3 = i32(32265)
+	v3 = i32(32367)
 	{
 		t3 := int32(m.memory[uint32(v1)])
 		switch t3 + i32(-34) {
@@ -91827,7 +91827,7 @@ l0:
 			goto l1
 		default:
 			{
-				t4 := m._strncasecmp(v1, i32(64530), i32(8))
+				t4 := m._strncasecmp(v1, i32(64724), i32(8))
 				if t4 != 0 {
 					goto l3
 				}
@@ -91839,7 +91839,7 @@ l0:
 		l3:
 			v3 = i32(0)
 			{
-				t5 := m._strncasecmp(v1, i32(64057), i32(9))
+				t5 := m._strncasecmp(v1, i32(64251), i32(9))
 				if t5 != 0 {
 					goto l5
 				}
@@ -91850,7 +91850,7 @@ l0:
 		l5:
 			v4 = i32(1)
 			{
-				t6 := m._strncasecmp(v1, i32(63997), i32(9))
+				t6 := m._strncasecmp(v1, i32(64191), i32(9))
 				if t6 != 0 {
 					goto l6
 				}
@@ -91859,7 +91859,7 @@ l0:
 			}
 		l6:
 			{
-				t7 := m._strncasecmp(v1, i32(64015), i32(10))
+				t7 := m._strncasecmp(v1, i32(64209), i32(10))
 				if t7 != 0 {
 					goto l7
 				}
@@ -91868,7 +91868,7 @@ l0:
 			}
 		l7:
 			{
-				t8 := m._strncasecmp(v1, i32(64007), i32(7))
+				t8 := m._strncasecmp(v1, i32(64201), i32(7))
 				if t8 != 0 {
 					goto l8
 				}
@@ -91881,7 +91881,7 @@ l0:
 			v4 = i32(0)
 			{
 				{
-					t9 := m._strncasecmp(v1, i32(64770), i32(17))
+					t9 := m._strncasecmp(v1, i32(64964), i32(17))
 					if t9 != 0 {
 						goto l9
 					}
@@ -91890,7 +91890,7 @@ l0:
 				}
 			l9:
 				{
-					t10 := m._strncasecmp(v1, i32(64751), i32(18))
+					t10 := m._strncasecmp(v1, i32(64945), i32(18))
 					if t10 != 0 {
 						goto l11
 					}
@@ -91899,7 +91899,7 @@ l0:
 				}
 			l11:
 				{
-					t11 := m._strncasecmp(v1, i32(64695), i32(16))
+					t11 := m._strncasecmp(v1, i32(64889), i32(16))
 					if t11 != 0 {
 						goto l12
 					}
@@ -91908,7 +91908,7 @@ l0:
 				}
 			l12:
 				{
-					t12 := m._strncasecmp(v1, i32(64576), i32(17))
+					t12 := m._strncasecmp(v1, i32(64770), i32(17))
 					if t12 != 0 {
 						goto l13
 					}
@@ -91917,7 +91917,7 @@ l0:
 				}
 			l13:
 				{
-					t13 := m._strncasecmp(v1, i32(64712), i32(18))
+					t13 := m._strncasecmp(v1, i32(64906), i32(18))
 					if t13 != 0 {
 						goto l14
 					}
@@ -91926,7 +91926,7 @@ l0:
 				}
 			l14:
 				{
-					t14 := m._strncasecmp(v1, i32(64731), i32(19))
+					t14 := m._strncasecmp(v1, i32(64925), i32(19))
 					if t14 != 0 {
 						goto l15
 					}
@@ -91935,7 +91935,7 @@ l0:
 				}
 			l15:
 				{
-					t15 := m._strncasecmp(v1, i32(64539), i32(17))
+					t15 := m._strncasecmp(v1, i32(64733), i32(17))
 					if t15 != 0 {
 						goto l16
 					}
@@ -91943,8 +91943,8 @@ l0:
 					goto l10
 				}
 			l16:
-				v3 = i32(64594)
-				t16 := m._strncasecmp(v1, i32(64557), i32(18))
+				v3 = i32(64788)
+				t16 := m._strncasecmp(v1, i32(64751), i32(18))
 				if t16 != 0 {
 					goto l1
 				}
@@ -91955,11 +91955,11 @@ l0:
 		l4:
 			t17 := v0
 			v5 = v5 * i32(12)
-			t18 := int32(load32(m.memory, uint32(v5+i32(81880))))
+			t18 := int32(load32(m.memory, uint32(v5+i32(82168))))
 			store32(m.memory, uint64(uint32(t17))+1668, uint32(t18))
-			t19 := int32(load32(m.memory, uint32(v5+i32(81876))))
+			t19 := int32(load32(m.memory, uint32(v5+i32(82164))))
 			store32(m.memory, uint32(v0), uint32(t19))
-			t20 := int32(load32(m.memory, uint32(v5+i32(81872))))
+			t20 := int32(load32(m.memory, uint32(v5+i32(82160))))
 			t21 := m._strlen(t20)
 			t22 := v2
 			v5 = v1 + t21
@@ -91974,7 +91974,7 @@ l0:
 					goto l18
 				}
 			l17:
-				t24 := m._strcspn(v5, i32(74046))
+				t24 := m._strcspn(v5, i32(74240))
 				v4 = t24
 				{
 					{
@@ -91991,7 +91991,7 @@ l0:
 						}
 					}
 				l19:
-					v3 = i32(59657)
+					v3 = i32(59911)
 					t27 := m._strchr(v5+v4, i32(64))
 					if t27 != 0 {
 						goto l1
@@ -92025,7 +92025,7 @@ l0:
 		}
 	}
 l1:
-	v5 = i32(26284)
+	v5 = i32(26386)
 	{
 		t33 := m._is_list(v1)
 		if t33 != 0 {
@@ -92076,9 +92076,9 @@ l22:
 				goto l28
 			}
 			v3 = v0 + i32(264)
-			t40 := m._strspn(v3, i32(64786))
+			t40 := m._strspn(v3, i32(64980))
 			v1 = v3 + t40
-			t41 := m._strcspn(v1, i32(64786))
+			t41 := m._strcspn(v1, i32(64980))
 			v6 = t41
 			t42 := m._strchr(v1, i32(58))
 			v5 = t42
@@ -92127,7 +92127,7 @@ l22:
 					if t48 == i32(47) {
 						goto l31
 					}
-					t49 := m._strcspn(v1, i32(74344))
+					t49 := m._strcspn(v1, i32(74538))
 					if uint32(v1+t49) >= uint32(v5) {
 						goto l30
 					}
@@ -92166,19 +92166,19 @@ l22:
 			}
 		l32:
 			v7 = v1 - v3
-			v4 = i32(65859)
+			v4 = i32(66053)
 			if v5 != 0 {
 				goto l35
 			}
 		l34:
-			v4 = i32(74924)
+			v4 = i32(75118)
 			v5 = i32(0)
 		l35:
 			store32(m.memory, uint64(uint32(v2))+8, uint32(v4))
 			store32(m.memory, uint64(uint32(v2))+4, uint32(v3))
 			store32(m.memory, uint32(v2), uint32(v7))
 			store32(m.memory, uint64(uint32(v2))+12, uint32(v1+v5))
-			_ = m._snprintf(v6, i32(272), i32(34717), v2)
+			_ = m._snprintf(v6, i32(272), i32(34819), v2)
 			t54 := int32(m.memory[uint32(v6)])
 			if t54 == 0 {
 				goto l36
@@ -92187,7 +92187,7 @@ l22:
 		l38:
 			{
 				v3 = v0 + v1
-				t55 := m._strncasecmp(v3+i32(1396), i32(82028), i32(9))
+				t55 := m._strncasecmp(v3+i32(1396), i32(82316), i32(9))
 				if t55 != 0 {
 					v1 = v1 + i32(1)
 					v5 = i32(0)
@@ -92198,7 +92198,7 @@ l22:
 					goto l27
 				}
 				v5 = i32(0)
-				_ = m._snprintf(v3+i32(1405), i32(263)-v1, i32(65859), i32(0))
+				_ = m._snprintf(v3+i32(1405), i32(263)-v1, i32(66053), i32(0))
 				goto l27
 			}
 		}
@@ -92225,8 +92225,8 @@ l27:
 func (m *Module) _is_list(v0 int32) int32 {
 	var v1 int32
 	{
-		t0 := m._strcspn(v0, i32(59159))
-		t1 := m._strpbrk(v0+t0, i32(74910))
+		t0 := m._strcspn(v0, i32(59454))
+		t1 := m._strpbrk(v0+t0, i32(75104))
 		v0 = t1
 		if v0 == 0 {
 			goto l0
@@ -92235,59 +92235,59 @@ func (m *Module) _is_list(v0 int32) int32 {
 		{
 			v1 = i32(1)
 			v0 = v0 + i32(1)
-			t2 := m._strncasecmp(v0, i32(64530), i32(8))
+			t2 := m._strncasecmp(v0, i32(64724), i32(8))
 			if t2 == 0 {
 				goto l1
 			}
-			t3 := m._strncasecmp(v0, i32(64057), i32(9))
+			t3 := m._strncasecmp(v0, i32(64251), i32(9))
 			if t3 == 0 {
 				goto l1
 			}
-			t4 := m._strncasecmp(v0, i32(63997), i32(9))
+			t4 := m._strncasecmp(v0, i32(64191), i32(9))
 			if t4 == 0 {
 				goto l1
 			}
-			t5 := m._strncasecmp(v0, i32(64015), i32(10))
+			t5 := m._strncasecmp(v0, i32(64209), i32(10))
 			if t5 == 0 {
 				goto l1
 			}
-			t6 := m._strncasecmp(v0, i32(64007), i32(7))
+			t6 := m._strncasecmp(v0, i32(64201), i32(7))
 			if t6 == 0 {
 				goto l1
 			}
-			t7 := m._strncasecmp(v0, i32(64770), i32(17))
+			t7 := m._strncasecmp(v0, i32(64964), i32(17))
 			if t7 == 0 {
 				goto l1
 			}
-			t8 := m._strncasecmp(v0, i32(64751), i32(18))
+			t8 := m._strncasecmp(v0, i32(64945), i32(18))
 			if t8 == 0 {
 				goto l1
 			}
-			t9 := m._strncasecmp(v0, i32(64695), i32(16))
+			t9 := m._strncasecmp(v0, i32(64889), i32(16))
 			if t9 == 0 {
 				goto l1
 			}
-			t10 := m._strncasecmp(v0, i32(64576), i32(17))
+			t10 := m._strncasecmp(v0, i32(64770), i32(17))
 			if t10 == 0 {
 				goto l1
 			}
-			t11 := m._strncasecmp(v0, i32(64712), i32(18))
+			t11 := m._strncasecmp(v0, i32(64906), i32(18))
 			if t11 == 0 {
 				goto l1
 			}
-			t12 := m._strncasecmp(v0, i32(64731), i32(19))
+			t12 := m._strncasecmp(v0, i32(64925), i32(19))
 			if t12 == 0 {
 				goto l1
 			}
-			t13 := m._strncasecmp(v0, i32(64539), i32(17))
+			t13 := m._strncasecmp(v0, i32(64733), i32(17))
 			if t13 == 0 {
 				goto l1
 			}
-			t14 := m._strncasecmp(v0, i32(64557), i32(18))
+			t14 := m._strncasecmp(v0, i32(64751), i32(18))
 			if t14 == 0 {
 				goto l1
 			}
-			t15 := m._strpbrk(v0, i32(74910))
+			t15 := m._strpbrk(v0, i32(75104))
 			v0 = t15
 			if v0 != 0 {
 				goto l2
@@ -92321,7 +92321,7 @@ l0:
 	v4 = v3 - v1
 l1:
 	store32(mem, uint64(uint32(v2))+12, uint32(v4))
-	v5 = i32(29589)
+	v5 = i32(29691)
 	{
 		if uint32(v4) < uint32(i32(2)) {
 			goto l2
@@ -92332,7 +92332,7 @@ l1:
 		}
 		t4 := int64(load64(mem, uint64(uint32(v2))+8))
 		store64(mem, uint32(v2), uint64(t4))
-		v5 = i32(44446)
+		v5 = i32(44637)
 		t5 := v2
 		v1 = v0 + i32(264)
 		t6 := m._rlk_url_decode(t5, v1, i32(104))
@@ -92343,7 +92343,7 @@ l1:
 		t7 := m._rlk_url_is_shown_safely(v1)
 		mem = m.memory
 		v1 = t7
-		p8 := i32(38968)
+		p8 := i32(39118)
 		if v1 != 0 {
 			p8 = i32(0)
 		}
@@ -92354,8 +92354,8 @@ l1:
 		if v3 == 0 {
 			goto l2
 		}
-		v5 = i32(38922)
-		t9 := m._strncmp(v3, i32(59021), i32(4))
+		v5 = i32(39072)
+		t9 := m._strncmp(v3, i32(59316), i32(4))
 		mem = m.memory
 		if t9 != 0 {
 			goto l2
@@ -92381,30 +92381,30 @@ func (m *Module) _parse_tcp(v0, v1 int32) int32 {
 	v2 = t0 - i32(32)
 	m.___stack_pointer = v2
 	store32(m.memory, uint64(uint32(v2))+16, uint32(v1))
-	t1 := m._strcspn(v1, i32(74046))
+	t1 := m._strcspn(v1, i32(74240))
 	store32(m.memory, uint64(uint32(v2))+20, uint32(t1))
 	t2 := int64(load64(m.memory, uint64(uint32(v2))+16))
 	store64(m.memory, uint64(uint32(v2))+8, uint64(t2))
 	t3 := m._rlk_url_parse_authority(v0, v2+i32(8))
 	v3 = t3
-	t4 := m._strpbrk(v1, i32(74047))
+	t4 := m._strpbrk(v1, i32(74241))
 	v4 = t4
 	{
 		{
-			t5 := m._strcspn(v1, i32(59039))
+			t5 := m._strcspn(v1, i32(59334))
 			t6 := int32(load32(m.memory, uint64(uint32(v2))+20))
 			v5 = t6
 			if uint32(t5) >= uint32(v5) {
 				goto l0
 			}
-			t7 := m._strcspn(v1, i32(59035))
+			t7 := m._strcspn(v1, i32(59330))
 			if uint32(t7) < uint32(v5) {
 				goto l0
 			}
 			t8 := int32(load32(m.memory, uint32(v0)))
-			p9 := i32(64530)
+			p9 := i32(64724)
 			if t8 == i32(1) {
-				p9 = i32(64057)
+				p9 = i32(64251)
 			}
 			t10 := m._rlk_advice_for_hosts(p9)
 			v3 = t10
@@ -92418,38 +92418,38 @@ func (m *Module) _parse_tcp(v0, v1 int32) int32 {
 			if v4 == 0 {
 				goto l2
 			}
-			v3 = i32(57723)
+			v3 = i32(58018)
 			t11 := int32(m.memory[uint32(v4)])
 			if t11 == i32(35) {
 				goto l1
 			}
-			v3 = i32(50700)
-			t12 := m._strstr(v4, i32(58720))
+			v3 = i32(50831)
+			t12 := m._strstr(v4, i32(59015))
 			if t12 != 0 {
 				goto l1
 			}
-			t13 := m._strstr(v4, i32(58729))
+			t13 := m._strstr(v4, i32(59024))
 			if t13 != 0 {
 				goto l1
 			}
-			v3 = i32(54494)
-			t14 := m._strstr(v4, i32(59021))
+			v3 = i32(54789)
+			t14 := m._strstr(v4, i32(59316))
 			if t14 != 0 {
 				goto l1
 			}
-			t15 := m._strstr(v4, i32(59026))
+			t15 := m._strstr(v4, i32(59321))
 			if t15 != 0 {
 				goto l1
 			}
-			v3 = i32(52608)
-			t16 := m._strstr(v4, i32(58976))
+			v3 = i32(52903)
+			t16 := m._strstr(v4, i32(59271))
 			if t16 != 0 {
 				goto l1
 			}
-			t17 := m._strstr(v4, i32(58987))
-			p18 := i32(0x6fff)
+			t17 := m._strstr(v4, i32(59282))
+			p18 := i32(28773)
 			if t17 != 0 {
-				p18 = i32(52608)
+				p18 = i32(52903)
 			}
 			v3 = p18
 			goto l1
@@ -92478,7 +92478,7 @@ func (m *Module) _parse_tcp(v0, v1 int32) int32 {
 		t25 := int64(load64(m.memory, uint64(uint32(v2))+24))
 		store64(m.memory, uint32(v2), uint64(t25))
 		t26 := m._rlk_url_number(v2, i32(0xffff), v0+i32(368))
-		p27 := i32(39655)
+		p27 := i32(39805)
 		if t26 != 0 {
 			p27 = i32(0)
 		}
@@ -92562,16 +92562,16 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 	var v1, v2 int32
 	v1 = i32(1)
 	{
-		t0 := m._strcasecmp(v0, i32(27583))
+		t0 := m._strcasecmp(v0, i32(27685))
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := m._strcmp(v0, i32(59943))
+		t1 := m._strcmp(v0, i32(60156))
 		if t1 == 0 {
 			goto l0
 		}
 		{
-			t2 := m._strncmp(v0, i32(65725), i32(4))
+			t2 := m._strncmp(v0, i32(65919), i32(4))
 			if t2 == 0 {
 				goto l1
 			}
@@ -92579,7 +92579,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 		}
 	l1:
 		{
-			t3 := m._strspn(v0, i32(59232))
+			t3 := m._strspn(v0, i32(59527))
 			v2 = t3
 			if uint32(v2+i32(-4)) >= uint32(i32(-3)) {
 				goto l2
@@ -92603,7 +92603,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 				goto l3
 			}
 			v1 = i32(0)
-			t5 := m._strncmp(v0, i32(59407), i32(3))
+			t5 := m._strncmp(v0, i32(59743), i32(3))
 			if t5 > i32(0) {
 				goto l0
 			}
@@ -92620,7 +92620,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 	l5:
 		{
 			v2 = v0 + i32(1)
-			t7 := m._strspn(v2, i32(59232))
+			t7 := m._strspn(v2, i32(59527))
 			v0 = t7
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l6
@@ -92644,7 +92644,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 				goto l7
 			}
 			v1 = i32(0)
-			t9 := m._strncmp(v2, i32(59407), i32(3))
+			t9 := m._strncmp(v2, i32(59743), i32(3))
 			if t9 > i32(0) {
 				goto l0
 			}
@@ -92661,7 +92661,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 	l9:
 		{
 			v2 = v0 + i32(1)
-			t11 := m._strspn(v2, i32(59232))
+			t11 := m._strspn(v2, i32(59527))
 			v0 = t11
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l10
@@ -92685,7 +92685,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 				goto l11
 			}
 			v1 = i32(0)
-			t13 := m._strncmp(v2, i32(59407), i32(3))
+			t13 := m._strncmp(v2, i32(59743), i32(3))
 			if t13 > i32(0) {
 				goto l0
 			}
@@ -92702,7 +92702,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 	l13:
 		{
 			v2 = v0 + i32(1)
-			t15 := m._strspn(v2, i32(59232))
+			t15 := m._strspn(v2, i32(59527))
 			v0 = t15
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l14
@@ -92723,7 +92723,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 				goto l15
 			}
 			v1 = i32(0)
-			t17 := m._strncmp(v2, i32(59407), i32(3))
+			t17 := m._strncmp(v2, i32(59743), i32(3))
 			if t17 > i32(0) {
 				goto l0
 			}
@@ -92787,7 +92787,7 @@ func (m *Module) _parse_db(v0, v1 int32) int32 {
 		t3 := int64(load64(mem, uint64(uint32(v2))+8))
 		store64(mem, uint32(v2), uint64(t3))
 		t4 := m._rlk_url_number(v2, i32(0xffff), v0+i32(368))
-		p5 := i32(39655)
+		p5 := i32(39805)
 		if t4 != 0 {
 			p5 = i32(0)
 		}
@@ -93012,7 +93012,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 						v8 = v6 + i32(1)
 						goto l3
 					}
-					v7 = i32(73801)
+					v7 = i32(73995)
 					goto l2
 				}
 			}
@@ -93033,12 +93033,12 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		if v7 != 0 {
 			goto l4
 		}
-		v7 = i32(43058)
+		v7 = i32(43208)
 		goto l2
 	l4:
 		t10 := int64(load64(mem, uint64(uint32(v2))+280))
 		store64(mem, uint64(uint32(v2))+8, uint64(t10))
-		v7 = i32(44412)
+		v7 = i32(44603)
 		t11 := v2 + i32(8)
 		v6 = v0 + i32(4)
 		t12 := m._rlk_url_decode(t11, v6, i32(256))
@@ -93046,13 +93046,13 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		if t12 == 0 {
 			goto l2
 		}
-		v7 = i32(52777)
-		t13 := m._strpbrk(v6, i32(59031))
+		v7 = i32(53072)
+		t13 := m._strpbrk(v6, i32(59326))
 		mem = m.memory
 		if t13 != 0 {
 			goto l2
 		}
-		t14 := m._strspn(v6, i32(65700))
+		t14 := m._strspn(v6, i32(65894))
 		mem = m.memory
 		t15 := int32(mem[uint32(v0+t14+i32(4))])
 		v9 = t15
@@ -93071,7 +93071,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 			}
 		}
 	l5:
-		v7 = i32(59255)
+		v7 = i32(59550)
 		t17 := m._rlk_idna(v6, v2+i32(16), i32(256))
 		mem = m.memory
 		if t17 == 0 {
@@ -93089,7 +93089,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 				t19 := _iscntrl(v7 & i32(255))
 				mem = m.memory
 				if t19 != 0 {
-					v7 = i32(39003)
+					v7 = i32(39153)
 					goto l2
 				}
 				t20 := int32(mem[uint32(v9)])
@@ -93102,7 +93102,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 			}
 		}
 	l6:
-		v7 = i32(39003)
+		v7 = i32(39153)
 		t21 := m._strchr(v6, i32(32))
 		mem = m.memory
 		if t21 != 0 {
@@ -93122,7 +93122,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		v7 = i32(0)
 		goto l2
 	l9:
-		v7 = i32(73823)
+		v7 = i32(74017)
 		t25 := int32(mem[uint32(v8)])
 		if t25 != i32(58) {
 			goto l2
@@ -93135,7 +93135,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		t27 := v1
 		v5 = v8 + i32(1)
 		store32(mem, uint32(t27), uint32(v5))
-		v7 = i32(65989)
+		v7 = i32(66183)
 		if v6 == 0 {
 			goto l2
 		}
@@ -93158,7 +93158,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 				goto l10
 			}
 		}
-		p30 := i32(65989)
+		p30 := i32(66183)
 		if v4 != 0 {
 			p30 = i32(0)
 		}
@@ -93176,7 +93176,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 	mem := m.memory
 	t1 := int32(load32(mem, uint32(v1)))
 	v3 = t1
-	t2 := m._strcspn(v3, i32(74046))
+	t2 := m._strcspn(v3, i32(74240))
 	mem = m.memory
 	v4 = t2
 	{
@@ -93203,7 +93203,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 		v4 = t4
 		store32(mem, uint64(uint32(v2))+28, uint32(v6))
 		store32(mem, uint64(uint32(v2))+24, uint32(v3))
-		t5 := int64(load64(mem, uint64(uint32(i32(0)))+82040))
+		t5 := int64(load64(mem, uint64(uint32(i32(0)))+82328))
 		store64(mem, uint64(uint32(v2))+16, uint64(t5))
 		if v4 == 0 {
 			goto l3
@@ -93214,7 +93214,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 	l3:
 		t6 := int64(load64(mem, uint64(uint32(v2))+24))
 		store64(mem, uint64(uint32(v2))+8, uint64(t6))
-		v4 = i32(66668)
+		v4 = i32(66862)
 		{
 			t7 := v2 + i32(8)
 			v3 = v0 + i32(372)
@@ -93225,7 +93225,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 			}
 			t9 := int64(load64(mem, uint64(uint32(v2))+16))
 			store64(mem, uint32(v2), uint64(t9))
-			v4 = i32(66719)
+			v4 = i32(66913)
 			t10 := v2
 			v1 = v0 + i32(884)
 			t11 := m._rlk_url_decode(t10, v1, i32(512))
@@ -93238,7 +93238,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 				if t12 != 0 {
 					goto l5
 				}
-				v4 = i32(65931)
+				v4 = i32(66125)
 				if v6 != 0 {
 					goto l4
 				}
@@ -93253,7 +93253,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 		}
 	l4:
 		t15 := v4
-		p14 := i32(73844)
+		p14 := i32(74038)
 		if v5 != 0 {
 			p14 = v4
 		}
@@ -93278,9 +93278,9 @@ func (m *Module) _rlk_address_show(v0, v1, v2 int32) {
 	store32(mem, uint64(uint32(v3))+4, uint32(v2))
 	store32(mem, uint32(v3), uint32(v1))
 	t3 := v0
-	p2 := i32(27248)
+	p2 := i32(27350)
 	if v4 != 0 {
-		p2 = i32(27254)
+		p2 = i32(27356)
 	}
 	_ = m._snprintf(t3, i32(272), p2, v3)
 	m.___stack_pointer = v3 + i32(16)
@@ -93368,7 +93368,7 @@ func (m *Module) _rlk_warn(v0, v1 int32, v2 int64, v3, v4, v5 int32) {
 			if uint32(v11) > uint32(i32(5)) {
 				goto l3
 			}
-			t4 := int32(load32(mem, uint32(v11<<2+i32(82048))))
+			t4 := int32(load32(mem, uint32(v11<<2+i32(82336))))
 			v10 = t4
 		}
 	l3:
@@ -93378,9 +93378,9 @@ func (m *Module) _rlk_warn(v0, v1 int32, v2 int64, v3, v4, v5 int32) {
 		mem[uint32(v8)] = byte(v9 + i32(1))
 		store64(mem, uint32(v0+v1<<9+v9<<3+i32(10368)), uint64(v2))
 		store32(mem, uint64(uint32(v6))+12, uint32(v5))
-		t5 := int64(load64(mem, uint64(uint32(i32(0)))+74629))
+		t5 := int64(load64(mem, uint64(uint32(i32(0)))+74823))
 		store64(mem, uint64(uint32(v6))+16, uint64(t5))
-		t6 := int32(load16(mem, uint64(uint32(i32(0)))+74637))
+		t6 := int32(load16(mem, uint64(uint32(i32(0)))+74831))
 		store16(mem, uint64(uint32(v6))+24, uint16(t6))
 		v8 = v6 + i32(16) | i32(9)
 		_ = m._vsnprintf(v8, i32(1025), v4, v5)
@@ -93396,18 +93396,18 @@ func (m *Module) _rlk_warn(v0, v1 int32, v2 int64, v3, v4, v5 int32) {
 			v11 = t9
 			store32(mem, uint64(uint32(v6))+8, uint32(v8))
 			t11 := v6
-			p10 := i32(74924)
+			p10 := i32(75118)
 			if v11 != 0 {
-				p10 = i32(74506)
+				p10 = i32(74700)
 			}
 			store32(mem, uint64(uint32(t11))+4, uint32(p10))
 			t13 := v6
-			p12 := i32(74924)
+			p12 := i32(75118)
 			if v11 != 0 {
 				p12 = v10 + i32(4)
 			}
 			store32(mem, uint32(t13), uint32(p12))
-			_ = m._rlk_error(v10, i32(0), i32(34744), v6)
+			_ = m._rlk_error(v10, i32(0), i32(34846), v6)
 			mem = m.memory
 			mem[uint32(v9)] = byte(i32(1))
 		}
@@ -93605,7 +93605,7 @@ func (m *Module) _rlk_warn_of_server(v0 int32) {
 		{
 			{
 				v4 = v0 + i32(10712)
-				t2 := m._strncmp(v4, i32(65778), i32(8))
+				t2 := m._strncmp(v4, i32(65972), i32(8))
 				mem = m.memory
 				if t2 != 0 {
 					goto l1
@@ -93614,7 +93614,7 @@ func (m *Module) _rlk_warn_of_server(v0 int32) {
 				goto l2
 			}
 		l1:
-			t3 := m._strncmp(v4, i32(65796), i32(9))
+			t3 := m._strncmp(v4, i32(65990), i32(9))
 			mem = m.memory
 			var p4 int32
 			if t3 == 0 {
@@ -93723,7 +93723,7 @@ l0:
 	l5:
 		store32(mem, uint64(uint32(v1))+32, uint32(v7))
 		store32(mem, uint64(uint32(v1))+36, uint32(v1+i32(48)))
-		m._rlk_warn(v8, i32(1), v9, v7, i32(40582), v1+i32(32))
+		m._rlk_warn(v8, i32(1), v9, v7, i32(40732), v1+i32(32))
 		mem = m.memory
 	}
 l3:
@@ -93749,7 +93749,7 @@ l3:
 			store32(mem, uint64(uint32(v1))+24, uint32(v3))
 			store32(mem, uint64(uint32(v1))+20, uint32(v0))
 			store32(mem, uint64(uint32(v1))+16, uint32(v2+i32(1)))
-			m._rlk_trace(v4, i32(36223), v1+i32(16))
+			m._rlk_trace(v4, i32(36325), v1+i32(16))
 			mem = m.memory
 			goto l11
 		}
@@ -93822,12 +93822,12 @@ l3:
 		store32(mem, uint64(uint32(v1))+4, uint32(v4))
 		store32(mem, uint32(v1), uint32(v7))
 		t46 := v1
-		p45 := i32(49876)
+		p45 := i32(50007)
 		if v8 == i32(27) {
-			p45 = i32(39180)
+			p45 = i32(39330)
 		}
 		store32(mem, uint64(uint32(t46))+12, uint32(p45))
-		m._rlk_warn(v10, i32(2), v9, v7, i32(46747), v1)
+		m._rlk_warn(v10, i32(2), v9, v7, i32(46960), v1)
 	}
 l11:
 	m.___stack_pointer = v1 + i32(112)
@@ -93863,16 +93863,16 @@ func (m *Module) _rlk_warn_of_type(v0, v1, v2, v3 int32) {
 		if v5 != 0 {
 			goto l0
 		}
-		v6 = i32(43111)
-		v7 = i32(66294)
+		v6 = i32(43261)
+		v7 = i32(66488)
 		goto l1
 	l0:
 		t6 := m._strlen(v3)
 		mem = m.memory
 		m._rlk_server_text(v0, v4+i32(16), i32(64), v3, t6)
 		mem = m.memory
-		v6 = i32(74426)
-		v7 = i32(74924)
+		v6 = i32(74620)
+		v7 = i32(75118)
 	}
 l1:
 	t7 := int32(load32(mem, uint32(v0)))
@@ -93931,7 +93931,7 @@ l3:
 	store32(mem, uint64(uint32(v4))+4, uint32(v6))
 	store32(mem, uint64(uint32(v4))+8, uint32(v4+i32(16)))
 	store32(mem, uint32(v4), uint32(v4+i32(80)))
-	m._rlk_warn(v8, i32(3), v9, v4+i32(80), i32(34586), v4)
+	m._rlk_warn(v8, i32(3), v9, v4+i32(80), i32(34688), v4)
 	m.___stack_pointer = v4 + i32(192)
 }
 func (m *Module) _rlk_warn_of_max_hold(v0, v1, v2 int32) {
@@ -94048,7 +94048,7 @@ l10:
 	v6 = v6 | i64(1)
 l1:
 	store32(mem, uint32(v3), uint32(v3+i32(16)))
-	m._rlk_warn(v0, i32(8), v6, v3+i32(16), i32(41765), v3)
+	m._rlk_warn(v0, i32(8), v6, v3+i32(16), i32(41915), v3)
 	m.___stack_pointer = v3 + i32(128)
 }
 func (m *Module) _rlk_warn_of_tls_files(v0, v1 int32) {
@@ -94118,7 +94118,7 @@ l1:
 	t9 := int64(load32(mem, uint32(v0+i32(10344))))
 	v8 = t9
 	store32(mem, uint32(v2), uint32(v1))
-	m._rlk_warn(v0, i32(5), v4+v8, i32(74924), i32(36116), v2)
+	m._rlk_warn(v0, i32(5), v4+v8, i32(75118), i32(36218), v2)
 	m.___stack_pointer = v2 + i32(16)
 }
 func (m *Module) _rlk_append(v0, v1, v2, v3 int32) int32 {
@@ -94248,7 +94248,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 	var v16 int32
 	var v17 int64
 	var v18 int32
-	v3 = i32(43341)
+	v3 = i32(43532)
 	mem := m.memory
 	{
 		t0 := int32(mem[uint32(v0)])
@@ -94403,7 +94403,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 						p15 = 1
 					}
 					v18 = t14 + p15
-					t16 := m._strspn(v18, i32(16859))
+					t16 := m._strspn(v18, i32(16951))
 					mem = m.memory
 					v14 = t16
 					if v14 == 0 {
@@ -94416,13 +94416,13 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 						if t25&p26 != 0 {
 							goto l20
 						}
-						return i32(82080)
+						return i32(82368)
 					}
 					v3 = i32(-176)
 				l18:
 					v12 = i32(0)
 					{
-						t17 := int32(load32(mem, uint32(v3+i32(82352))))
+						t17 := int32(load32(mem, uint32(v3+i32(82640))))
 						v9 = t17
 						t18 := m._strlen(v9)
 						mem = m.memory
@@ -94452,7 +94452,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 						t21 := m._memcmp(v9, v18, v4)
 						mem = m.memory
 						if t21 == 0 {
-							t22 := int64(load64(mem, uint32(v3+i32(82360))))
+							t22 := int64(load64(mem, uint32(v3+i32(82648))))
 							t23 := v16
 							v13 = t22
 							var p24 int32
@@ -94462,7 +94462,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 							if t23&p24 != 0 {
 								goto l19
 							}
-							return i32(82080)
+							return i32(82368)
 						}
 					}
 				l16:
@@ -94470,7 +94470,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 					if v3 != 0 {
 						goto l18
 					}
-					return i32(82080)
+					return i32(82368)
 				}
 			l19:
 				v12 = v18 + v14
@@ -94479,7 +94479,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 					goto l21
 				}
 			l20:
-				v3 = i32(82080)
+				v3 = i32(82368)
 				if v7 != v0 {
 					goto l0
 				}
@@ -94516,7 +94516,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 				goto l23
 			}
 		}
-		v3 = i32(82144)
+		v3 = i32(82432)
 		if v8 == 0 {
 			goto l0
 		}
@@ -94668,7 +94668,7 @@ l6:
 				t8 := int32(mem[uint32(v2+v6)])
 				store32(mem, uint32(v4), uint32(t8))
 				v8 = v8 + i32(-1)
-				t9 := m._snprintf(v0+v5, v1-v5, i32(27036), v4)
+				t9 := m._snprintf(v0+v5, v1-v5, i32(27138), v4)
 				mem = m.memory
 				v10 = t9
 				goto l5
@@ -94740,11 +94740,11 @@ func (m *Module) _find_url_colon(v0 int32) int32 {
 		}
 	l1:
 		{
-			t6 := m._strstr(v2, i32(63984))
+			t6 := m._strstr(v2, i32(64178))
 			if t6 != 0 {
 				goto l3
 			}
-			t7 := m._strstr(v2, i32(0xccee))
+			t7 := m._strstr(v2, i32(52757))
 			if t7 != 0 {
 				goto l3
 			}
@@ -94778,13 +94778,13 @@ func (m *Module) _rlk_path_shown(v0, v1 int32) int32 {
 l1:
 	t2 := m._escape(v0, i32(488), v1, v3)
 	t4 := v0
-	p3 := i32(74924)
+	p3 := i32(75118)
 	if uint32(t2) < uint32(v3) {
-		p3 = i32(65774)
+		p3 = i32(65968)
 	}
 	p5 := p3
 	if v2 != 0 {
-		p5 = i32(82352)
+		p5 = i32(82640)
 	}
 	t6 := m._strcat(t4, p5)
 	return t6
@@ -94815,7 +94815,7 @@ l0:
 			if v4 == 0 {
 				goto l1
 			}
-			t4 := int32(load32(m.memory, uint32(v5+i32(91096))))
+			t4 := int32(load32(m.memory, uint32(v5+i32(91384))))
 			if t4 == i32(27) {
 				goto l0
 			}
@@ -94890,11 +94890,11 @@ func (m *Module) _rlk_file_normalize(v0, v1 int32) int32 {
 			}
 		l2:
 			v3 = v3 << 4
-			t6 := int32(load32(mem, uint32(v3+i32(82396))))
+			t6 := int32(load32(mem, uint32(v3+i32(82684))))
 			v4 = t6
-			t7 := int32(mem[uint32(v3+i32(82392))])
+			t7 := int32(mem[uint32(v3+i32(82680))])
 			v5 = t7
-			t8 := int32(load32(mem, uint32(v3+i32(82388))))
+			t8 := int32(load32(mem, uint32(v3+i32(82676))))
 			v6 = t8
 			goto l9
 		}
@@ -95096,7 +95096,7 @@ l36:
 					p44 = i32(1)
 				}
 				v7 = p44
-				t45 := int32(mem[uint32(v7+i32(82474))])
+				t45 := int32(mem[uint32(v7+i32(82762))])
 				t46 := v16
 				v3 = v7 * i32(6)
 				mem[uint32(t43)] = byte(t45 | i32_shr_u(t46, v3)&i32(63))
@@ -95168,7 +95168,7 @@ l36:
 			t50 := v9
 			t51 := v7
 			v3 = v5 * i32(6)
-			t52 := int32(mem[uint32(v5+i32(82474))])
+			t52 := int32(mem[uint32(v5+i32(82762))])
 			mem[uint32(t50)] = byte(i32_shr_u(t51, v3)&i32(63) | t52)
 			v15 = v5 + i32(-1)
 			v9 = v9 + i32(1)
@@ -95277,7 +95277,7 @@ func (m *Module) _rlk_group_scheme(v0 int32) int32 {
 	var v1, v2, v3 int32
 	{
 		{
-			t0 := m._strspn(v0, i32(52467))
+			t0 := m._strspn(v0, i32(52762))
 			if t0 != 0 {
 				goto l0
 			}
@@ -95285,13 +95285,13 @@ func (m *Module) _rlk_group_scheme(v0 int32) int32 {
 			goto l1
 		}
 	l0:
-		t1 := m._strspn(v0, i32(52223))
+		t1 := m._strspn(v0, i32(52518))
 		v1 = t1
 	}
 l1:
 	{
 		v2 = v0 + v1
-		t2 := m._strncmp(v2, i32(64784), i32(3))
+		t2 := m._strncmp(v2, i32(64978), i32(3))
 		if t2 == 0 {
 			if v1 != 0 {
 				goto l4
@@ -95299,7 +95299,7 @@ l1:
 			return i32(0)
 		}
 		v3 = i32(0)
-		t3 := m._strncmp(v2, i32(63978), i32(5))
+		t3 := m._strncmp(v2, i32(64172), i32(5))
 		if t3 != 0 {
 			goto l3
 		}
@@ -95312,7 +95312,7 @@ l4:
 	v2 = i32(0)
 l7:
 	{
-		t4 := m._strncasecmp(v0+v2, i32(41672), i32(8))
+		t4 := m._strncasecmp(v0+v2, i32(41822), i32(8))
 		if t4 == 0 {
 			goto l5
 		}
@@ -95331,7 +95331,7 @@ l6:
 	v2 = i32(0)
 l10:
 	{
-		t6 := m._strncasecmp(v0+v2, i32(38797), i32(7))
+		t6 := m._strncasecmp(v0+v2, i32(38947), i32(7))
 		if t6 == 0 {
 			if v0 != 0 {
 				goto l8
@@ -95356,9 +95356,9 @@ func (m *Module) _rlk_group_url_is_open(v0 int32) int32 {
 		t0 := m._rlk_group_scheme(v0)
 		v1 = t0
 		if v1 != 0 {
-			t1 := m._strpbrk(v0+v1+i32(3), i32(58711))
+			t1 := m._strpbrk(v0+v1+i32(3), i32(59006))
 			if t1 != 0 {
-				t2 := m._strstr(v0, i32(52008))
+				t2 := m._strstr(v0, i32(52303))
 				var p3 int32
 				if t2 != i32(0) {
 					p3 = 1
@@ -95381,7 +95381,7 @@ func (m *Module) _rlk_password_parameter(v0 int32) int32 {
 		}
 	l2:
 		{
-			t1 := m._strncasecmp(v0, i32(82478), i32(9))
+			t1 := m._strncasecmp(v0, i32(82766), i32(9))
 			if t1 == 0 {
 				goto l1
 			}
@@ -95412,15 +95412,15 @@ func (m *Module) _rlk_advice_for_scheme(v0 int32) int32 {
 			v2 = i32(0)
 		l3:
 			{
-				t1 := m._strncasecmp(v0+v2, i32(41672), i32(8))
+				t1 := m._strncasecmp(v0+v2, i32(41822), i32(8))
 				if t1 == 0 {
 					if v0 == 0 {
 						goto l2
 					}
 					t3 := m._wants_tls(v0)
-					p4 := i32(57444)
+					p4 := i32(57739)
 					if t3 != 0 {
-						p4 = i32(56907)
+						p4 = i32(57202)
 					}
 					return p4
 				}
@@ -95433,9 +95433,9 @@ func (m *Module) _rlk_advice_for_scheme(v0 int32) int32 {
 			}
 		l2:
 			t5 := m._wants_tls(v0)
-			p6 := i32(53444)
+			p6 := i32(53739)
 			if t5 != 0 {
-				p6 = i32(53188)
+				p6 = i32(53483)
 			}
 			return p6
 		}
@@ -95445,13 +95445,13 @@ func (m *Module) _rlk_advice_for_scheme(v0 int32) int32 {
 func (m *Module) _wants_tls(v0 int32) int32 {
 	var v1, v2, v3 int32
 	{
-		t0 := m._strstr(v0, i32(64784))
+		t0 := m._strstr(v0, i32(64978))
 		v1 = t0
 		if v1 == 0 {
 			goto l0
 		}
 		{
-			t1 := m._strcspn(v0, i32(59159))
+			t1 := m._strcspn(v0, i32(59454))
 			v2 = t1
 			if v2 == 0 {
 				goto l1
@@ -95459,7 +95459,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			v3 = v0
 		l4:
 			{
-				t2 := m._strncasecmp(v3, i32(30556), i32(6))
+				t2 := m._strncasecmp(v3, i32(30658), i32(6))
 				if t2 == 0 {
 					goto l2
 				}
@@ -95482,7 +95482,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 		}
 	l1:
 		{
-			t3 := m._strcspn(v0, i32(59159))
+			t3 := m._strcspn(v0, i32(59454))
 			v2 = t3
 			if v2 == 0 {
 				goto l6
@@ -95490,7 +95490,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			v3 = v0
 		l8:
 			{
-				t4 := m._strncasecmp(v3, i32(30178), i32(7))
+				t4 := m._strncasecmp(v3, i32(30280), i32(7))
 				if t4 == 0 {
 					goto l7
 				}
@@ -95513,7 +95513,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 		}
 	l6:
 		{
-			t5 := m._strcspn(v0, i32(59159))
+			t5 := m._strcspn(v0, i32(59454))
 			v2 = t5
 			if v2 == 0 {
 				goto l10
@@ -95521,7 +95521,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			v3 = v0
 		l12:
 			{
-				t6 := m._strncasecmp(v3, i32(59073), i32(10))
+				t6 := m._strncasecmp(v3, i32(59368), i32(10))
 				if t6 == 0 {
 					goto l11
 				}
@@ -95544,7 +95544,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 		}
 	l10:
 		{
-			t7 := m._strcspn(v0, i32(59159))
+			t7 := m._strcspn(v0, i32(59454))
 			v2 = t7
 			if v2 == 0 {
 				goto l14
@@ -95552,7 +95552,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			v3 = v0
 		l16:
 			{
-				t8 := m._strncasecmp(v3, i32(41654), i32(3))
+				t8 := m._strncasecmp(v3, i32(41804), i32(3))
 				if t8 == 0 {
 					goto l15
 				}
@@ -95574,7 +95574,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			}
 		}
 	l14:
-		t9 := m._strcspn(v0, i32(59159))
+		t9 := m._strcspn(v0, i32(59454))
 		v2 = t9
 		if v2 == 0 {
 			goto l0
@@ -95582,7 +95582,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 		v3 = v0
 	l19:
 		{
-			t10 := m._strncasecmp(v3, i32(31996), i32(3))
+			t10 := m._strncasecmp(v3, i32(32098), i32(3))
 			if t10 == 0 {
 				goto l18
 			}
@@ -95601,7 +95601,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 	}
 l0:
 	{
-		t11 := m._strpbrk(v0, i32(59037))
+		t11 := m._strpbrk(v0, i32(59332))
 		v3 = t11
 		if v3 == 0 {
 			goto l20
@@ -95610,15 +95610,15 @@ l0:
 		{
 			v2 = i32(1)
 			v3 = v3 + i32(1)
-			t12 := m._strncasecmp(v3, i32(43377), i32(8))
+			t12 := m._strncasecmp(v3, i32(43568), i32(8))
 			if t12 == 0 {
 				goto l5
 			}
-			t13 := m._strncasecmp(v3, i32(43368), i32(8))
+			t13 := m._strncasecmp(v3, i32(43559), i32(8))
 			if t13 == 0 {
 				goto l5
 			}
-			t14 := m._strpbrk(v3, i32(59037))
+			t14 := m._strpbrk(v3, i32(59332))
 			v3 = t14
 			if v3 != 0 {
 				goto l21
@@ -95634,7 +95634,7 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 	var v1, v2, v3 int32
 	v1 = i32(0)
 	{
-		t0 := m._strpbrk(v0, i32(59037))
+		t0 := m._strpbrk(v0, i32(59332))
 		v2 = t0
 		if v2 == 0 {
 			goto l0
@@ -95643,51 +95643,51 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 	l2:
 		{
 			v3 = v3 + i32(1)
-			t1 := m._strncasecmp(v3, i32(58789), i32(7))
+			t1 := m._strncasecmp(v3, i32(59084), i32(7))
 			if t1 == 0 {
 				goto l1
 			}
-			t2 := m._strncasecmp(v3, i32(58844), i32(12))
+			t2 := m._strncasecmp(v3, i32(59139), i32(12))
 			if t2 == 0 {
 				goto l1
 			}
-			t3 := m._strncasecmp(v3, i32(58905), i32(11))
+			t3 := m._strncasecmp(v3, i32(59200), i32(11))
 			if t3 == 0 {
 				goto l1
 			}
-			t4 := m._strncasecmp(v3, i32(58744), i32(11))
+			t4 := m._strncasecmp(v3, i32(59039), i32(11))
 			if t4 == 0 {
 				goto l1
 			}
-			t5 := m._strncasecmp(v3, i32(59003), i32(17))
+			t5 := m._strncasecmp(v3, i32(59298), i32(17))
 			if t5 == 0 {
 				goto l1
 			}
-			t6 := m._strncasecmp(v3, i32(58930), i32(20))
+			t6 := m._strncasecmp(v3, i32(59225), i32(20))
 			if t6 == 0 {
 				goto l1
 			}
-			t7 := m._strncasecmp(v3, i32(58917), i32(12))
+			t7 := m._strncasecmp(v3, i32(59212), i32(12))
 			if t7 == 0 {
 				goto l1
 			}
-			t8 := m._strncasecmp(v3, i32(58857), i32(13))
+			t8 := m._strncasecmp(v3, i32(59152), i32(13))
 			if t8 == 0 {
 				goto l1
 			}
-			t9 := m._strncasecmp(v3, i32(58809), i32(15))
+			t9 := m._strncasecmp(v3, i32(59104), i32(15))
 			if t9 == 0 {
 				goto l1
 			}
-			t10 := m._strncasecmp(v3, i32(58825), i32(18))
+			t10 := m._strncasecmp(v3, i32(59120), i32(18))
 			if t10 == 0 {
 				goto l1
 			}
-			t11 := m._strncasecmp(v3, i32(58957), i32(18))
+			t11 := m._strncasecmp(v3, i32(59252), i32(18))
 			if t11 == 0 {
 				goto l1
 			}
-			t12 := m._strpbrk(v3, i32(59037))
+			t12 := m._strpbrk(v3, i32(59332))
 			v3 = t12
 			if v3 != 0 {
 				goto l2
@@ -95696,27 +95696,27 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 	l4:
 		{
 			v3 = v2 + i32(1)
-			t13 := m._strncasecmp(v3, i32(58803), i32(5))
+			t13 := m._strncasecmp(v3, i32(59098), i32(5))
 			if t13 == 0 {
 				goto l3
 			}
-			t14 := m._strncasecmp(v3, i32(58951), i32(5))
+			t14 := m._strncasecmp(v3, i32(59246), i32(5))
 			if t14 == 0 {
 				goto l3
 			}
-			t15 := m._strncasecmp(v3, i32(58780), i32(8))
+			t15 := m._strncasecmp(v3, i32(59075), i32(8))
 			if t15 == 0 {
 				goto l3
 			}
-			t16 := m._strncasecmp(v3, i32(58774), i32(14))
+			t16 := m._strncasecmp(v3, i32(59069), i32(14))
 			if t16 == 0 {
 				goto l3
 			}
-			t17 := m._strncasecmp(v3, i32(58756), i32(7))
+			t17 := m._strncasecmp(v3, i32(59051), i32(7))
 			if t17 == 0 {
 				goto l3
 			}
-			t18 := m._strpbrk(v3, i32(59037))
+			t18 := m._strpbrk(v3, i32(59332))
 			v2 = t18
 			if v2 != 0 {
 				goto l4
@@ -95725,9 +95725,9 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 		}
 	l3:
 		t19 := m._wants_tls(v0)
-		p20 := i32(53390)
+		p20 := i32(53685)
 		if t19 != 0 {
-			p20 = i32(53133)
+			p20 = i32(53428)
 		}
 		v1 = p20
 	}
@@ -95735,17 +95735,17 @@ l0:
 	return v1
 l1:
 	t21 := m._wants_tls(v0)
-	p22 := i32(57380)
+	p22 := i32(57675)
 	if t21 != 0 {
-		p22 = i32(56842)
+		p22 = i32(57137)
 	}
 	return p22
 }
 func (m *Module) _rlk_advice_for_hosts(v0 int32) int32 {
 	t0 := m._wants_tls(v0)
-	p1 := i32(53244)
+	p1 := i32(53539)
 	if t0 != 0 {
-		p1 = i32(52984)
+		p1 = i32(53279)
 	}
 	return p1
 }
@@ -95844,7 +95844,7 @@ func (m *Module) _rlk_idna(v0, v1, v2 int32) int32 {
 				if uint32(v1) > uint32(i32(1114111)) {
 					goto l1
 				}
-				t11 := int32(load32(mem, uint32(v2<<2+i32(82496))))
+				t11 := int32(load32(mem, uint32(v2<<2+i32(82784))))
 				if uint32(v1) < uint32(t11) {
 					goto l1
 				}
@@ -96266,7 +96266,7 @@ l18:
 						l27:
 							store32(mem, uint32(v0), uint32(v8+i32(1)))
 							t58 := int32(uint32(v6) % uint32(v5))
-							t59 := int32(mem[uint32(t58+v4+i32(59181))])
+							t59 := int32(mem[uint32(t58+v4+i32(59476))])
 							mem[uint32(v8)] = byte(t59)
 						}
 					l28:
@@ -96314,7 +96314,7 @@ l18:
 					}
 				l30:
 					store32(mem, uint32(v0), uint32(v7+i32(1)))
-					t68 := int32(mem[uint32(v6+i32(59181))])
+					t68 := int32(mem[uint32(v6+i32(59476))])
 					mem[uint32(v7)] = byte(t68)
 				}
 			l31:
@@ -96383,7 +96383,7 @@ func (m *Module) _rlk_next_step(v0 int32) int32 {
 		if uint32(v0) > uint32(i32(64)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(82512))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(82800))))
 		v1 = t0
 	}
 l0:
@@ -96401,13 +96401,13 @@ func (m *Module) _rlk_next_step_for_missing(v0, v1, v2, v3, v4 int32) {
 			goto l0
 		}
 		t2 := v5
-		p1 := i32(74924)
+		p1 := i32(75118)
 		if v3 != 0 {
-			p1 = i32(74506)
+			p1 = i32(74700)
 		}
 		store32(mem, uint64(uint32(t2))+36, uint32(p1))
 		store32(mem, uint64(uint32(v5))+32, uint32(v2-v3))
-		_ = m._rlk_append(v0, i32(700), i32(34898), v5+i32(32))
+		_ = m._rlk_append(v0, i32(700), i32(35000), v5+i32(32))
 		mem = m.memory
 	}
 l0:
@@ -96415,35 +96415,35 @@ l0:
 		if v3 != 0 {
 			goto l1
 		}
-		v3 = i32(32651)
+		v3 = i32(32753)
 		goto l2
 	l1:
 		t5 := v5
 		p4 := v4
 		if v1 != 0 {
-			p4 = i32(74924)
+			p4 = i32(75118)
 		}
 		store32(mem, uint64(uint32(t5))+28, uint32(p4))
 		t7 := v5
-		p6 := i32(74545)
+		p6 := i32(74739)
 		if v1 != 0 {
-			p6 = i32(46321)
+			p6 = i32(46534)
 		}
 		store32(mem, uint64(uint32(t7))+24, uint32(p6))
 		store32(mem, uint64(uint32(v5))+16, uint32(v3))
 		t9 := v5
-		p8 := i32(44356)
+		p8 := i32(44547)
 		if v3 == i32(1) {
-			p8 = i32(32133)
+			p8 = i32(32235)
 		}
 		store32(mem, uint64(uint32(t9))+20, uint32(p8))
-		_ = m._rlk_append(v0, i32(700), i32(34767), v5+i32(16))
+		_ = m._rlk_append(v0, i32(700), i32(34869), v5+i32(16))
 		mem = m.memory
-		v3 = i32(32671)
+		v3 = i32(32773)
 	}
 l2:
 	store32(mem, uint32(v5), uint32(v3))
-	_ = m._rlk_append(v0, i32(700), i32(35224), v5)
+	_ = m._rlk_append(v0, i32(700), i32(35326), v5)
 	m.___stack_pointer = v5 + i32(48)
 }
 func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
@@ -96460,15 +96460,15 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 			}
 			store32(m.memory, uint64(uint32(v3))+36, uint32(v2))
 			store32(m.memory, uint64(uint32(v3))+32, uint32(v4))
-			_ = m._snprintf(v0, v1, i32(65852), v3+i32(32))
+			_ = m._snprintf(v0, v1, i32(66046), v3+i32(32))
 			v2 = i32(1)
 			goto l1
 		}
 	l0:
-		t3 := m._strspn(v2, i32(52467))
+		t3 := m._strspn(v2, i32(52762))
 		t4 := v2
 		v4 = t3
-		t5 := m._strncmp(v2+v4, i32(64784), i32(3))
+		t5 := m._strncmp(v2+v4, i32(64978), i32(3))
 		p6 := v4 + i32(3)
 		if t5 != 0 {
 			p6 = i32(0)
@@ -96482,14 +96482,14 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 			p8 = v6 + i32(1)
 		}
 		v4 = p8
-		t9 := m._strspn(v4, i32(52092))
+		t9 := m._strspn(v4, i32(52387))
 		v7 = t9
 		{
 			t10 := int32(m.memory[uint32(v4)])
 			if t10 != i32(91) {
 				goto l2
 			}
-			t11 := m._strspn(v4+i32(1), i32(59218))
+			t11 := m._strspn(v4+i32(1), i32(59513))
 			v7 = t11 + i32(1)
 			t12 := int32(m.memory[uint32(v4+v7)])
 			t13 := v7
@@ -96507,7 +96507,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 				goto l3
 			}
 			v8 = v8 + i32(1)
-			t16 := m._strspn(v8, i32(59232))
+			t16 := m._strspn(v8, i32(59527))
 			v9 = t16
 			if uint32(v9+i32(-1)) > uint32(i32(4)) {
 				goto l3
@@ -96543,7 +96543,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 			{
 				{
 					{
-						t20 := m._strcspn(v2, i32(65814))
+						t20 := m._strcspn(v2, i32(66008))
 						t21 := m._strchr(v2+t20, i32(61))
 						v8 = t21
 						if v8 == 0 {
@@ -96559,7 +96559,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 					v9 = i32(0)
 					v10 = i32(0)
 					v8 = v4 + v7
-					t22 := m._strstr(v8, i32(61868))
+					t22 := m._strstr(v8, i32(62040))
 					if t22 != 0 {
 						goto l7
 					}
@@ -96588,7 +96588,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 						goto l7
 					}
 				l10:
-					t25 := m._strcmp(v8, i32(59159))
+					t25 := m._strcmp(v8, i32(59454))
 					if t25 == 0 {
 						goto l11
 					}
@@ -96597,36 +96597,36 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 					}
 					v9 = i32(1)
 					if v11 == i32(47) {
-						p27 := i32(74924)
+						p27 := i32(75118)
 						if v6 != 0 {
-							p27 = i32(58638)
+							p27 = i32(58933)
 						}
 						v6 = p27
 						v9 = i32(1)
-						t28 := m._strspn(v8+i32(1), i32(59232))
+						t28 := m._strspn(v8+i32(1), i32(59527))
 						t29 := int32(m.memory[uint32(t28+v8+i32(1))])
 						if t29 == 0 {
 							goto l14
 						}
 						v10 = v7
-						v8 = i32(65859)
+						v8 = i32(66053)
 						goto l13
 					}
 					v10 = v7
 				}
 			l7:
-				p26 := i32(74924)
+				p26 := i32(75118)
 				if v6 != 0 {
-					p26 = i32(58638)
+					p26 = i32(58933)
 				}
 				v6 = p26
-				v8 = i32(65859)
+				v8 = i32(66053)
 				goto l13
 			}
 		l11:
-			p30 := i32(74924)
+			p30 := i32(75118)
 			if v6 != 0 {
-				p30 = i32(58638)
+				p30 = i32(58933)
 			}
 			v6 = p30
 		}
@@ -96640,7 +96640,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 		store32(m.memory, uint64(uint32(v3))+8, uint32(v6))
 		store32(m.memory, uint64(uint32(v3))+4, uint32(v2))
 		store32(m.memory, uint32(v3), uint32(v5))
-		_ = m._snprintf(v0, v1, i32(34702), v3)
+		_ = m._snprintf(v0, v1, i32(34804), v3)
 		t32 := v9
 		var p33 int32
 		if v5 != i32(0) {
@@ -96653,7 +96653,7 @@ l1:
 	return v2
 }
 func (m *Module) _rlk_node_list_is_bar(v0 int32) int32 {
-	t0 := m._strcmp(v0, i32(16855))
+	t0 := m._strcmp(v0, i32(16947))
 	var p1 int32
 	if t0 == 0 {
 		p1 = 1
@@ -96702,7 +96702,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 			if v6 != 0 {
 				goto l0
 			}
-			v7 = i32(27362)
+			v7 = i32(27464)
 			goto l1
 		}
 	l0:
@@ -96731,19 +96731,19 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 		}
 	l2:
 		{
-			t8 := m._strspn(v3, i32(74922))
+			t8 := m._strspn(v3, i32(75116))
 			t9 := int32(m.memory[uint32(v3+t8)])
 			if t9 == i32(35) {
 				goto l3
 			}
 			{
-				t10 := m._strspn(v3, i32(74922))
+				t10 := m._strspn(v3, i32(75116))
 				v11 = v3 + t10
-				t11 := m._strncmp(v11, i32(52004), i32(3))
+				t11 := m._strncmp(v11, i32(52299), i32(3))
 				if t11 != 0 {
 					goto l4
 				}
-				t12 := m._strspn(v11+i32(3), i32(52028))
+				t12 := m._strspn(v11+i32(3), i32(52323))
 				t13 := int32(m.memory[uint32(t12+v11+i32(3))])
 				if t13 == 0 {
 					goto l3
@@ -96754,19 +96754,19 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 				{
 					{
 						{
-							t14 := m._behind_name(v3, i32(54296))
+							t14 := m._value_after(v3, i32(54591))
 							v11 = t14
 							if v11 != 0 {
 								goto l5
 							}
-							t15 := m._behind_name(v3, i32(33956))
+							t15 := m._value_after(v3, i32(34058))
 							v11 = t15
 							if v11 == 0 {
 								goto l6
 							}
 						}
 					l5:
-						v3 = i32(45974)
+						v3 = i32(46187)
 						if v10&i32(255) != 0 {
 							goto l7
 						}
@@ -96779,10 +96779,10 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 						goto l8
 					}
 				l6:
-					t17 := m._strspn(v3, i32(65809))
+					t17 := m._strspn(v3, i32(66003))
 					v11 = v3 + t17
 					{
-						t18 := m._strncmp(v11, i32(74356), i32(7))
+						t18 := m._strncmp(v11, i32(74550), i32(7))
 						t20 := v11
 						p19 := i32(7)
 						if t18 != 0 {
@@ -96791,7 +96791,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 						v11 = t20 + p19
 						t21 := int32(m.memory[uint32(v11)])
 						if t21 != i32(34) {
-							t23 := m._strspn(v11, i32(52028))
+							t23 := m._strspn(v11, i32(52323))
 							v12 = t23
 							if v12 != 0 {
 								t24 := int32(m.memory[uint32(v11+v12)])
@@ -96805,10 +96805,10 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 							goto l8
 						}
 						v11 = v11 + i32(1)
-						t22 := m._strspn(v11, i32(52028))
+						t22 := m._strspn(v11, i32(52323))
 						v12 = t22
 						if v12 != 0 {
-							t25 := m._strncmp(v11+v12, i32(59158), i32(2))
+							t25 := m._strncmp(v11+v12, i32(59453), i32(2))
 							if t25 == 0 {
 								goto l12
 							}
@@ -96824,7 +96824,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 						if t26 == 0 {
 							goto l13
 						}
-						v3 = i32(64380)
+						v3 = i32(64574)
 						goto l7
 					}
 				l13:
@@ -96832,10 +96832,10 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 					if t27 == 0 {
 						goto l3
 					}
-					v3 = i32(34092)
+					v3 = i32(34194)
 				}
 			l7:
-				t28 := m._complain(v4, v3, i32(0))
+				t28 := m._fail(v4, v3, i32(0))
 				v7 = t28
 				goto l14
 			}
@@ -96865,9 +96865,9 @@ l1:
 	m.___stack_pointer = v4 + i32(16)
 	return v7
 }
-func (m *Module) _behind_name(v0, v1 int32) int32 {
+func (m *Module) _value_after(v0, v1 int32) int32 {
 	var v2, v3, v4, v5 int32
-	t0 := m._strstr(v0, i32(64784))
+	t0 := m._strstr(v0, i32(64978))
 	v2 = t0
 	{
 		t1 := m._strstr(v0, v1)
@@ -96907,7 +96907,7 @@ func (m *Module) _behind_name(v0, v1 int32) int32 {
 		l3:
 			t6 := m._strlen(v1)
 			v3 = v3 + t6
-			t7 := m._strspn(v3, i32(73938))
+			t7 := m._strspn(v3, i32(74132))
 			v5 = t7
 			if v4 == 0 {
 				goto l4
@@ -96926,7 +96926,7 @@ func (m *Module) _behind_name(v0, v1 int32) int32 {
 						if v5 != i32(58) {
 							goto l6
 						}
-						t9 := m._rlk_block_sign(v3)
+						t9 := m._rlk_yaml_indicator(v3)
 						v1 = t9
 					}
 				l6:
@@ -96944,7 +96944,7 @@ func (m *Module) _behind_name(v0, v1 int32) int32 {
 l0:
 	return i32(0)
 }
-func (m *Module) _complain(v0, v1, v2 int32) int32 {
+func (m *Module) _fail(v0, v1, v2 int32) int32 {
 	var v3, v4, v5 int32
 	t0 := m.___stack_pointer
 	v3 = t0 - i32(16)
@@ -96965,7 +96965,7 @@ func (m *Module) _complain(v0, v1, v2 int32) int32 {
 		}
 	l0:
 		store32(mem, uint32(v3), uint32(v0))
-		t3 := m._snprintf(v5, i32(256), i32(74509), v3)
+		t3 := m._snprintf(v5, i32(256), i32(74703), v3)
 		mem = m.memory
 		v0 = t3
 	}
@@ -97000,13 +97000,13 @@ l31:
 		{
 			t2 := int32(load32(mem, uint64(uint32(v2))+40))
 			v6 = t2
-			t3 := m._strspn(v6, i32(52028))
+			t3 := m._strspn(v6, i32(52323))
 			mem = m.memory
 			v5 = t3
 			if v5 == 0 {
 				goto l2
 			}
-			t4 := m._strncmp(v6+v5, i32(59158), i32(2))
+			t4 := m._strncmp(v6+v5, i32(59453), i32(2))
 			mem = m.memory
 			if t4 != 0 {
 				goto l2
@@ -97131,7 +97131,7 @@ l31:
 				l14:
 					{
 						t37 := int32(load32(mem, uint32(v5)))
-						t38 := m._strcmp(t37, i32(16855))
+						t38 := m._strcmp(t37, i32(16947))
 						mem = m.memory
 						if t38 == 0 {
 							goto l13
@@ -97190,7 +97190,7 @@ l31:
 												if t50 != 0 {
 													goto l20
 												}
-												t51 := m._complain(v0, i32(64380), i32(0))
+												t51 := m._fail(v0, i32(64574), i32(0))
 												mem = m.memory
 												v5 = t51
 												goto l21
@@ -97209,7 +97209,7 @@ l31:
 										goto l23
 									l20:
 										{
-											t53 := m._strstr(v10, i32(64784))
+											t53 := m._strstr(v10, i32(64978))
 											mem = m.memory
 											if t53 != 0 {
 												goto l24
@@ -97222,19 +97222,19 @@ l31:
 													t56 := m._rlk_hide_password(v2+i32(48), i32(160), v10)
 													mem = m.memory
 													if t56 == 0 {
-														t58 := m._complain(v0, i32(52950), i32(0))
+														t58 := m._fail(v0, i32(53245), i32(0))
 														mem = m.memory
 														v5 = t58
 														goto l21
 													}
 													store32(mem, uint32(v2), uint32(v2+i32(48)))
-													t57 := m._complain(v0, i32(52904), v2)
+													t57 := m._fail(v0, i32(53199), v2)
 													mem = m.memory
 													v5 = t57
 													goto l21
 												}
 												store32(mem, uint64(uint32(v2))+16, uint32(v5))
-												t55 := m._complain(v0, i32(36275), v2+i32(16))
+												t55 := m._fail(v0, i32(36377), v2+i32(16))
 												mem = m.memory
 												v5 = t55
 												goto l21
@@ -97246,7 +97246,7 @@ l31:
 										if t59 != 0 {
 											goto l27
 										}
-										t60 := m._strstr(v10, i32(64784))
+										t60 := m._strstr(v10, i32(64978))
 										mem = m.memory
 										v5 = t60 + i32(3)
 										t61 := m._strrchr(v5, i32(64))
@@ -97258,7 +97258,7 @@ l31:
 										}
 										v5 = p62
 										{
-											t63 := m._strcspn(v5, i32(63974))
+											t63 := m._strcspn(v5, i32(64168))
 											mem = m.memory
 											t64 := int32(mem[uint32(v5+t63)])
 											v5 = t64
@@ -97273,7 +97273,7 @@ l31:
 										t65 := m._rlk_advice_for_hosts(v10)
 										mem = m.memory
 										store32(mem, uint64(uint32(v2))+32, uint32(t65))
-										t66 := m._complain(v0, i32(36275), v2+i32(32))
+										t66 := m._fail(v0, i32(36377), v2+i32(32))
 										mem = m.memory
 										v5 = t66
 									}
@@ -97297,7 +97297,7 @@ l31:
 									store32(mem, uint32(v9+i32(132)), uint32(t70))
 									v9 = i32(0)
 									{
-										t71 := m._strspn(v6+v4, i32(74922))
+										t71 := m._strspn(v6+v4, i32(75116))
 										mem = m.memory
 										t72 := int32(mem[uint32(v6+(t71+v4))])
 										if t72 != i32(44) {
@@ -97317,14 +97317,14 @@ l31:
 								goto l17
 							}
 						}
-						t42 := m._complain(v0, i32(27511), i32(0))
+						t42 := m._fail(v0, i32(27613), i32(0))
 						mem = m.memory
 						v5 = t42
 						goto l1
 					}
 				}
 				if v9 == 0 {
-					t74 := m._complain(v0, i32(73208), i32(0))
+					t74 := m._fail(v0, i32(73402), i32(0))
 					mem = m.memory
 					v5 = t74
 					goto l1
@@ -97334,13 +97334,13 @@ l31:
 			l11:
 				{
 					t33 := int32(load32(mem, uint32(v5)))
-					t34 := m._strcmp(t33, i32(16855))
+					t34 := m._strcmp(t33, i32(16947))
 					mem = m.memory
 					if t34 == 0 {
 						if uint32(v8) >= uint32(v9) {
 							goto l12
 						}
-						t36 := m._complain(v0, i32(54310), i32(0))
+						t36 := m._fail(v0, i32(54605), i32(0))
 						mem = m.memory
 						v5 = t36
 						goto l1
@@ -97356,7 +97356,7 @@ l31:
 			}
 		l12:
 			{
-				t75 := m._strdup(i32(16855))
+				t75 := m._strdup(i32(16947))
 				mem = m.memory
 				v8 = t75
 				if v8 != 0 {
@@ -97419,24 +97419,24 @@ func (m *Module) _rlk_node_list_end(v0 int32) int32 {
 			goto l0
 		}
 		v3 = v3 + i32(-1)
-		v4 = i32(64380)
+		v4 = i32(64574)
 		{
 			t2 := int32(mem[uint64(uint32(v0))+273])
 			if t2 != 0 {
 				goto l1
 			}
 			t3 := int32(load32(mem, uint32(v0+v3<<2)))
-			t4 := m._strcmp(t3, i32(16855))
+			t4 := m._strcmp(t3, i32(16947))
 			mem = m.memory
 			if t4 != 0 {
 				goto l0
 			}
-			v4 = i32(73208)
+			v4 = i32(73402)
 		}
 	l1:
 		t5 := int32(load32(mem, uint32(v0+v3<<2+i32(132))))
 		store32(mem, uint64(uint32(v1))+4, uint32(t5))
-		t6 := m._complain(v1, v4, i32(0))
+		t6 := m._fail(v1, v4, i32(0))
 		v2 = t6
 	}
 l0:
@@ -97462,7 +97462,7 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 	store32(mem, uint64(uint32(v4))+68, uint32(v4+i32(72)))
 	{
 		{
-			t1 := m._sscanf(v1, i32(41258), v4+i32(64))
+			t1 := m._sscanf(v1, i32(41408), v4+i32(64))
 			mem = m.memory
 			if t1 != i32(1) {
 				goto l0
@@ -97484,7 +97484,7 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 			l2:
 				{
 					t5 := int32(load32(mem, uint32(v8)))
-					t6 := m._strcmp(t5, i32(16855))
+					t6 := m._strcmp(t5, i32(16947))
 					mem = m.memory
 					if t6 == 0 {
 						goto l1
@@ -97520,7 +97520,7 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 		}
 	l0:
 		store32(mem, uint32(v4), uint32(v1))
-		_ = m._snprintf(v2, v3, i32(36275), v4)
+		_ = m._snprintf(v2, v3, i32(36377), v4)
 		mem = m.memory
 		goto l4
 	l3:
@@ -97533,11 +97533,11 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 				goto l5
 			}
 			store32(mem, uint64(uint32(v4))+48, uint32(v7))
-			_ = m._snprintf(v4+i32(80), i32(32), i32(74509), v4+i32(48))
+			_ = m._snprintf(v4+i32(80), i32(32), i32(74703), v4+i32(48))
 			mem = m.memory
 		}
 	l5:
-		p16 := i32(74924)
+		p16 := i32(75118)
 		if v6 != 0 {
 			p16 = v6
 		}
@@ -97572,13 +97572,13 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 		store32(mem, uint64(uint32(v4))+28, uint32(t23))
 		store32(mem, uint32(v4+i32(32)), uint32(v4+i32(112)))
 		t25 := v4
-		p24 := i32(74924)
+		p24 := i32(75118)
 		if v8 != 0 {
-			p24 = i32(74698)
+			p24 = i32(74892)
 		}
 		store32(mem, uint64(uint32(t25))+20, uint32(p24))
 		store32(mem, uint64(uint32(v4))+24, uint32(v4+i32(80)))
-		_ = m._snprintf(v2, v3, i32(35164), v4+i32(16))
+		_ = m._snprintf(v2, v3, i32(35266), v4+i32(16))
 	}
 l4:
 	m.___stack_pointer = v4 + i32(272)
@@ -97710,7 +97710,7 @@ func (m *Module) _rlk_quote_at(v0 int32) int32 {
 				goto l0
 			}
 			v2 = i32(1)
-			t1 := m._memchr(i32(58714), v1, i32(6))
+			t1 := m._memchr(i32(59009), v1, i32(6))
 			if t1 != 0 {
 				goto l1
 			}
@@ -97744,7 +97744,7 @@ l1:
 func (m *Module) _rlk_starts_url(v0 int32) int32 {
 	var v1, v2 int32
 	v1 = i32(1)
-	t0 := m._strspn(v0, i32(52467))
+	t0 := m._strspn(v0, i32(52762))
 	v2 = t0
 	{
 		t1 := m._rlk_group_scheme(v0)
@@ -97757,11 +97757,11 @@ func (m *Module) _rlk_starts_url(v0 int32) int32 {
 		return i32(0)
 	l1:
 		v0 = v0 + v2
-		t2 := m._strncmp(v0, i32(64784), i32(3))
+		t2 := m._strncmp(v0, i32(64978), i32(3))
 		if t2 == 0 {
 			goto l0
 		}
-		t3 := m._strncmp(v0, i32(63978), i32(5))
+		t3 := m._strncmp(v0, i32(64172), i32(5))
 		var p4 int32
 		if t3 == 0 {
 			p4 = 1
@@ -97781,7 +97781,7 @@ func (m *Module) _rlk_node_scan_next(v0 int32) int32 {
 	v2 = t1
 l33:
 	{
-		t2 := m._skip_between(v0, v2)
+		t2 := m._skip_separators(v0, v2)
 		mem = m.memory
 		t3 := v0
 		v3 = t2
@@ -97808,12 +97808,12 @@ l33:
 				goto l2
 			}
 			{
-				t6 := m._memchr(i32(52454), v2<<24>>24, i32(5))
+				t6 := m._memchr(i32(52749), v2<<24>>24, i32(5))
 				mem = m.memory
 				if t6 == 0 {
 					goto l3
 				}
-				t7 := m._strspn(v6, i32(16836))
+				t7 := m._strspn(v6, i32(16928))
 				mem = m.memory
 				v2 = v6 + t7
 				t8 := int32(mem[uint32(v2)])
@@ -97827,7 +97827,7 @@ l33:
 				}
 				store64(mem, uint64(uint32(v1))+8, uint64(i64(0)))
 				{
-					t10 := m._skip_between(v1+i32(8), v2)
+					t10 := m._skip_separators(v1+i32(8), v2)
 					mem = m.memory
 					v2 = t10
 					t11 := int32(mem[uint32(v2)])
@@ -97836,7 +97836,7 @@ l33:
 					}
 				l5:
 					{
-						t12 := m._skip_between(v1+i32(8), v2+i32(1))
+						t12 := m._skip_separators(v1+i32(8), v2+i32(1))
 						mem = m.memory
 						v2 = t12
 						t13 := int32(mem[uint32(v2)])
@@ -97846,7 +97846,7 @@ l33:
 					}
 				}
 			l4:
-				t14 := m._strspn(v2, i32(52467))
+				t14 := m._strspn(v2, i32(52762))
 				mem = m.memory
 				v7 = t14
 				t15 := m._rlk_group_scheme(v2)
@@ -97858,12 +97858,12 @@ l33:
 					goto l3
 				}
 				v2 = v2 + v7
-				t16 := m._strncmp(v2, i32(64784), i32(3))
+				t16 := m._strncmp(v2, i32(64978), i32(3))
 				mem = m.memory
 				if t16 == 0 {
 					goto l2
 				}
-				t17 := m._strncmp(v2, i32(63978), i32(5))
+				t17 := m._strncmp(v2, i32(64172), i32(5))
 				mem = m.memory
 				if t17 == 0 {
 					goto l2
@@ -97905,7 +97905,7 @@ l33:
 				goto l8
 			}
 			v9 = i32(-1)
-			t23 := m._memchr(i32(58714), v8<<24>>24, i32(6))
+			t23 := m._memchr(i32(59009), v8<<24>>24, i32(6))
 			mem = m.memory
 			if t23 != 0 {
 				goto l9
@@ -97924,7 +97924,7 @@ l33:
 					if v7 == 0 {
 						goto l11
 					}
-					t25 := m._memchr(i32(58714), v7, i32(6))
+					t25 := m._memchr(i32(59009), v7, i32(6))
 					mem = m.memory
 					if t25 != 0 {
 						goto l12
@@ -97954,7 +97954,7 @@ l33:
 				if v6 == 0 {
 					goto l13
 				}
-				t29 := m._memchr(i32(58714), v6, i32(6))
+				t29 := m._memchr(i32(59009), v6, i32(6))
 				mem = m.memory
 				if t29 != 0 {
 					goto l10
@@ -98213,11 +98213,11 @@ l33:
 		if v5 != 0 {
 			t81 := int32(load32(mem, uint32(v0)))
 			v2 = t81
-			t82 := m._strspn(v2, i32(59232))
+			t82 := m._strspn(v2, i32(59527))
 			mem = m.memory
 			v6 = t82
 			{
-				t83 := m._strspn(v2, i32(64788))
+				t83 := m._strspn(v2, i32(64982))
 				mem = m.memory
 				if uint32(t83) >= uint32(v5) {
 					goto l30
@@ -98266,7 +98266,7 @@ l0:
 	m.___stack_pointer = v1 + i32(16)
 	return v4
 }
-func (m *Module) _skip_between(v0, v1 int32) int32 {
+func (m *Module) _skip_separators(v0, v1 int32) int32 {
 	var v2, v3, v4 int32
 	var _ int32
 l4:
@@ -98289,7 +98289,7 @@ l4:
 				if t3 != 0 {
 					goto l0
 				}
-				t4 := m._memchr(i32(58714), v4, i32(6))
+				t4 := m._memchr(i32(59009), v4, i32(6))
 				if t4 != 0 {
 					goto l2
 				}
@@ -98332,7 +98332,7 @@ l0:
 	v1 = v1 + v2
 	goto l4
 }
-func (m *Module) _rlk_block_sign(v0 int32) int32 {
+func (m *Module) _rlk_yaml_indicator(v0 int32) int32 {
 	var v1, v2, v3, v4 int32
 	v1 = v0
 	{
@@ -98360,7 +98360,7 @@ l0:
 			goto l2
 		}
 		v1 = v1 + i32(1)
-		t3 := m._strspn(v1, i32(59243))
+		t3 := m._strspn(v1, i32(59538))
 		v4 = v1 + t3
 		v1 = v4
 		{
@@ -98407,11 +98407,11 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 	store64(mem, uint32(v5), uint64(i64(0)))
 	t1 := v1
 	v6 = v0 * i32(60)
-	t2 := int32(load32(mem, uint32(v6+i32(82796))))
+	t2 := int32(load32(mem, uint32(v6+i32(83084))))
 	v7 = t1 + t2
 	{
 		{
-			t3 := int32(load32(mem, uint32(v6+i32(82792))))
+			t3 := int32(load32(mem, uint32(v6+i32(83080))))
 			v1 = t3
 			if uint32(v1+i32(-5)) > uint32(i32(2)) {
 				goto l0
@@ -98425,96 +98425,96 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 			case 3:
 				{
 					{
-						t9 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(40220), v2)
+						t9 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(40370), v2)
 						mem = m.memory
 						if t9 != 0 {
 							goto l11
 						}
-						v1 = i32(84368)
+						v1 = i32(84656)
 						v8 = i64(0)
 						goto l12
 					}
 				l11:
 					v8 = i64(1)
 					{
-						t10 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(32145), v2)
+						t10 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(32247), v2)
 						mem = m.memory
 						if t10 != 0 {
 							goto l13
 						}
-						v1 = i32(84372)
+						v1 = i32(84660)
 						goto l12
 					}
 				l13:
 					{
-						t11 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(44137), v2)
+						t11 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(44328), v2)
 						mem = m.memory
 						if t11 != 0 {
 							goto l14
 						}
-						v1 = i32(84376)
+						v1 = i32(84664)
 						v8 = i64(0)
 						goto l12
 					}
 				l14:
 					{
-						t12 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(43381), v2)
+						t12 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(43572), v2)
 						mem = m.memory
 						if t12 != 0 {
 							goto l15
 						}
-						v1 = i32(84380)
+						v1 = i32(84668)
 						goto l12
 					}
 				l15:
 					{
-						t13 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(43322), v2)
+						t13 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(43472), v2)
 						mem = m.memory
 						if t13 != 0 {
 							goto l16
 						}
-						v1 = i32(84384)
+						v1 = i32(84672)
 						v8 = i64(0)
 						goto l12
 					}
 				l16:
 					{
-						t14 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(40971), v2)
+						t14 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(41121), v2)
 						mem = m.memory
 						if t14 != 0 {
 							goto l17
 						}
-						v1 = i32(84388)
+						v1 = i32(84676)
 						goto l12
 					}
 				l17:
 					{
-						t15 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(63972), v2)
+						t15 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(64166), v2)
 						mem = m.memory
 						if t15 != 0 {
 							goto l18
 						}
-						v1 = i32(84392)
+						v1 = i32(84680)
 						v8 = i64(0)
 						goto l12
 					}
 				l18:
 					{
-						t16 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(61748), v2)
+						t16 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(61920), v2)
 						mem = m.memory
 						if t16 == 0 {
 							goto l19
 						}
-						v1 = i32(40204)
+						v1 = i32(40354)
 						v8 = i64(0)
 						goto l20
 					}
 				l19:
-					v1 = i32(84396)
+					v1 = i32(84684)
 				l12:
 					t17 := int32(load32(mem, uint32(v1)))
 					v6 = t17
-					p18 := i32(40204)
+					p18 := i32(40354)
 					if v6 != 0 {
 						p18 = i32(0)
 					}
@@ -98539,9 +98539,9 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 					if v1 != v2 {
 						t22 := int32(mem[uint32(v1)])
 						v2 = t22
-						p23 := i32(47259)
+						p23 := i32(47472)
 						if v2 != 0 {
-							p23 = i32(39631)
+							p23 = i32(39781)
 						}
 						v1 = p23
 						if v2 != 0 {
@@ -98553,12 +98553,12 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 						t24 := int64(load64(mem, uint32(v5)))
 						p25 := i32(0)
 						if uint64(t24) > uint64(i64(0xffffffff)) {
-							p25 = i32(47259)
+							p25 = i32(47472)
 						}
 						v1 = p25
 						goto l7
 					}
-					v1 = i32(39631)
+					v1 = i32(39781)
 					goto l7
 				}
 			default:
@@ -98573,17 +98573,17 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 				if !(t27 == 0) {
 					goto l7
 				}
-				v1 = i32(63715)
+				v1 = i32(63909)
 				goto l22
 			}
 		}
 		{
 			v1 = v0 * i32(60)
-			t4 := int32(load32(mem, uint32(v1+i32(82820))))
+			t4 := int32(load32(mem, uint32(v1+i32(83108))))
 			t5 := m.t0[uint(v4)].(func(int32, int32) int32)(t4, v2)
 			mem = m.memory
 			if t5 != 0 {
-				v1 = v1 + i32(82824)
+				v1 = v1 + i32(83112)
 				v8 = i64(0)
 			l6:
 				{
@@ -98591,7 +98591,7 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 					v6 = t6
 					if v6 == 0 {
 						store64(mem, uint32(v5), uint64(i64(-1)))
-						t8 := int32(load32(mem, uint32(v0*i32(60)+i32(82836))))
+						t8 := int32(load32(mem, uint32(v0*i32(60)+i32(83124))))
 						v1 = t8
 						goto l7
 					}
@@ -98652,19 +98652,19 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 		if i32_shr_u(i32(7644063), v0)&i32(1) != 0 {
 			goto l0
 		}
-		p1 := i32(74924)
+		p1 := i32(75118)
 		if v0&i32(-2) == i32(6) {
-			p1 = i32(31985)
+			p1 = i32(32087)
 		}
 		p2 := p1
 		if i32_shr_u(i32(127008), v0)&i32(1) != 0 {
-			p2 = i32(31985)
+			p2 = i32(32087)
 		}
 		v6 = p2
 		v7 = v0 * i32(60)
-		v8 = v7 + i32(82804)
+		v8 = v7 + i32(83092)
 		v5 = i32(1)
-		t3 := int32(load32(mem, uint32(v7+i32(82796))))
+		t3 := int32(load32(mem, uint32(v7+i32(83084))))
 		t4 := int32(load32(mem, uint32(v1+t3)))
 		v7 = t4
 		{
@@ -98674,11 +98674,11 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 				}
 				t5 := v1
 				v9 = v0 * i32(60)
-				t6 := int32(load32(mem, uint32(v9+i32(82816))))
+				t6 := int32(load32(mem, uint32(v9+i32(83104))))
 				t7 := int32(load32(mem, uint32(t5+t6)))
 				v0 = t7
 				{
-					t8 := int32(load32(mem, uint32(v9+i32(82808))))
+					t8 := int32(load32(mem, uint32(v9+i32(83096))))
 					if uint32(v7) < uint32(t8) {
 						goto l2
 					}
@@ -98693,7 +98693,7 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 				store32(mem, uint64(uint32(v4))+4, uint32(v0))
 				t9 := int32(load32(mem, uint32(v8)))
 				store32(mem, uint32(v4), uint32(t9))
-				_ = m._snprintf(v2, v3, i32(34341), v4)
+				_ = m._snprintf(v2, v3, i32(34443), v4)
 				mem = m.memory
 				goto l3
 			}
@@ -98701,11 +98701,11 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 			{
 				t11 := v7
 				v0 = v0 * i32(60)
-				t12 := int32(load32(mem, uint32(v0+i32(82808))))
+				t12 := int32(load32(mem, uint32(v0+i32(83096))))
 				if uint32(t11) < uint32(t12) {
 					goto l4
 				}
-				t13 := int32(load32(mem, uint32(v0+i32(82812))))
+				t13 := int32(load32(mem, uint32(v0+i32(83100))))
 				if uint32(v7) <= uint32(t13) {
 					goto l0
 				}
@@ -98714,7 +98714,7 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 			store32(mem, uint64(uint32(v4))+36, uint32(v6))
 			t14 := int32(load32(mem, uint32(v8)))
 			store32(mem, uint64(uint32(v4))+32, uint32(t14))
-			_ = m._snprintf(v2, v3, i32(34875), v4+i32(32))
+			_ = m._snprintf(v2, v3, i32(34977), v4+i32(32))
 		}
 	l3:
 		v5 = i32(0)
@@ -98742,11 +98742,11 @@ func (m *Module) _rlk_option_text(v0, v1 int32) int32 {
 	mem := m.memory
 	{
 		v0 = v0 * i32(60)
-		t0 := int32(load32(mem, uint32(v0+i32(82792))))
+		t0 := int32(load32(mem, uint32(v0+i32(83080))))
 		if uint32(t0+i32(-5)) > uint32(i32(2)) {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint32(v0+i32(82796))))
+		t1 := int32(load32(mem, uint32(v0+i32(83084))))
 		t2 := int32(load32(mem, uint32(v1+t1)))
 		v2 = t2
 	}
@@ -98758,9 +98758,9 @@ func (m *Module) _rlk_option_equals(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		v3 = v0 * i32(60)
-		t0 := int32(load32(mem, uint32(v3+i32(82792))))
+		t0 := int32(load32(mem, uint32(v3+i32(83080))))
 		if uint32(t0+i32(-5)) < uint32(i32(3)) {
-			t2 := int32(load32(mem, uint32(v3+i32(82796))))
+			t2 := int32(load32(mem, uint32(v3+i32(83084))))
 			t3 := v1
 			v3 = t2
 			t4 := int32(load32(mem, uint32(t3+v3)))
@@ -98781,12 +98781,12 @@ func (m *Module) _rlk_option_equals(v0, v1, v2 int32) int32 {
 			}
 			return p7
 		}
-		t1 := int32(load32(mem, uint32(v3+i32(82796))))
+		t1 := int32(load32(mem, uint32(v3+i32(83084))))
 		v3 = t1
 		goto l1
 	}
 l1:
-	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(82800))))
+	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(83088))))
 	t9 := m._memcmp(v1+v3, v2+v3, t8)
 	var p10 int32
 	if t9 == 0 {
@@ -98799,9 +98799,9 @@ func (m *Module) _rlk_option_is_default(v0, v1 int32) int32 {
 	mem := m.memory
 	{
 		v2 = v0 * i32(60)
-		t0 := int32(load32(mem, uint32(v2+i32(82792))))
+		t0 := int32(load32(mem, uint32(v2+i32(83080))))
 		if uint32(t0+i32(-5)) < uint32(i32(3)) {
-			t2 := int32(load32(mem, uint32(v2+i32(82796))))
+			t2 := int32(load32(mem, uint32(v2+i32(83084))))
 			t3 := v1
 			v2 = t2
 			t4 := int32(load32(mem, uint32(t3+v2)))
@@ -98809,7 +98809,7 @@ func (m *Module) _rlk_option_is_default(v0, v1 int32) int32 {
 			if v3 == 0 {
 				goto l1
 			}
-			t5 := int32(load32(mem, uint32(v2+i32(84224))))
+			t5 := int32(load32(mem, uint32(v2+i32(84512))))
 			v4 = t5
 			if v4 == 0 {
 				goto l1
@@ -98822,13 +98822,13 @@ func (m *Module) _rlk_option_is_default(v0, v1 int32) int32 {
 			}
 			return p7
 		}
-		t1 := int32(load32(mem, uint32(v2+i32(82796))))
+		t1 := int32(load32(mem, uint32(v2+i32(83084))))
 		v2 = t1
 		goto l1
 	}
 l1:
-	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(82800))))
-	t9 := m._memcmp(v1+v2, v2+i32(84224), t8)
+	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(83088))))
+	t9 := m._memcmp(v1+v2, v2+i32(84512), t8)
 	var p10 int32
 	if t9 == 0 {
 		p10 = 1
@@ -98840,9 +98840,9 @@ func (m *Module) _rlk_option_copy(v0, v1, v2 int32) {
 	t0 := v1
 	v0 = v0 * i32(60)
 	mem := m.memory
-	t1 := int32(load32(mem, uint32(v0+i32(82796))))
+	t1 := int32(load32(mem, uint32(v0+i32(83084))))
 	v3 = t1
-	t2 := int32(load32(mem, uint32(v0+i32(82800))))
+	t2 := int32(load32(mem, uint32(v0+i32(83088))))
 	memory_copy(mem, uint32(t0+v3), uint32(v2+v3), uint32(t2))
 }
 func (m *Module) _rlk_reason_about(v0, v1 int32) int32 {
@@ -98858,7 +98858,7 @@ func (m *Module) _rlk_reason_about(v0, v1 int32) int32 {
 			goto l0
 		}
 		v1 = v0 + v3
-		t4 := m._strncmp(v1, i32(74698), i32(2))
+		t4 := m._strncmp(v1, i32(74892), i32(2))
 		p5 := v1 + i32(2)
 		if t4 != 0 {
 			p5 = i32(0)
@@ -98870,7 +98870,7 @@ l0:
 }
 func (m *Module) _rlk_option_of_message(v0, v1 int32) int32 {
 	var v2, v3, v4, v5 int32
-	v2 = i32(82784)
+	v2 = i32(83072)
 	v3 = i32(0)
 l1:
 	{
@@ -98886,7 +98886,7 @@ l1:
 				goto l0
 			}
 			v4 = v0 + v5
-			t5 := m._strncmp(v4, i32(74698), i32(2))
+			t5 := m._strncmp(v4, i32(74892), i32(2))
 			if t5 != 0 {
 				goto l0
 			}
@@ -98941,7 +98941,7 @@ func (m *Module) _rlk_percent_write(v0, v1, v2, v3 int32) int32 {
 				goto l3
 			l2:
 				store32(mem, uint32(v4), uint32(v5&i32(255)))
-				t3 := m._sprintf(v0, i32(52569), v4)
+				t3 := m._sprintf(v0, i32(52864), v4)
 				mem = m.memory
 				v0 = v0 + t3
 			}
@@ -98994,13 +98994,13 @@ l3:
 		if v6 == 0 {
 			goto l1
 		}
-		t2 := m._memchr(i32(84416), v6, i32(17))
+		t2 := m._memchr(i32(84704), v6, i32(17))
 		mem = m.memory
 		v7 = t2
 		if v7 == 0 {
 			goto l1
 		}
-		if v7-i32(84416) < i32(0) {
+		if v7-i32(84704) < i32(0) {
 			goto l1
 		}
 		t3 := int32(int8(mem[uint64(uint32(v0))+2]))
@@ -99008,23 +99008,23 @@ l3:
 		if v7 == 0 {
 			goto l1
 		}
-		t4 := m._memchr(i32(84416), v7, i32(17))
+		t4 := m._memchr(i32(84704), v7, i32(17))
 		mem = m.memory
 		v7 = t4
 		if v7 == 0 {
 			goto l1
 		}
-		v7 = v7 - i32(84416)
+		v7 = v7 - i32(84704)
 		if v7 < i32(0) {
 			goto l1
 		}
-		t5 := m._memchr(i32(84416), v6, i32(17))
+		t5 := m._memchr(i32(84704), v6, i32(17))
 		mem = m.memory
 		t6 := v2 + v5
 		v4 = t5
 		p7 := i32(240)
 		if v4 != 0 {
-			p7 = (v4 - i32(84416)) << 4
+			p7 = (v4 - i32(84704)) << 4
 		}
 		mem[uint32(t6)] = byte(p7 + v7)
 		v0 = v0 + i32(3)
@@ -99048,13 +99048,13 @@ l0:
 }
 func (m *Module) _redlock_strerror(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(30193)
+	v1 = i32(30295)
 	{
 		v0 = v0 + i32(16)
 		if uint32(v0) > uint32(i32(16)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(84548))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(84836))))
 		v1 = t0
 	}
 l0:
@@ -99062,13 +99062,13 @@ l0:
 }
 func (m *Module) _redlock_status_name(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(40301)
+	v1 = i32(40451)
 	{
 		v0 = v0 + i32(16)
 		if uint32(v0) > uint32(i32(16)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(84480))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(84768))))
 		v1 = t0
 	}
 l0:
@@ -99076,12 +99076,12 @@ l0:
 }
 func (m *Module) _redlock_vote_name(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(40301)
+	v1 = i32(40451)
 	{
 		if uint32(v0) > uint32(i32(7)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(84448))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(84736))))
 		v1 = t0
 	}
 l0:
@@ -99109,19 +99109,19 @@ func (m *Module) _rlk_error_of_status(v0, v1 int32) int32 {
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(16)
 	m.___stack_pointer = v2
-	v3 = i32(30193)
+	v3 = i32(30295)
 	mem := m.memory
 	{
 		v4 = v1 + i32(16)
 		if uint32(v4) > uint32(i32(16)) {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint32(v4<<2+i32(84548))))
+		t1 := int32(load32(mem, uint32(v4<<2+i32(84836))))
 		v3 = t1
 	}
 l0:
 	store32(mem, uint32(v2), uint32(v3))
-	t2 := m._rlk_error(v0, v1, i32(36275), v2)
+	t2 := m._rlk_error(v0, v1, i32(36377), v2)
 	v1 = t2
 	m.___stack_pointer = v2 + i32(16)
 	return v1
@@ -99134,14 +99134,14 @@ func (m *Module) Xrelease(v0 int32) {
 	m._free(v0)
 }
 func (m *Module) XerrorText() int32 {
-	return i32(88276)
+	return i32(88564)
 }
 func (m *Module) XstatusName(v0 int32) int32 {
 	t0 := m._redlock_status_name(v0)
 	return t0
 }
 func (m *Module) XerrorStatus() int32 {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+88272))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+88560))
 	return t0
 }
 func (m *Module) Xopen(v0, v1 int32) int32 {
@@ -99150,24 +99150,24 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 	v2 = t0 - i32(272)
 	m.___stack_pointer = v2
 	mem := m.memory
-	t1 := int32(mem[uint64(uint32(i32(90352)))+137])
+	t1 := int32(mem[uint64(uint32(i32(90640)))+137])
 	p2 := i32(0)
 	if t1 != 0 {
 		p2 = i32(175)
 	}
-	store32(mem, uint64(uint32(i32(90352)))+64, uint32(p2))
-	t3 := int32(mem[uint64(uint32(i32(90352)))+138])
+	store32(mem, uint64(uint32(i32(90640)))+64, uint32(p2))
+	t3 := int32(mem[uint64(uint32(i32(90640)))+138])
 	p4 := i32(0)
 	if t3 != 0 {
 		p4 = i32(176)
 	}
-	store32(mem, uint64(uint32(i32(90352)))+112, uint32(p4))
-	t5 := int32(mem[uint64(uint32(i32(90352)))+136])
+	store32(mem, uint64(uint32(i32(90640)))+112, uint32(p4))
+	t5 := int32(mem[uint64(uint32(i32(90640)))+136])
 	p6 := i32(0)
 	if t5 != 0 {
 		p6 = i32(177)
 	}
-	store32(mem, uint64(uint32(i32(90352)))+92, uint32(p6))
+	store32(mem, uint64(uint32(i32(90640)))+92, uint32(p6))
 	memory_zero(mem, uint32(v2), uint32(i32(264)))
 	{
 		{
@@ -99176,15 +99176,15 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			t7 := _rlk_loop()
 			mem = m.memory
-			t8 := int32(mem[uint64(uint32(i32(90352)))+139])
-			t9 := m._rlk_client_new(i32(89300), t7, i32(0), i32(0), i32(90352), t8, i32(88272))
+			t8 := int32(mem[uint64(uint32(i32(90640)))+139])
+			t9 := m._rlk_client_new(i32(89588), t7, i32(0), i32(0), i32(90640), t8, i32(88560))
 			mem = m.memory
 			v0 = t9
 			if v0 != 0 {
 				goto l1
 			}
 			v0 = i32(0)
-			t10 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
+			t10 := int32(load32(mem, uint64(uint32(i32(0)))+89588))
 			store32(mem, uint32(t10+i32(67496)), uint32(i32(178)))
 			goto l1
 		}
@@ -99215,20 +99215,20 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			t13 := _rlk_loop()
 			mem = m.memory
-			t14 := int32(mem[uint64(uint32(i32(90352)))+139])
-			t15 := m._rlk_client_new(i32(89300), t13, v2, v3+i32(1), i32(90352), t14, i32(88272))
+			t14 := int32(mem[uint64(uint32(i32(90640)))+139])
+			t15 := m._rlk_client_new(i32(89588), t13, v2, v3+i32(1), i32(90640), t14, i32(88560))
 			mem = m.memory
 			v0 = t15
 			if v0 != 0 {
 				goto l1
 			}
 			v0 = i32(0)
-			t16 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
+			t16 := int32(load32(mem, uint64(uint32(i32(0)))+89588))
 			store32(mem, uint32(t16+i32(67496)), uint32(i32(178)))
 			goto l1
 		}
 	l2:
-		t17 := m._redlock_nodes_parse(v2+i32(268), v0, i32(88272))
+		t17 := m._redlock_nodes_parse(v2+i32(268), v0, i32(88560))
 		mem = m.memory
 		v0 = t17
 		if v0 != 0 {
@@ -99243,14 +99243,14 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 		{
 			t21 := _rlk_loop()
 			mem = m.memory
-			t22 := int32(mem[uint64(uint32(i32(90352)))+139])
-			t23 := m._rlk_client_new(i32(89300), t21, v0, v1, i32(90352), t22, i32(88272))
+			t22 := int32(mem[uint64(uint32(i32(90640)))+139])
+			t23 := m._rlk_client_new(i32(89588), t21, v0, v1, i32(90640), t22, i32(88560))
 			mem = m.memory
 			v0 = t23
 			if v0 != 0 {
 				goto l4
 			}
-			t24 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
+			t24 := int32(load32(mem, uint64(uint32(i32(0)))+89588))
 			store32(mem, uint32(t24+i32(67496)), uint32(i32(178)))
 		}
 	l4:
@@ -99301,11 +99301,11 @@ func (m *Module) _on_warning(v0, v1 int32) {
 }
 func (m *Module) Xwarning() int32 {
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+89588))
 	t1 := int32(mem[uint32(t0+i32(67508))])
 	p2 := i32(0)
 	if t1 != 0 {
-		p2 = i32(88276)
+		p2 = i32(88564)
 	}
 	return p2
 }
@@ -99314,7 +99314,7 @@ func (m *Module) XisReady() int32 {
 	v0 = i32(0)
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+89588))
 		v1 = t0
 		if v1 == 0 {
 			goto l0
@@ -99331,16 +99331,16 @@ l0:
 }
 func (m *Module) Xclose() {
 	m._rlk_leases_revoke_adoptions()
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+89300))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+89588))
 	_ = m._redlock_client_close(t0, i32(179), i32(0))
 }
 func (m *Module) fn1023(v0, v1, v2, v3 int32) {
 	m._host_notify(i32(0), i32(6), v1, i32(0), i32(0))
 }
 func (m *Module) Xdrain(v0 int32) int32 {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+89300))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+89588))
 	t1 := m._redlock_client_drain(t0, i32(180), v0)
-	t2 := m._rlk_error_of_status(i32(88272), t1)
+	t2 := m._rlk_error_of_status(i32(88560), t1)
 	return t2
 }
 func (m *Module) fn1025(v0, v1, v2, v3 int32) {
@@ -99359,8 +99359,8 @@ func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
 			}
 			m._rlk_environment_forget()
 			mem = m.memory
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
-			t2 := m._redlock_client_set_nodes(t1, i32(0), i32(0), i32(181), v2, i32(88272))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+89588))
+			t2 := m._redlock_client_set_nodes(t1, i32(0), i32(0), i32(181), v2, i32(88560))
 			mem = m.memory
 			v0 = t2
 			goto l1
@@ -99391,25 +99391,25 @@ func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
 					goto l3
 				}
 			}
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
-			t6 := m._redlock_client_set_nodes(t5, v3, v4+i32(1), i32(181), v2, i32(88272))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+89588))
+			t6 := m._redlock_client_set_nodes(t5, v3, v4+i32(1), i32(181), v2, i32(88560))
 			mem = m.memory
 			v0 = t6
 			goto l1
 		}
 	l2:
-		t7 := m._redlock_nodes_parse(v3+i32(268), v0, i32(88272))
+		t7 := m._redlock_nodes_parse(v3+i32(268), v0, i32(88560))
 		mem = m.memory
 		v0 = t7
 		if v0 != 0 {
 			goto l1
 		}
-		t8 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
+		t8 := int32(load32(mem, uint64(uint32(i32(0)))+89588))
 		t9 := int32(load32(mem, uint64(uint32(v3))+268))
 		v0 = t9
 		t10 := int32(load32(mem, uint64(uint32(v0))+4))
 		t11 := int32(load32(mem, uint32(v0)))
-		t12 := m._redlock_client_set_nodes(t8, t10, t11, i32(181), v2, i32(88272))
+		t12 := m._redlock_client_set_nodes(t8, t10, t11, i32(181), v2, i32(88560))
 		mem = m.memory
 		v0 = t12
 		t13 := int32(load32(mem, uint64(uint32(v3))+268))
@@ -99423,7 +99423,7 @@ func (m *Module) _on_changed(v0, v1, v2, v3 int32) {
 	if v1 != i32(-9) {
 		goto l0
 	}
-	m._host_notify(v3, i32(9), i32(-9), i32(29794), i32(0))
+	m._host_notify(v3, i32(9), i32(-9), i32(29896), i32(0))
 	return
 l0:
 	m._rlk_notify(v3, i32(9), v1, i32(0))
@@ -99434,7 +99434,7 @@ func (m *Module) XleaveNodes(v0 int32) {
 	v1 = t0 - i32(1040)
 	m.___stack_pointer = v1
 	{
-		t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+89300))
+		t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+89588))
 		t2 := m._rlk_set_nodes_leave(t1, v0, v1+i32(8))
 		if t2 == 0 {
 			goto l0
@@ -99448,7 +99448,7 @@ l0:
 func (m *Module) Xmetrics(v0 int32) int32 {
 	var v1, v2 int32
 	{
-		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+89300))
+		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+89588))
 		t1 := m._redlock_client_stats_text(t0, v0, i32(0), i32(0))
 		v1 = t1 + i32(1)
 		t2 := m._malloc(v1)
@@ -99456,7 +99456,7 @@ func (m *Module) Xmetrics(v0 int32) int32 {
 		if v2 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(m.memory, uint64(uint32(i32(0)))+89300))
+		t3 := int32(load32(m.memory, uint64(uint32(i32(0)))+89588))
 		_ = m._redlock_client_stats_text(t3, v0, v2, v1)
 	}
 l0:
@@ -99470,7 +99470,7 @@ func (m *Module) Xpeek(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+89588))
 			t2 := m._redlock_peek_ex(t1, v0, v1, i32(182), v2)
 			mem = m.memory
 			v0 = t2
@@ -99479,12 +99479,12 @@ func (m *Module) Xpeek(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(v3))+4, uint32(v1))
 			store32(mem, uint32(v3), uint32(i32(65536)))
-			t3 := m._rlk_error(i32(88272), i32(-1), i32(27142), v3)
+			t3 := m._rlk_error(i32(88560), i32(-1), i32(27244), v3)
 			v1 = t3
 			goto l1
 		}
 	l0:
-		t4 := m._rlk_error_of_status(i32(88272), v0)
+		t4 := m._rlk_error_of_status(i32(88560), v0)
 		v1 = t4
 	}
 l1:
@@ -99516,7 +99516,7 @@ func (m *Module) _on_peeked(v0, v1, v2, v3, v4 int32) {
 			goto l1
 		}
 	l0:
-		t6 := m._strcmp(v2+i32(16), i32(50483))
+		t6 := m._strcmp(v2+i32(16), i32(50614))
 		v6 = t6
 		t8 := v5 + i32(8)
 		t9 := v0
@@ -99546,7 +99546,7 @@ func (m *Module) XlateTurn(v0 float64, v1 int32) float64 {
 	var v4 int64
 	t0 := m._rlk_clock_us()
 	v2 = t0
-	t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+89300))
+	t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+89588))
 	v3 = t1
 	{
 		t2 := _rlk_loop()
@@ -99565,7 +99565,7 @@ func (m *Module) XlateTurn(v0 float64, v1 int32) float64 {
 		if v1 != i32(0) {
 			p7 = 1
 		}
-		m._rlk_late_run(t4, p5, t6, p7)
+		m._rlk_late_turn_run(t4, p5, t6, p7)
 	}
 l0:
 	t8 := m.Xflush()
@@ -99591,7 +99591,7 @@ func (m *Module) Xending(v0 int32) int32 {
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+89588))
 		_ = m._rlk_cluster_deliver(t3 + i32(280))
 		mem = m.memory
 		t5 := int32(load32(mem, uint64(uint32(v0))+44))
@@ -99694,7 +99694,7 @@ func (m *Module) _rlk_notify(v0, v1, v2, v3 int32) {
 			}
 		}
 	l2:
-		t15 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
+		t15 := int32(load32(mem, uint64(uint32(i32(0)))+89588))
 		_ = m._rlk_explain(v4+i32(1032), t15, i32(0), i32(0), v2, v3)
 		mem = m.memory
 		if v2 != i32(-9) {
@@ -99720,7 +99720,7 @@ func (m *Module) _rlk_leases_revoke_adoptions() {
 	m.___stack_pointer = v0
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+89304))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+89592))
 		v1 = t1
 		if v1 == 0 {
 			goto l0
@@ -99755,7 +99755,7 @@ func (m *Module) _rlk_leases_revoke_adoptions() {
 					if t6 != 0 {
 						goto l3
 					}
-					t7 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
+					t7 := int32(load32(mem, uint64(uint32(i32(0)))+89588))
 					_ = m._rlk_explain(v0+i32(8), t7, i32(0), i32(0), i32(-10), i32(0))
 					mem = m.memory
 					t9 := m._strdup(v2)
@@ -99765,7 +99765,7 @@ func (m *Module) _rlk_leases_revoke_adoptions() {
 			l3:
 				t10 := int32(load32(mem, uint64(uint32(v1))+4))
 				v3 = t10
-				t11 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
+				t11 := int32(load32(mem, uint64(uint32(i32(0)))+89588))
 				_ = m._rlk_explain(v0+i32(8), t11, i32(0), i32(0), i32(-10), i32(0))
 				mem = m.memory
 				m._host_notify(v3, i32(4), i32(-10), v2, i32(0))
@@ -99795,7 +99795,7 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 				mem = m.memory
 				v5 = t1
 				if v5 == 0 {
-					_ = m._rlk_error_of_status(i32(88272), i32(-2))
+					_ = m._rlk_error_of_status(i32(88560), i32(-2))
 					mem = m.memory
 					v5 = i32(0)
 					goto l4
@@ -99857,37 +99857,37 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 	l1:
 		store32(mem, uint64(uint32(v5))+44, uint32(i32(-7)))
 		store32(mem, uint64(uint32(v5))+4, uint32(v0))
-		t11 := int64(load64(mem, uint32(i32(90352)+i32(224))))
+		t11 := int64(load64(mem, uint32(i32(90640)+i32(224))))
 		store64(mem, uint64(uint32(v5))+8, uint64(t11))
 		{
 			{
-				t12 := int32(mem[uint32(i32(90352)+i32(192))])
+				t12 := int32(mem[uint32(i32(90640)+i32(192))])
 				if t12 == 0 {
 					goto l6
 				}
-				t13 := int32(load32(mem, uint32(i32(90352)+i32(172))))
+				t13 := int32(load32(mem, uint32(i32(90640)+i32(172))))
 				if t13 == 0 {
 					goto l6
 				}
-				t14 := m._rlk_error(i32(88272), i32(-1), i32(66401), i32(0))
+				t14 := m._rlk_error(i32(88560), i32(-1), i32(66595), i32(0))
 				mem = m.memory
 				v6 = t14
 				goto l7
 			}
 		l6:
-			store32(mem, uint32(i32(90352)+i32(184)), uint32(i32(183)))
-			store32(mem, uint32(i32(90352)+i32(180)), uint32(i32(184)))
-			store32(mem, uint32(i32(90352)+i32(200)), uint32(i32(88272)))
-			store32(mem, uint32(i32(90352)+i32(188)), uint32(v5))
-			t15 := int32(mem[uint32(i32(90352)+i32(232))])
-			t17 := i32(90352) + i32(196)
+			store32(mem, uint32(i32(90640)+i32(184)), uint32(i32(183)))
+			store32(mem, uint32(i32(90640)+i32(180)), uint32(i32(184)))
+			store32(mem, uint32(i32(90640)+i32(200)), uint32(i32(88560)))
+			store32(mem, uint32(i32(90640)+i32(188)), uint32(v5))
+			t15 := int32(mem[uint32(i32(90640)+i32(232))])
+			t17 := i32(90640) + i32(196)
 			p16 := i32(0)
 			if t15 != 0 {
 				p16 = i32(185)
 			}
 			store32(mem, uint32(t17), uint32(p16))
-			t18 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
-			t19 := m._redlock_lock_new_all(v5, t18, v4, v3, i32(90352)+i32(144))
+			t18 := int32(load32(mem, uint64(uint32(i32(0)))+89588))
+			t19 := m._redlock_lock_new_all(v5, t18, v4, v3, i32(90640)+i32(144))
 			mem = m.memory
 			v6 = t19
 		}
@@ -99905,7 +99905,7 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 		store32(mem, uint32(v5+i32(36)), uint32(v0))
 		t20 := int32(load32(mem, uint32(v5)))
 		store32(mem, uint32(v5+i32(32)), uint32(t20))
-		t21 := int32(mem[uint32(i32(90352)+i32(232))])
+		t21 := int32(mem[uint32(i32(90640)+i32(232))])
 		mem[uint64(uint32(v5))+22] = byte(t21)
 	}
 l4:
@@ -99939,7 +99939,7 @@ func (m *Module) fn1039(v0, v1, v2, v3 int32) {
 			if t3 != 0 {
 				goto l2
 			}
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+89588))
 			_ = m._rlk_explain(v4+i32(8), t4, i32(0), i32(0), v1, v2)
 			mem = m.memory
 			t6 := m._strdup(v4 + i32(8) | i32(4))
@@ -100020,7 +100020,7 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 				if t3 != 0 {
 					goto l0
 				}
-				t4 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
+				t4 := int32(load32(mem, uint64(uint32(i32(0)))+89588))
 				_ = m._rlk_cluster_deliver(t4 + i32(280))
 				mem = m.memory
 				t6 := int32(load32(mem, uint64(uint32(v0))+44))
@@ -100068,7 +100068,7 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 				}
 				m._rlk_lock_check_expiry(v1 + i32(80))
 				mem = m.memory
-				t16 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
+				t16 := int32(load32(mem, uint64(uint32(i32(0)))+89588))
 				_ = m._rlk_cluster_deliver(t16 + i32(280))
 				mem = m.memory
 			}
@@ -100086,14 +100086,14 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 					}
 				}
 			l8:
-				t20 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
+				t20 := int32(load32(mem, uint64(uint32(i32(0)))+89588))
 				t21 := m._rlk_drain_strerror(t20, v3)
 				mem = m.memory
 				v0 = t21
 			}
 		l9:
 			store32(mem, uint32(v2), uint32(v0))
-			t22 := m._rlk_error(i32(88272), v3, i32(36275), v2)
+			t22 := m._rlk_error(i32(88560), v3, i32(36377), v2)
 			mem = m.memory
 			v3 = t22
 			goto l10
@@ -100187,8 +100187,8 @@ func (m *Module) fn1044(v0, v1, v2, v3 int32) {
 				goto l2
 			}
 			mem[uint64(uint32(v3))+20] = byte(i32(1))
-			store32(mem, uint64(uint32(v3))+56, uint32(i32(89304)))
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+89304))
+			store32(mem, uint64(uint32(v3))+56, uint32(i32(89592)))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+89592))
 			t5 := v3
 			v4 = t4
 			store32(mem, uint64(uint32(t5))+52, uint32(v4))
@@ -100197,7 +100197,7 @@ func (m *Module) fn1044(v0, v1, v2, v3 int32) {
 			}
 			store32(mem, uint64(uint32(v4))+56, uint32(v3+i32(52)))
 		l3:
-			store32(mem, uint64(uint32(i32(0)))+89304, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+89592, uint32(v3))
 		}
 	l2:
 		t6 := int32(load32(mem, uint64(uint32(v3))+4))
@@ -100257,7 +100257,7 @@ func (m *Module) Xleave(v0 int32) int32 {
 				if t3 != 0 {
 					goto l0
 				}
-				t4 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
+				t4 := int32(load32(mem, uint64(uint32(i32(0)))+89588))
 				_ = m._rlk_cluster_deliver(t4 + i32(280))
 				mem = m.memory
 				t6 := int32(load32(mem, uint64(uint32(v0))+44))
@@ -100291,7 +100291,7 @@ func (m *Module) Xleave(v0 int32) int32 {
 			}
 			m._rlk_lock_check_expiry(v3 + i32(80))
 			mem = m.memory
-			t11 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
+			t11 := int32(load32(mem, uint64(uint32(i32(0)))+89588))
 			_ = m._rlk_cluster_deliver(t11 + i32(280))
 			mem = m.memory
 		}
@@ -100309,14 +100309,14 @@ func (m *Module) Xleave(v0 int32) int32 {
 				}
 			}
 		l4:
-			t15 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
+			t15 := int32(load32(mem, uint64(uint32(i32(0)))+89588))
 			t16 := m._rlk_drain_strerror(t15, v2)
 			mem = m.memory
 			v0 = t16
 		}
 	l5:
 		store32(mem, uint32(v1), uint32(v0))
-		t17 := m._rlk_error(i32(88272), v2, i32(36275), v1)
+		t17 := m._rlk_error(i32(88560), v2, i32(36377), v1)
 		v0 = t17
 	}
 l2:
@@ -100411,7 +100411,7 @@ func (m *Module) Xtoken(v0 int32) int32 {
 	return t1
 }
 func _rlk_loop() int32 {
-	return i32(89308)
+	return i32(89596)
 }
 func (m *Module) _uv_prepare_init(v0, v1 int32) int32 {
 	store32(m.memory, uint64(uint32(v1))+4, uint32(v0))
@@ -100481,7 +100481,7 @@ func (m *Module) _uv_poll_init_socket(v0, v1, v2 int32) int32 {
 	v3 = i32(0)
 	store32(mem, uint64(uint32(v1))+24, uint32(i32(0)))
 	store32(mem, uint64(uint32(v1))+20, uint32(v2))
-	store32(mem, uint32(v2<<2+i32(89328)), uint32(v1))
+	store32(mem, uint32(v2<<2+i32(89616)), uint32(v1))
 l0:
 	return v3
 }
@@ -100540,7 +100540,7 @@ l1:
 	v3 = i32(-1024)
 l8:
 	{
-		v4 = v3 + i32(90352)
+		v4 = v3 + i32(90640)
 		t5 := int32(load32(mem, uint32(v4)))
 		if t5 != v0 {
 			goto l4
@@ -100549,7 +100549,7 @@ l8:
 	}
 l4:
 	{
-		v4 = v3 + i32(90356)
+		v4 = v3 + i32(90644)
 		t6 := int32(load32(mem, uint32(v4)))
 		if t6 != v0 {
 			goto l5
@@ -100558,7 +100558,7 @@ l4:
 	}
 l5:
 	{
-		v4 = v3 + i32(90360)
+		v4 = v3 + i32(90648)
 		t7 := int32(load32(mem, uint32(v4)))
 		if t7 != v0 {
 			goto l6
@@ -100567,7 +100567,7 @@ l5:
 	}
 l6:
 	{
-		v4 = v3 + i32(90364)
+		v4 = v3 + i32(90652)
 		t8 := int32(load32(mem, uint32(v4)))
 		if t8 != v0 {
 			goto l7
@@ -100596,7 +100596,7 @@ func (m *Module) Xready(v0, v1 int32) int32 {
 			goto l0
 		}
 		{
-			t0 := int32(load32(mem, uint32(v0<<2+i32(89328))))
+			t0 := int32(load32(mem, uint32(v0<<2+i32(89616))))
 			v3 = t0
 			if v3 != 0 {
 				goto l1
@@ -100626,7 +100626,7 @@ func (m *Module) Xflush() float64 {
 	var v0, v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+89308))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+89596))
 		v0 = t0
 		if v0 == 0 {
 			goto l0
@@ -100637,14 +100637,14 @@ func (m *Module) Xflush() float64 {
 	}
 l0:
 	{
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+89324))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+89612))
 		v0 = t2
 		if v0 == 0 {
 			goto l1
 		}
 	l4:
 		{
-			store32(mem, uint64(uint32(i32(0)))+89324, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+89612, uint32(i32(0)))
 		l3:
 			{
 				t3 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -100664,7 +100664,7 @@ l0:
 					goto l3
 				}
 			}
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+89324))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+89612))
 			v0 = t5
 			if v0 != 0 {
 				goto l4
@@ -100673,9 +100673,9 @@ l0:
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+89320))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+89608))
 		if t6 == 0 {
-			t8 := int32(load32(mem, uint64(uint32(i32(0)))+89316))
+			t8 := int32(load32(mem, uint64(uint32(i32(0)))+89604))
 			v0 = t8
 			if v0 != 0 {
 				t9 := math.Float64frombits(load64(mem, uint64(uint32(v0))+24))
@@ -100694,7 +100694,7 @@ func (m *Module) Xturn() float64 {
 	var v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+89316))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+89604))
 		v0 = t0
 		if v0 == 0 {
 			goto l0
@@ -100716,7 +100716,7 @@ func (m *Module) Xturn() float64 {
 	}
 l0:
 	{
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+89312))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+89600))
 		v0 = t4
 		if v0 == 0 {
 			goto l1
@@ -100727,7 +100727,7 @@ l0:
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+89308))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+89596))
 		v0 = t6
 		if v0 == 0 {
 			goto l2
@@ -100738,14 +100738,14 @@ l1:
 	}
 l2:
 	{
-		t8 := int32(load32(mem, uint64(uint32(i32(0)))+89324))
+		t8 := int32(load32(mem, uint64(uint32(i32(0)))+89612))
 		v0 = t8
 		if v0 == 0 {
 			goto l3
 		}
 	l6:
 		{
-			store32(mem, uint64(uint32(i32(0)))+89324, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+89612, uint32(i32(0)))
 		l5:
 			{
 				t9 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -100765,7 +100765,7 @@ l2:
 					goto l5
 				}
 			}
-			t11 := int32(load32(mem, uint64(uint32(i32(0)))+89324))
+			t11 := int32(load32(mem, uint64(uint32(i32(0)))+89612))
 			v0 = t11
 			if v0 != 0 {
 				goto l6
@@ -100774,9 +100774,9 @@ l2:
 	}
 l3:
 	{
-		t12 := int32(load32(mem, uint64(uint32(i32(0)))+89320))
+		t12 := int32(load32(mem, uint64(uint32(i32(0)))+89608))
 		if t12 == 0 {
-			t14 := int32(load32(mem, uint64(uint32(i32(0)))+89316))
+			t14 := int32(load32(mem, uint64(uint32(i32(0)))+89604))
 			v0 = t14
 			if v0 != 0 {
 				t15 := math.Float64frombits(load64(mem, uint64(uint32(v0))+24))
@@ -100809,7 +100809,7 @@ func (m *Module) _rlk_socket_send(v0, v1, v2 int32) int32 {
 			goto l0
 		}
 		t1 := m._host_fault(v0, i32(0), i32(0))
-		t2 := m.___tls_base + i32(91096)
+		t2 := m.___tls_base + i32(91384)
 		v2 = t1
 		p3 := i32(64)
 		if v2 != 0 {
@@ -100865,7 +100865,7 @@ l5:
 		t8 := int32(load32(mem, uint64(uint32(v0))+136))
 		t9 := m._host_fault(t8, v0+i32(8), i32(128))
 		mem = m.memory
-		t10 := m.___tls_base + i32(91096)
+		t10 := m.___tls_base + i32(91384)
 		v0 = t9
 		p11 := i32(64)
 		if v0 != 0 {
@@ -100891,13 +100891,13 @@ func (m *Module) _redisNetRead(v0, v1, v2 int32) int32 {
 			goto l0
 		case 6:
 			store32(mem, uint64(uint32(v0))+4, uint32(i32(3)))
-			t2 := int64(load64(mem, uint64(uint32(i32(0)))+40875))
+			t2 := int64(load64(mem, uint64(uint32(i32(0)))+41025))
 			store64(mem, uint64(uint32(v0))+8, uint64(t2))
-			t3 := int64(load64(mem, uint64(uint32(i32(0)))+40883))
+			t3 := int64(load64(mem, uint64(uint32(i32(0)))+41033))
 			store64(mem, uint32(v0+i32(16)), uint64(t3))
-			t4 := int64(load64(mem, uint64(uint32(i32(0)))+40891))
+			t4 := int64(load64(mem, uint64(uint32(i32(0)))+41041))
 			store64(mem, uint32(v0+i32(24)), uint64(t4))
-			t5 := int64(load64(mem, uint64(uint32(i32(0)))+40896))
+			t5 := int64(load64(mem, uint64(uint32(i32(0)))+41046))
 			store64(mem, uint32(v0+i32(29)), uint64(t5))
 			goto l3
 		default:
@@ -100909,7 +100909,7 @@ func (m *Module) _redisNetRead(v0, v1, v2 int32) int32 {
 			t6 := int32(load32(mem, uint64(uint32(v0))+136))
 			t7 := m._host_fault(t6, v0+i32(8), i32(128))
 			mem = m.memory
-			t8 := m.___tls_base + i32(91096)
+			t8 := m.___tls_base + i32(91384)
 			v0 = t7
 			p9 := i32(64)
 			if v0 != 0 {
@@ -100958,7 +100958,7 @@ func (m *Module) _redisCheckSocketError(v0 int32) int32 {
 		t2 := int32(load32(mem, uint64(uint32(v0))+136))
 		t3 := m._host_fault(t2, v0+i32(8), i32(128))
 		mem = m.memory
-		t4 := m.___tls_base + i32(91096)
+		t4 := m.___tls_base + i32(91384)
 		v0 = t3
 		p5 := i32(64)
 		if v0 != 0 {
@@ -101015,12 +101015,12 @@ func _redisSetTcpNoDelay(v0 int32) int32 {
 }
 func (m *Module) XoptionName(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(74924)
+	v1 = i32(75118)
 	{
 		if uint32(v0) > uint32(i32(39)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<4+i32(84624))))
+		t0 := int32(load32(m.memory, uint32(v0<<4+i32(84912))))
 		v1 = t0
 	}
 l0:
@@ -101034,29 +101034,29 @@ func (m *Module) XoptionOfLock(v0 int32) int32 {
 	return p0
 }
 func (m *Module) Xbegin() {
-	memory_zero(m.memory, uint32(i32(90352)), uint32(i32(240)))
-	m._redlock_options_init_sized(i32(90352), i32(136))
-	m._redlock_lock_options_init_sized(i32(90496), i32(80))
-	store64(m.memory, uint64(uint32(i32(0)))+90576, uint64(i64(-1)))
+	memory_zero(m.memory, uint32(i32(90640)), uint32(i32(240)))
+	m._redlock_options_init_sized(i32(90640), i32(136))
+	m._redlock_lock_options_init_sized(i32(90784), i32(80))
+	store64(m.memory, uint64(uint32(i32(0)))+90864, uint64(i64(-1)))
 }
 func (m *Module) Xexpected(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(46041)
+	v1 = i32(46254)
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint32(v0<<4+i32(84628))))
+		t0 := int32(load32(mem, uint32(v0<<4+i32(84916))))
 		switch t0 {
 		case 1:
-			return i32(63735)
+			return i32(63929)
 		case 4:
-			t1 := int32(load32(mem, uint64(uint32(i32(82784)+v0*i32(60)))+56))
+			t1 := int32(load32(mem, uint64(uint32(i32(83072)+v0*i32(60)))+56))
 			return t1
 		case 2:
-			return i32(44129)
+			return i32(44320)
 		case 5:
-			return i32(40571)
+			return i32(40721)
 		default:
-			v1 = i32(43118)
+			v1 = i32(43268)
 			fallthrough
 		case 0:
 			return v1
@@ -101072,7 +101072,7 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 				goto l0
 			}
 			v3 = i32(0)
-			t0 := m._rlk_option_parse(v0, i32(90352), v1, i32(0), i32(189))
+			t0 := m._rlk_option_parse(v0, i32(90640), v1, i32(0), i32(189))
 			mem = m.memory
 			if t0 == 0 {
 				goto l1
@@ -101082,23 +101082,23 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 		if int32(i64_shr_u(i64(0x40000031f), int64(uint32(v0))))&i32(1) != 0 {
 			goto l2
 		}
-		v3 = i32(46041)
+		v3 = i32(46254)
 		{
-			t1 := int32(load32(mem, uint32(v0<<4+i32(84628))))
+			t1 := int32(load32(mem, uint32(v0<<4+i32(84916))))
 			switch t1 {
 			case 0:
 				goto l1
 			case 1:
-				return i32(63735)
+				return i32(63929)
 			case 4:
-				t2 := int32(load32(mem, uint64(uint32(i32(82784)+v0*i32(60)))+56))
+				t2 := int32(load32(mem, uint64(uint32(i32(83072)+v0*i32(60)))+56))
 				return t2
 			case 2:
-				return i32(44129)
+				return i32(44320)
 			case 5:
-				return i32(40571)
+				return i32(40721)
 			default:
-				return i32(43118)
+				return i32(43268)
 			}
 		}
 	l2:
@@ -101106,10 +101106,10 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 			if v0 != i32(34) {
 				goto l8
 			}
-			store32(mem, uint64(uint32(i32(0)))+90528, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+90816, uint32(v2))
 			goto l9
 		l8:
-			v3 = i32(39095)
+			v3 = i32(39245)
 			t3 := m._strlen(v1)
 			mem = m.memory
 			if t3 != v2 {
@@ -101117,8 +101117,8 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 			}
 		}
 	l9:
-		t4 := int32(load32(mem, uint32(v0<<4+i32(84632))))
-		store32(mem, uint32(t4+i32(90352)), uint32(v1))
+		t4 := int32(load32(mem, uint32(v0<<4+i32(84920))))
+		store32(mem, uint32(t4+i32(90640)), uint32(v1))
 		v3 = i32(0)
 	}
 l1:
@@ -101158,23 +101158,23 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 		if int32(i64_shr_u(i64(0x60e00000c0), v3))&i32(1) != 0 {
 			goto l0
 		}
-		v6 = i32(46041)
+		v6 = i32(46254)
 		{
-			t6 := int32(load32(mem, uint32(v0<<4+i32(84628))))
+			t6 := int32(load32(mem, uint32(v0<<4+i32(84916))))
 			switch t6 {
 			case 0:
 				goto l1
 			case 1:
-				return i32(63735)
+				return i32(63929)
 			case 4:
-				t7 := int32(load32(mem, uint64(uint32(i32(82784)+v0*i32(60)))+56))
+				t7 := int32(load32(mem, uint64(uint32(i32(83072)+v0*i32(60)))+56))
 				return t7
 			case 2:
-				return i32(44129)
+				return i32(44320)
 			case 5:
-				return i32(40571)
+				return i32(40721)
 			default:
-				return i32(43118)
+				return i32(43268)
 			}
 		}
 	l0:
@@ -101183,7 +101183,7 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 		}
 		v6 = i32(0)
 		{
-			t8 := int32(load32(mem, uint32(v0<<4+i32(84632))))
+			t8 := int32(load32(mem, uint32(v0<<4+i32(84920))))
 			v7 = t8
 			switch v7 + i32(-208) {
 			case 0, 16:
@@ -101207,33 +101207,33 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 			goto l10
 		}
 	l9:
-		v6 = i32(39614)
+		v6 = i32(39764)
 		if v4 < v1 {
 			goto l1
 		}
-		v6 = i32(46041)
+		v6 = i32(46254)
 		{
-			t9 := int32(load32(mem, uint32(v0<<4+i32(84628))))
+			t9 := int32(load32(mem, uint32(v0<<4+i32(84916))))
 			switch t9 {
 			case 0:
 				goto l1
 			case 1:
-				return i32(63735)
+				return i32(63929)
 			case 4:
-				t10 := int32(load32(mem, uint64(uint32(i32(82784)+v0*i32(60)))+56))
+				t10 := int32(load32(mem, uint64(uint32(i32(83072)+v0*i32(60)))+56))
 				return t10
 			case 2:
-				return i32(44129)
+				return i32(44320)
 			case 5:
-				return i32(40571)
+				return i32(40721)
 			default:
-				return i32(43118)
+				return i32(43268)
 			}
 		}
 	l10:
-		t11 := int32(load32(mem, uint32(v0<<4+i32(84632))))
-		t12 := int32(load32(mem, uint32(v0<<4+i32(84636))))
-		memory_copy(mem, uint32(t11+i32(90352)), uint32(v2+i32(8)), uint32(t12))
+		t11 := int32(load32(mem, uint32(v0<<4+i32(84920))))
+		t12 := int32(load32(mem, uint32(v0<<4+i32(84924))))
+		memory_copy(mem, uint32(t11+i32(90640)), uint32(v2+i32(8)), uint32(t12))
 		v6 = i32(0)
 	}
 l1:
@@ -101241,25 +101241,25 @@ l1:
 }
 func (m *Module) XsetFlag(v0, v1 int32) int32 {
 	var v2, v3 int32
-	v2 = i32(46041)
+	v2 = i32(46254)
 	mem := m.memory
 	{
 		v3 = v0 << 4
-		t0 := int32(load32(mem, uint32(v3+i32(84628))))
+		t0 := int32(load32(mem, uint32(v3+i32(84916))))
 		switch t0 {
 		case 1:
-			return i32(63735)
+			return i32(63929)
 		case 4:
-			t1 := int32(load32(mem, uint64(uint32(i32(82784)+v0*i32(60)))+56))
+			t1 := int32(load32(mem, uint64(uint32(i32(83072)+v0*i32(60)))+56))
 			return t1
 		case 5:
-			return i32(40571)
+			return i32(40721)
 		default:
-			return i32(43118)
+			return i32(43268)
 		case 2:
 			v2 = i32(0)
-			t2 := int32(load32(mem, uint32(v3+i32(84632))))
-			t3 := t2 + i32(90352)
+			t2 := int32(load32(mem, uint32(v3+i32(84920))))
+			t3 := t2 + i32(90640)
 			var p4 int32
 			if v1 != i32(0) {
 				p4 = 1
@@ -101273,24 +101273,24 @@ func (m *Module) XsetFlag(v0, v1 int32) int32 {
 }
 func (m *Module) XsetFunction(v0 int32) int32 {
 	var v1, v2 int32
-	v1 = i32(46041)
+	v1 = i32(46254)
 	mem := m.memory
 	{
 		v2 = v0 << 4
-		t0 := int32(load32(mem, uint32(v2+i32(84628))))
+		t0 := int32(load32(mem, uint32(v2+i32(84916))))
 		switch t0 {
 		case 1:
-			return i32(63735)
+			return i32(63929)
 		case 4:
-			t1 := int32(load32(mem, uint64(uint32(i32(82784)+v0*i32(60)))+56))
+			t1 := int32(load32(mem, uint64(uint32(i32(83072)+v0*i32(60)))+56))
 			return t1
 		case 2:
-			return i32(44129)
+			return i32(44320)
 		default:
-			return i32(43118)
+			return i32(43268)
 		case 5:
-			t2 := int32(load32(mem, uint32(v2+i32(84632))))
-			mem[uint32(t2+i32(90352))] = byte(i32(1))
+			t2 := int32(load32(mem, uint32(v2+i32(84920))))
+			mem[uint32(t2+i32(90640))] = byte(i32(1))
 			v1 = i32(0)
 			fallthrough
 		case 0:
@@ -101309,7 +101309,7 @@ func (m *Module) XmessageOption(v0 int32) int32 {
 		if v2 != i32(24) {
 			goto l0
 		}
-		t2 := m._rlk_reason_about(v0, i32(31989))
+		t2 := m._rlk_reason_about(v0, i32(32091))
 		p3 := i32(-1)
 		if t2 != 0 {
 			p3 = i32(24)
@@ -101336,7 +101336,7 @@ func (m *Module) XmessageReason(v0 int32) int32 {
 			goto l1
 		}
 	l0:
-		t3 := m._rlk_reason_about(v0, i32(31989))
+		t3 := m._rlk_reason_about(v0, i32(32091))
 		v0 = t3
 	}
 l1:
@@ -101475,7 +101475,7 @@ func (m *Module) Xresolved(v0, v1, v2 int32) {
 				goto l2
 			}
 			store32(mem, uint32(v3), uint32(v1))
-			_ = m._snprintf(v0+i32(1036), i32(128), i32(36275), v3)
+			_ = m._snprintf(v0+i32(1036), i32(128), i32(36377), v3)
 			mem = m.memory
 			t5 := v0 + i32(1164)
 			var p6 int32
@@ -101521,7 +101521,7 @@ func (m *Module) _clock_gettime(v0, v1 int32) int32 {
 	var v3 int64
 	{
 		{
-			if v0 != i32(85268) {
+			if v0 != i32(85556) {
 				goto l0
 			}
 			t0 := m._host_wall()
@@ -101584,7 +101584,7 @@ func (m *Module) _rlk_environment_forget() {
 	m._free(v0)
 }
 func (m *Module) _rlk_process_note(v0 int32) {
-	store32(m.memory, uint32(v0), uint32(i32(85264)))
+	store32(m.memory, uint32(v0), uint32(i32(85552)))
 	t0 := m._host_process()
 	store32(m.memory, uint64(uint32(v0))+4, uint32(t0))
 }
@@ -101616,7 +101616,7 @@ func (m *Module) ___assert_fail(v0, v1, v2, v3 int32) {
 	store32(mem, uint64(uint32(v4))+4, uint32(v1))
 	store32(mem, uint64(uint32(v4))+8, uint32(v2))
 	store32(mem, uint64(uint32(v4))+12, uint32(v3))
-	_ = m._snprintf(v4+i32(16), i32(256), i32(71121), v4)
+	_ = m._snprintf(v4+i32(16), i32(256), i32(71315), v4)
 	m._host_fail(v4 + i32(16))
 	panic("unreachable")
 }
@@ -101714,7 +101714,7 @@ func (m *Module) _rlk_tls_end(v0 int32) {
 		}
 	l1:
 		store32(m.memory, uint32(v1), uint32(v1+i32(16)))
-		_ = m._snprintf(v0+i32(158), i32(65), i32(36275), v1)
+		_ = m._snprintf(v0+i32(158), i32(65), i32(36377), v1)
 		t8 := m._strlen(v1 + i32(16))
 		v3 = v1 + i32(16) + t8
 		t9 := int32(m.memory[uint64(uint32(v3))+1])
@@ -101757,27 +101757,27 @@ func (m *Module) _rlk_tls_waits(v0 int32) int32 {
 func (m *Module) _rlk_waiter_add(v0 int32) {
 	var v1 int32
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+90592))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+90880))
 	store32(mem, uint64(uint32(v0))+16, uint32(t0))
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+90596))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+90884))
 		v1 = t1
 		if v1 != 0 {
 			goto l0
 		}
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+89588))
 		t3 := m._rlk_clock_us()
 		mem = m.memory
-		m._rlk_timer_set(t2+i32(376), i32(88112), t3+i64(1000000))
+		m._rlk_timer_set(t2+i32(376), i32(88400), t3+i64(1000000))
 		mem = m.memory
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+90596))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+90884))
 		v1 = t4
 	}
 l0:
 	store32(mem, uint32(v0), uint32(v1))
-	store32(mem, uint64(uint32(v0))+4, uint32(i32(90596)))
+	store32(mem, uint64(uint32(v0))+4, uint32(i32(90884)))
 	{
-		t5 := int32(load32(mem, uint64(uint32(i32(0)))+90596))
+		t5 := int32(load32(mem, uint64(uint32(i32(0)))+90884))
 		v1 = t5
 		if v1 == 0 {
 			goto l1
@@ -101785,7 +101785,7 @@ l0:
 		store32(mem, uint64(uint32(v1))+4, uint32(v0))
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+90596, uint32(v0))
+	store32(mem, uint64(uint32(i32(0)))+90884, uint32(v0))
 }
 func (m *Module) _rlk_waiter_remove(v0 int32) {
 	var v1 int32
@@ -101809,12 +101809,12 @@ func (m *Module) _rlk_waiter_remove(v0 int32) {
 		}
 	l1:
 		store32(mem, uint64(uint32(v0))+4, uint32(i32(0)))
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+90596))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+90884))
 		if t4 != 0 {
 			return
 		}
-		t5 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
-		m._rlk_timer_stop(t5+i32(376), i32(88112))
+		t5 := int32(load32(mem, uint64(uint32(i32(0)))+89588))
+		m._rlk_timer_stop(t5+i32(376), i32(88400))
 	}
 }
 func (m *Module) fn1135(v0 int32, v1 int64) {
@@ -101823,18 +101823,18 @@ func (m *Module) fn1135(v0 int32, v1 int64) {
 	v2 = t0 - i32(112)
 	m.___stack_pointer = v2
 	mem := m.memory
-	t1 := int32(load32(mem, uint64(uint32(i32(0)))+90592))
-	store32(mem, uint64(uint32(i32(0)))+90592, uint32(t1+i32(1)))
-	t2 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
+	t1 := int32(load32(mem, uint64(uint32(i32(0)))+90880))
+	store32(mem, uint64(uint32(i32(0)))+90880, uint32(t1+i32(1)))
+	t2 := int32(load32(mem, uint64(uint32(i32(0)))+89588))
 	m._rlk_timer_set(t2+i32(376), v0, v1+i64(1000000))
 	mem = m.memory
 	{
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+90596))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+90884))
 		v0 = t3
 		if v0 == 0 {
 			goto l0
 		}
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+90592))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+90880))
 		v3 = t4
 		v4 = i32(0)
 		{
@@ -101850,7 +101850,7 @@ func (m *Module) fn1135(v0 int32, v1 int64) {
 					t7 := m._rlk_lock_why(t6, v2)
 					mem = m.memory
 					v6 = t7
-					t8 := int32(load32(mem, uint64(uint32(i32(0)))+90592))
+					t8 := int32(load32(mem, uint64(uint32(i32(0)))+90880))
 					v3 = t8
 					if v6 == i32(-1) {
 						goto l1
@@ -101914,7 +101914,7 @@ func (m *Module) fn1135(v0 int32, v1 int64) {
 			if v5 == 0 {
 				goto l0
 			}
-			t14 := int32(load32(mem, uint64(uint32(i32(0)))+90592))
+			t14 := int32(load32(mem, uint64(uint32(i32(0)))+90880))
 			t15 := int32(load32(mem, uint64(uint32(v5))+16))
 			v0 = t14 - t15
 			if uint32(v0) < uint32(i32(2)) {
@@ -101994,74 +101994,74 @@ func (m *Module) _dlmalloc(v0 int32) int32 {
 	m.___stack_pointer = v1
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+90624))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+90912))
 		if t1 != 0 {
 			goto l0
 		}
 		t2 := m._sbrk(i32(0))
 		mem = m.memory
-		v2 = t2 - i32(353328)
+		v2 = t2 - i32(353616)
 		if uint32(v2) < uint32(i32(89)) {
 			goto l0
 		}
 		v3 = i32(0)
 		{
-			t3 := int32(load32(mem, uint64(uint32(i32(0)))+91072))
+			t3 := int32(load32(mem, uint64(uint32(i32(0)))+91360))
 			v4 = t3
 			if v4 != 0 {
 				goto l1
 			}
-			store64(mem, uint64(uint32(i32(0)))+91084, uint64(i64(-1)))
-			store64(mem, uint64(uint32(i32(0)))+91076, uint64(i64(0x1000000010000)))
+			store64(mem, uint64(uint32(i32(0)))+91372, uint64(i64(-1)))
+			store64(mem, uint64(uint32(i32(0)))+91364, uint64(i64(0x1000000010000)))
 			v4 = (v1+i32(8))&i32(-16) ^ i32(0x55555558)
-			store32(mem, uint64(uint32(i32(0)))+91072, uint32(v4))
-			store32(mem, uint64(uint32(i32(0)))+91092, uint32(i32(0)))
-			store32(mem, uint64(uint32(i32(0)))+91044, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+91360, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+91380, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+91332, uint32(i32(0)))
 		}
 	l1:
-		store32(mem, uint64(uint32(i32(0)))+91052, uint32(v2))
-		store32(mem, uint64(uint32(i32(0)))+91048, uint32(i32(353328)))
-		store32(mem, uint64(uint32(i32(0)))+90616, uint32(i32(353328)))
-		store32(mem, uint64(uint32(i32(0)))+90636, uint32(v4))
-		store32(mem, uint64(uint32(i32(0)))+90632, uint32(i32(-1)))
+		store32(mem, uint64(uint32(i32(0)))+91340, uint32(v2))
+		store32(mem, uint64(uint32(i32(0)))+91336, uint32(i32(353616)))
+		store32(mem, uint64(uint32(i32(0)))+90904, uint32(i32(353616)))
+		store32(mem, uint64(uint32(i32(0)))+90924, uint32(v4))
+		store32(mem, uint64(uint32(i32(0)))+90920, uint32(i32(-1)))
 	l2:
 		{
-			t4 := v3 + i32(90660)
-			v4 = v3 + i32(90648)
+			t4 := v3 + i32(90948)
+			v4 = v3 + i32(90936)
 			store32(mem, uint32(t4), uint32(v4))
 			t5 := v4
-			v5 = v3 + i32(90640)
+			v5 = v3 + i32(90928)
 			store32(mem, uint32(t5), uint32(v5))
-			store32(mem, uint32(v3+i32(90652)), uint32(v5))
-			t6 := v3 + i32(90668)
-			v5 = v3 + i32(90656)
+			store32(mem, uint32(v3+i32(90940)), uint32(v5))
+			t6 := v3 + i32(90956)
+			v5 = v3 + i32(90944)
 			store32(mem, uint32(t6), uint32(v5))
 			store32(mem, uint32(v5), uint32(v4))
-			t7 := v3 + i32(90676)
-			v4 = v3 + i32(90664)
+			t7 := v3 + i32(90964)
+			v4 = v3 + i32(90952)
 			store32(mem, uint32(t7), uint32(v4))
 			store32(mem, uint32(v4), uint32(v5))
-			store32(mem, uint32(v3+i32(90672)), uint32(v4))
+			store32(mem, uint32(v3+i32(90960)), uint32(v4))
 			v3 = v3 + i32(32)
 			if v3 != i32(256) {
 				goto l2
 			}
 		}
 		p8 := i32(0)
-		if (i32(353328)+i32(8))&i32(15) != 0 {
-			p8 = (i32(-8) - i32(353328)) & i32(15)
+		if (i32(353616)+i32(8))&i32(15) != 0 {
+			p8 = (i32(-8) - i32(353616)) & i32(15)
 		}
 		v3 = p8
-		v4 = i32(353328) + v3
+		v4 = i32(353616) + v3
 		t9 := v4 + i32(4)
 		v5 = v2 + i32(-56)
 		v3 = v5 - v3
 		store32(mem, uint32(t9), uint32(v3|i32(1)))
-		t10 := int32(load32(mem, uint64(uint32(i32(0)))+91088))
-		store32(mem, uint64(uint32(i32(0)))+90628, uint32(t10))
-		store32(mem, uint64(uint32(i32(0)))+90612, uint32(v3))
-		store32(mem, uint64(uint32(i32(0)))+90624, uint32(v4))
-		store32(mem, uint64(uint32(i32(353328)+v5))+4, uint32(i32(56)))
+		t10 := int32(load32(mem, uint64(uint32(i32(0)))+91376))
+		store32(mem, uint64(uint32(i32(0)))+90916, uint32(t10))
+		store32(mem, uint64(uint32(i32(0)))+90900, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+90912, uint32(v4))
+		store32(mem, uint64(uint32(i32(353616)+v5))+4, uint32(i32(56)))
 	}
 l0:
 	{
@@ -102074,7 +102074,7 @@ l0:
 					}
 					v3 = v0 + i32(19)
 					v2 = v3 & i32(-16)
-					t58 := int32(load32(mem, uint64(uint32(i32(0)))+90604))
+					t58 := int32(load32(mem, uint64(uint32(i32(0)))+90892))
 					v7 = t58
 					if v7 == 0 {
 						goto l8
@@ -102104,7 +102104,7 @@ l0:
 					v4 = i32(0) - v2
 					{
 						{
-							t62 := int32(load32(mem, uint32(v11<<2+i32(90904))))
+							t62 := int32(load32(mem, uint32(v11<<2+i32(91192))))
 							v5 = t62
 							if v5 != 0 {
 								goto l24
@@ -102188,7 +102188,7 @@ l0:
 						t76 := t75 | v5
 						v3 = i32_shr_u(v3, v5)
 						v5 = int32(uint32(v3)>>1) & i32(1)
-						t77 := int32(load32(mem, uint32((t76|v5+i32_shr_u(v3, v5))<<2+i32(90904))))
+						t77 := int32(load32(mem, uint32((t76|v5+i32_shr_u(v3, v5))<<2+i32(91192))))
 						v3 = t77
 					}
 				l29:
@@ -102233,7 +102233,7 @@ l0:
 					if v8 == 0 {
 						goto l8
 					}
-					t84 := int32(load32(mem, uint64(uint32(i32(0)))+90608))
+					t84 := int32(load32(mem, uint64(uint32(i32(0)))+90896))
 					if uint32(v4) >= uint32(t84-v2) {
 						goto l8
 					}
@@ -102278,7 +102278,7 @@ l0:
 							store32(mem, uint32(v6), uint32(i32(0)))
 							goto l34
 						}
-						t87 := int32(load32(mem, uint64(uint32(i32(0)))+90616))
+						t87 := int32(load32(mem, uint64(uint32(i32(0)))+90904))
 						t88 := int32(load32(mem, uint64(uint32(v8))+8))
 						v3 = t88
 						var p89 int32
@@ -102292,7 +102292,7 @@ l0:
 					}
 				}
 				{
-					t11 := int32(load32(mem, uint64(uint32(i32(0)))+90600))
+					t11 := int32(load32(mem, uint64(uint32(i32(0)))+90888))
 					v6 = t11
 					t13 := v6
 					p12 := (v0 + i32(19)) & i32(-16)
@@ -102303,7 +102303,7 @@ l0:
 					v4 = int32(uint32(v2) >> 3)
 					v3 = i32_shr_u(t13, v4)
 					if v3&i32(3) == 0 {
-						t19 := int32(load32(mem, uint64(uint32(i32(0)))+90608))
+						t19 := int32(load32(mem, uint64(uint32(i32(0)))+90896))
 						t20 := v2
 						v7 = t19
 						if uint32(t20) <= uint32(v7) {
@@ -102311,7 +102311,7 @@ l0:
 						}
 						{
 							if v3 == 0 {
-								t34 := int32(load32(mem, uint64(uint32(i32(0)))+90604))
+								t34 := int32(load32(mem, uint64(uint32(i32(0)))+90892))
 								v9 = t34
 								if v9 == 0 {
 									goto l8
@@ -102330,7 +102330,7 @@ l0:
 								t38 := t37 | v4
 								v3 = i32_shr_u(v3, v4)
 								v4 = int32(uint32(v3)>>1) & i32(1)
-								t39 := int32(load32(mem, uint32((t38|v4+i32_shr_u(v3, v4))<<2+i32(90904))))
+								t39 := int32(load32(mem, uint32((t38|v4+i32_shr_u(v3, v4))<<2+i32(91192))))
 								v0 = t39
 								t40 := int32(load32(mem, uint64(uint32(v0))+4))
 								v4 = t40&i32(-8) - v2
@@ -102387,7 +102387,7 @@ l0:
 													store32(mem, uint32(v11), uint32(i32(0)))
 													goto l19
 												}
-												t51 := int32(load32(mem, uint64(uint32(i32(0)))+90616))
+												t51 := int32(load32(mem, uint64(uint32(i32(0)))+90904))
 												t52 := int32(load32(mem, uint64(uint32(v0))+8))
 												v3 = t52
 												var p53 int32
@@ -102445,17 +102445,17 @@ l0:
 								v4 = int32(uint32(v3)>>1) & i32(1)
 								v5 = t25 | v4 + i32_shr_u(v3, v4)
 								v0 = v5 << 3
-								t26 := int32(load32(mem, uint32(v0+i32(90648))))
+								t26 := int32(load32(mem, uint32(v0+i32(90936))))
 								v4 = t26
 								t27 := int32(load32(mem, uint64(uint32(v4))+8))
 								v3 = t27
 								t28 := v3
-								v0 = v0 + i32(90640)
+								v0 = v0 + i32(90928)
 								if t28 != v0 {
 									goto l10
 								}
 								v6 = v6 & i32_rotl(i32(-2), v5)
-								store32(mem, uint64(uint32(i32(0)))+90600, uint32(v6))
+								store32(mem, uint64(uint32(i32(0)))+90888, uint32(v6))
 								goto l11
 							}
 						l10:
@@ -102476,8 +102476,8 @@ l0:
 									goto l12
 								}
 								v8 = int32(uint32(v7) >> 3)
-								v2 = v8<<3 + i32(90640)
-								t31 := int32(load32(mem, uint64(uint32(i32(0)))+90620))
+								v2 = v8<<3 + i32(90928)
+								t31 := int32(load32(mem, uint64(uint32(i32(0)))+90908))
 								v4 = t31
 								{
 									{
@@ -102486,7 +102486,7 @@ l0:
 										if t32&v8 != 0 {
 											goto l13
 										}
-										store32(mem, uint64(uint32(i32(0)))+90600, uint32(v6|v8))
+										store32(mem, uint64(uint32(i32(0)))+90888, uint32(v6|v8))
 										v8 = v2
 										goto l14
 									}
@@ -102501,25 +102501,25 @@ l0:
 								store32(mem, uint64(uint32(v4))+8, uint32(v8))
 							}
 						l12:
-							store32(mem, uint64(uint32(i32(0)))+90620, uint32(v0))
-							store32(mem, uint64(uint32(i32(0)))+90608, uint32(v5))
+							store32(mem, uint64(uint32(i32(0)))+90908, uint32(v0))
+							store32(mem, uint64(uint32(i32(0)))+90896, uint32(v5))
 							goto l7
 						}
 					}
 					v5 = v3&i32(1) | v4 ^ i32(1)
 					v0 = v5 << 3
-					t14 := int32(load32(mem, uint32(v0+i32(90648))))
+					t14 := int32(load32(mem, uint32(v0+i32(90936))))
 					v4 = t14
 					v3 = v4 + i32(8)
 					{
 						t15 := int32(load32(mem, uint64(uint32(v4))+8))
 						v2 = t15
 						t16 := v2
-						v0 = v0 + i32(90640)
+						v0 = v0 + i32(90928)
 						if t16 != v0 {
 							goto l5
 						}
-						store32(mem, uint64(uint32(i32(0)))+90600, uint32(v6&i32_rotl(i32(-2), v5)))
+						store32(mem, uint64(uint32(i32(0)))+90888, uint32(v6&i32_rotl(i32(-2), v5)))
 						goto l6
 					}
 				l5:
@@ -102536,27 +102536,27 @@ l0:
 				}
 			l8:
 				{
-					t94 := int32(load32(mem, uint64(uint32(i32(0)))+90608))
+					t94 := int32(load32(mem, uint64(uint32(i32(0)))+90896))
 					v3 = t94
 					if uint32(v3) < uint32(v2) {
-						t97 := int32(load32(mem, uint64(uint32(i32(0)))+90612))
+						t97 := int32(load32(mem, uint64(uint32(i32(0)))+90900))
 						v0 = t97
 						if uint32(v0) <= uint32(v2) {
 							{
-								t100 := int32(load32(mem, uint64(uint32(i32(0)))+91072))
+								t100 := int32(load32(mem, uint64(uint32(i32(0)))+91360))
 								if t100 == 0 {
 									goto l42
 								}
-								t101 := int32(load32(mem, uint64(uint32(i32(0)))+91080))
+								t101 := int32(load32(mem, uint64(uint32(i32(0)))+91368))
 								v4 = t101
 								goto l43
 							}
 						l42:
-							store64(mem, uint64(uint32(i32(0)))+91084, uint64(i64(-1)))
-							store64(mem, uint64(uint32(i32(0)))+91076, uint64(i64(0x1000000010000)))
-							store32(mem, uint64(uint32(i32(0)))+91072, uint32((v1+i32(12))&i32(-16)^i32(0x55555558)))
-							store32(mem, uint64(uint32(i32(0)))+91092, uint32(i32(0)))
-							store32(mem, uint64(uint32(i32(0)))+91044, uint32(i32(0)))
+							store64(mem, uint64(uint32(i32(0)))+91372, uint64(i64(-1)))
+							store64(mem, uint64(uint32(i32(0)))+91364, uint64(i64(0x1000000010000)))
+							store32(mem, uint64(uint32(i32(0)))+91360, uint32((v1+i32(12))&i32(-16)^i32(0x55555558)))
+							store32(mem, uint64(uint32(i32(0)))+91380, uint32(i32(0)))
+							store32(mem, uint64(uint32(i32(0)))+91332, uint32(i32(0)))
 							v4 = i32(65536)
 						l43:
 							v3 = i32(0)
@@ -102569,13 +102569,13 @@ l0:
 								v8 = t103 & v11
 								if uint32(v8) > uint32(v2) {
 									{
-										t104 := int32(load32(mem, uint64(uint32(i32(0)))+91040))
+										t104 := int32(load32(mem, uint64(uint32(i32(0)))+91328))
 										v3 = t104
 										if v3 == 0 {
 											goto l45
 										}
 										{
-											t105 := int32(load32(mem, uint64(uint32(i32(0)))+91032))
+											t105 := int32(load32(mem, uint64(uint32(i32(0)))+91320))
 											v4 = t105
 											v5 = v4 + v8
 											if uint32(v5) <= uint32(v4) {
@@ -102587,23 +102587,23 @@ l0:
 										}
 									l46:
 										v3 = i32(0)
-										store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(48)))
+										store32(mem, uint64(uint32(i32(0)))+91384, uint32(i32(48)))
 										goto l7
 									}
 								l45:
-									t106 := int32(mem[uint64(uint32(i32(0)))+91044])
+									t106 := int32(mem[uint64(uint32(i32(0)))+91332])
 									if t106&i32(4) != 0 {
 										goto l47
 									}
 									{
 										{
 											{
-												t107 := int32(load32(mem, uint64(uint32(i32(0)))+90624))
+												t107 := int32(load32(mem, uint64(uint32(i32(0)))+90912))
 												v4 = t107
 												if v4 == 0 {
 													goto l48
 												}
-												v3 = i32(91048)
+												v3 = i32(91336)
 											l51:
 												{
 													{
@@ -102634,7 +102634,7 @@ l0:
 											}
 											v6 = v8
 											{
-												t112 := int32(load32(mem, uint64(uint32(i32(0)))+91076))
+												t112 := int32(load32(mem, uint64(uint32(i32(0)))+91364))
 												v3 = t112
 												v4 = v3 + i32(-1)
 												if v4&v0 == 0 {
@@ -102650,12 +102650,12 @@ l0:
 												goto l52
 											}
 											{
-												t113 := int32(load32(mem, uint64(uint32(i32(0)))+91040))
+												t113 := int32(load32(mem, uint64(uint32(i32(0)))+91328))
 												v3 = t113
 												if v3 == 0 {
 													goto l54
 												}
-												t114 := int32(load32(mem, uint64(uint32(i32(0)))+91032))
+												t114 := int32(load32(mem, uint64(uint32(i32(0)))+91320))
 												v4 = t114
 												v5 = v4 + v6
 												if uint32(v5) <= uint32(v4) {
@@ -102697,7 +102697,7 @@ l0:
 										goto l58
 									}
 									{
-										t119 := int32(load32(mem, uint64(uint32(i32(0)))+91080))
+										t119 := int32(load32(mem, uint64(uint32(i32(0)))+91368))
 										t120 := v7 - v6
 										v4 = t119
 										v4 = (t120 + v4) & (i32(0) - v4)
@@ -102723,23 +102723,23 @@ l0:
 									}
 									goto l52
 								}
-								store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(48)))
+								store32(mem, uint64(uint32(i32(0)))+91384, uint32(i32(48)))
 								goto l7
 							}
 						}
-						t98 := int32(load32(mem, uint64(uint32(i32(0)))+90624))
+						t98 := int32(load32(mem, uint64(uint32(i32(0)))+90912))
 						v3 = t98
 						v4 = v3 + v2
 						t99 := v4
 						v5 = v0 - v2
 						store32(mem, uint64(uint32(t99))+4, uint32(v5|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+90612, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+90624, uint32(v4))
+						store32(mem, uint64(uint32(i32(0)))+90900, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+90912, uint32(v4))
 						store32(mem, uint64(uint32(v3))+4, uint32(v2|i32(3)))
 						v3 = v3 + i32(8)
 						goto l7
 					}
-					t95 := int32(load32(mem, uint64(uint32(i32(0)))+90620))
+					t95 := int32(load32(mem, uint64(uint32(i32(0)))+90908))
 					v4 = t95
 					{
 						v5 = v3 - v2
@@ -102748,8 +102748,8 @@ l0:
 						}
 						v0 = v4 + v2
 						store32(mem, uint64(uint32(v0))+4, uint32(v5|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+90608, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+90620, uint32(v0))
+						store32(mem, uint64(uint32(i32(0)))+90896, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+90908, uint32(v0))
 						store32(mem, uint32(v4+v3), uint32(v5))
 						store32(mem, uint64(uint32(v4))+4, uint32(v2|i32(3)))
 						goto l40
@@ -102758,8 +102758,8 @@ l0:
 						v3 = v4 + v3
 						t96 := int32(load32(mem, uint64(uint32(v3))+4))
 						store32(mem, uint64(uint32(v3))+4, uint32(t96|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+90620, uint32(i32(0)))
-						store32(mem, uint64(uint32(i32(0)))+90608, uint32(i32(0)))
+						store32(mem, uint64(uint32(i32(0)))+90908, uint32(i32(0)))
+						store32(mem, uint64(uint32(i32(0)))+90896, uint32(i32(0)))
 					}
 				l40:
 					v3 = v4 + i32(8)
@@ -102770,8 +102770,8 @@ l0:
 					goto l56
 				}
 			l52:
-				t123 := int32(load32(mem, uint64(uint32(i32(0)))+91044))
-				store32(mem, uint64(uint32(i32(0)))+91044, uint32(t123|i32(4)))
+				t123 := int32(load32(mem, uint64(uint32(i32(0)))+91332))
+				store32(mem, uint64(uint32(i32(0)))+91332, uint32(t123|i32(4)))
 			}
 		l47:
 			if uint32(v8) > uint32(i32(0x7ffffffe)) {
@@ -102798,24 +102798,24 @@ l0:
 			}
 		}
 	l56:
-		t126 := int32(load32(mem, uint64(uint32(i32(0)))+91032))
+		t126 := int32(load32(mem, uint64(uint32(i32(0)))+91320))
 		v3 = t126 + v6
-		store32(mem, uint64(uint32(i32(0)))+91032, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+91320, uint32(v3))
 		{
-			t127 := int32(load32(mem, uint64(uint32(i32(0)))+91036))
+			t127 := int32(load32(mem, uint64(uint32(i32(0)))+91324))
 			if uint32(v3) <= uint32(t127) {
 				goto l62
 			}
-			store32(mem, uint64(uint32(i32(0)))+91036, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+91324, uint32(v3))
 		}
 	l62:
 		{
 			{
-				t128 := int32(load32(mem, uint64(uint32(i32(0)))+90624))
+				t128 := int32(load32(mem, uint64(uint32(i32(0)))+90912))
 				v4 = t128
 				if v4 == 0 {
 					{
-						t134 := int32(load32(mem, uint64(uint32(i32(0)))+90616))
+						t134 := int32(load32(mem, uint64(uint32(i32(0)))+90904))
 						v3 = t134
 						if v3 == 0 {
 							goto l67
@@ -102825,33 +102825,33 @@ l0:
 						}
 					}
 				l67:
-					store32(mem, uint64(uint32(i32(0)))+90616, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+90904, uint32(v0))
 				l68:
 					v3 = i32(0)
-					store32(mem, uint64(uint32(i32(0)))+91052, uint32(v6))
-					store32(mem, uint64(uint32(i32(0)))+91048, uint32(v0))
-					store32(mem, uint64(uint32(i32(0)))+90632, uint32(i32(-1)))
-					t135 := int32(load32(mem, uint64(uint32(i32(0)))+91072))
-					store32(mem, uint64(uint32(i32(0)))+90636, uint32(t135))
-					store32(mem, uint64(uint32(i32(0)))+91060, uint32(i32(0)))
+					store32(mem, uint64(uint32(i32(0)))+91340, uint32(v6))
+					store32(mem, uint64(uint32(i32(0)))+91336, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+90920, uint32(i32(-1)))
+					t135 := int32(load32(mem, uint64(uint32(i32(0)))+91360))
+					store32(mem, uint64(uint32(i32(0)))+90924, uint32(t135))
+					store32(mem, uint64(uint32(i32(0)))+91348, uint32(i32(0)))
 				l69:
 					{
-						t136 := v3 + i32(90660)
-						v4 = v3 + i32(90648)
+						t136 := v3 + i32(90948)
+						v4 = v3 + i32(90936)
 						store32(mem, uint32(t136), uint32(v4))
 						t137 := v4
-						v5 = v3 + i32(90640)
+						v5 = v3 + i32(90928)
 						store32(mem, uint32(t137), uint32(v5))
-						store32(mem, uint32(v3+i32(90652)), uint32(v5))
-						t138 := v3 + i32(90668)
-						v5 = v3 + i32(90656)
+						store32(mem, uint32(v3+i32(90940)), uint32(v5))
+						t138 := v3 + i32(90956)
+						v5 = v3 + i32(90944)
 						store32(mem, uint32(t138), uint32(v5))
 						store32(mem, uint32(v5), uint32(v4))
-						t139 := v3 + i32(90676)
-						v4 = v3 + i32(90664)
+						t139 := v3 + i32(90964)
+						v4 = v3 + i32(90952)
 						store32(mem, uint32(t139), uint32(v4))
 						store32(mem, uint32(v4), uint32(v5))
-						store32(mem, uint32(v3+i32(90672)), uint32(v4))
+						store32(mem, uint32(v3+i32(90960)), uint32(v4))
 						v3 = v3 + i32(32)
 						if v3 != i32(256) {
 							goto l69
@@ -102868,14 +102868,14 @@ l0:
 					v5 = v6 + i32(-56)
 					v3 = v5 - v3
 					store32(mem, uint64(uint32(t142))+4, uint32(v3|i32(1)))
-					t143 := int32(load32(mem, uint64(uint32(i32(0)))+91088))
-					store32(mem, uint64(uint32(i32(0)))+90628, uint32(t143))
-					store32(mem, uint64(uint32(i32(0)))+90612, uint32(v3))
-					store32(mem, uint64(uint32(i32(0)))+90624, uint32(v4))
+					t143 := int32(load32(mem, uint64(uint32(i32(0)))+91376))
+					store32(mem, uint64(uint32(i32(0)))+90916, uint32(t143))
+					store32(mem, uint64(uint32(i32(0)))+90900, uint32(v3))
+					store32(mem, uint64(uint32(i32(0)))+90912, uint32(v4))
 					store32(mem, uint64(uint32(v0+v5))+4, uint32(i32(56)))
 					goto l70
 				}
-				v3 = i32(91048)
+				v3 = i32(91336)
 			l65:
 				{
 					t129 := int32(load32(mem, uint32(v3)))
@@ -102902,16 +102902,16 @@ l0:
 						}
 						v5 = p145
 						v0 = t146 + v5
-						t147 := int32(load32(mem, uint64(uint32(i32(0)))+90612))
+						t147 := int32(load32(mem, uint64(uint32(i32(0)))+90900))
 						t148 := v0
 						v11 = t147 + v6
 						v5 = v11 - v5
 						store32(mem, uint64(uint32(t148))+4, uint32(v5|i32(1)))
 						store32(mem, uint64(uint32(v3))+4, uint32(v8+v6))
-						t149 := int32(load32(mem, uint64(uint32(i32(0)))+91088))
-						store32(mem, uint64(uint32(i32(0)))+90628, uint32(t149))
-						store32(mem, uint64(uint32(i32(0)))+90612, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+90624, uint32(v0))
+						t149 := int32(load32(mem, uint64(uint32(i32(0)))+91376))
+						store32(mem, uint64(uint32(i32(0)))+90916, uint32(t149))
+						store32(mem, uint64(uint32(i32(0)))+90900, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+90912, uint32(v0))
 						store32(mem, uint64(uint32(v4+v11))+4, uint32(i32(56)))
 						goto l70
 					}
@@ -102925,18 +102925,18 @@ l0:
 			}
 		l66:
 			{
-				t150 := int32(load32(mem, uint64(uint32(i32(0)))+90616))
+				t150 := int32(load32(mem, uint64(uint32(i32(0)))+90904))
 				t151 := v0
 				v8 = t150
 				if uint32(t151) >= uint32(v8) {
 					goto l71
 				}
-				store32(mem, uint64(uint32(i32(0)))+90616, uint32(v0))
+				store32(mem, uint64(uint32(i32(0)))+90904, uint32(v0))
 				v8 = v0
 			}
 		l71:
 			v5 = v0 + v6
-			v3 = i32(91048)
+			v3 = i32(91336)
 			{
 				{
 				l73:
@@ -102976,7 +102976,7 @@ l0:
 						v5 = t163 - v2
 						{
 							if v4 != v6 {
-								t165 := int32(load32(mem, uint64(uint32(i32(0)))+90620))
+								t165 := int32(load32(mem, uint64(uint32(i32(0)))+90908))
 								if t165 != v6 {
 									{
 										t167 := int32(load32(mem, uint64(uint32(v6))+4))
@@ -102994,7 +102994,7 @@ l0:
 												v4 = t168
 												t169 := v4
 												v8 = int32(uint32(v3) >> 3)
-												v0 = v8<<3 + i32(90640)
+												v0 = v8<<3 + i32(90928)
 												var p170 int32
 												if t169 == v0 {
 													p170 = 1
@@ -103013,8 +103013,8 @@ l0:
 														store32(mem, uint64(uint32(v4))+12, uint32(v3))
 														goto l85
 													}
-													t172 := int32(load32(mem, uint64(uint32(i32(0)))+90600))
-													store32(mem, uint64(uint32(i32(0)))+90600, uint32(t172&i32_rotl(i32(-2), v8)))
+													t172 := int32(load32(mem, uint64(uint32(i32(0)))+90888))
+													store32(mem, uint64(uint32(i32(0)))+90888, uint32(t172&i32_rotl(i32(-2), v8)))
 													goto l85
 												}
 											}
@@ -103082,7 +103082,7 @@ l0:
 												{
 													t183 := int32(load32(mem, uint64(uint32(v6))+28))
 													v4 = t183
-													v3 = v4<<2 + i32(90904)
+													v3 = v4<<2 + i32(91192)
 													t184 := int32(load32(mem, uint32(v3)))
 													if t184 != v6 {
 														goto l90
@@ -103091,8 +103091,8 @@ l0:
 													if v0 != 0 {
 														goto l91
 													}
-													t185 := int32(load32(mem, uint64(uint32(i32(0)))+90604))
-													store32(mem, uint64(uint32(i32(0)))+90604, uint32(t185&i32_rotl(i32(-2), v4)))
+													t185 := int32(load32(mem, uint64(uint32(i32(0)))+90892))
+													store32(mem, uint64(uint32(i32(0)))+90892, uint32(t185&i32_rotl(i32(-2), v4)))
 													goto l85
 												}
 											l90:
@@ -103157,9 +103157,9 @@ l0:
 									l96:
 										store32(mem, uint64(uint32(v2))+28, uint32(v3))
 										store64(mem, uint64(uint32(v2))+16, uint64(i64(0)))
-										v4 = v3<<2 + i32(90904)
+										v4 = v3<<2 + i32(91192)
 										{
-											t198 := int32(load32(mem, uint64(uint32(i32(0)))+90604))
+											t198 := int32(load32(mem, uint64(uint32(i32(0)))+90892))
 											v0 = t198
 											t199 := v0
 											v8 = i32_shl(i32(1), v3)
@@ -103195,7 +103195,7 @@ l0:
 												goto l80
 											}
 											store32(mem, uint32(v4), uint32(v2))
-											store32(mem, uint64(uint32(i32(0)))+90604, uint32(v0|v8))
+											store32(mem, uint64(uint32(i32(0)))+90892, uint32(v0|v8))
 											store32(mem, uint64(uint32(v2))+24, uint32(v4))
 											store32(mem, uint64(uint32(v2))+8, uint32(v2))
 											store32(mem, uint64(uint32(v2))+12, uint32(v2))
@@ -103203,17 +103203,17 @@ l0:
 										}
 									}
 									v4 = int32(uint32(v5) >> 3)
-									v3 = v4<<3 + i32(90640)
+									v3 = v4<<3 + i32(90928)
 									{
 										{
-											t192 := int32(load32(mem, uint64(uint32(i32(0)))+90600))
+											t192 := int32(load32(mem, uint64(uint32(i32(0)))+90888))
 											v5 = t192
 											t193 := v5
 											v4 = i32_shl(i32(1), v4)
 											if t193&v4 != 0 {
 												goto l94
 											}
-											store32(mem, uint64(uint32(i32(0)))+90600, uint32(v5|v4))
+											store32(mem, uint64(uint32(i32(0)))+90888, uint32(v5|v4))
 											v4 = v3
 											goto l95
 										}
@@ -103228,25 +103228,25 @@ l0:
 									store32(mem, uint64(uint32(v2))+8, uint32(v4))
 									goto l80
 								}
-								store32(mem, uint64(uint32(i32(0)))+90620, uint32(v2))
-								t166 := int32(load32(mem, uint64(uint32(i32(0)))+90608))
+								store32(mem, uint64(uint32(i32(0)))+90908, uint32(v2))
+								t166 := int32(load32(mem, uint64(uint32(i32(0)))+90896))
 								v3 = t166 + v5
-								store32(mem, uint64(uint32(i32(0)))+90608, uint32(v3))
+								store32(mem, uint64(uint32(i32(0)))+90896, uint32(v3))
 								store32(mem, uint64(uint32(v2))+4, uint32(v3|i32(1)))
 								store32(mem, uint32(v2+v3), uint32(v3))
 								goto l80
 							}
-							store32(mem, uint64(uint32(i32(0)))+90624, uint32(v2))
-							t164 := int32(load32(mem, uint64(uint32(i32(0)))+90612))
+							store32(mem, uint64(uint32(i32(0)))+90912, uint32(v2))
+							t164 := int32(load32(mem, uint64(uint32(i32(0)))+90900))
 							v3 = t164 + v5
-							store32(mem, uint64(uint32(i32(0)))+90612, uint32(v3))
+							store32(mem, uint64(uint32(i32(0)))+90900, uint32(v3))
 							store32(mem, uint64(uint32(v2))+4, uint32(v3|i32(1)))
 							goto l80
 						}
 					}
 				}
 			l74:
-				v3 = i32(91048)
+				v3 = i32(91336)
 			l78:
 				{
 					{
@@ -103283,18 +103283,18 @@ l0:
 							}
 							v8 = p211
 							store32(mem, uint64(uint32(v8))+4, uint32(i32(35)))
-							t212 := int32(load32(mem, uint64(uint32(i32(0)))+91088))
-							store32(mem, uint64(uint32(i32(0)))+90628, uint32(t212))
-							store32(mem, uint64(uint32(i32(0)))+90612, uint32(v3))
-							store32(mem, uint64(uint32(i32(0)))+90624, uint32(v11))
-							t213 := int64(load64(mem, uint64(uint32(i32(0)))+91056))
+							t212 := int32(load32(mem, uint64(uint32(i32(0)))+91376))
+							store32(mem, uint64(uint32(i32(0)))+90916, uint32(t212))
+							store32(mem, uint64(uint32(i32(0)))+90900, uint32(v3))
+							store32(mem, uint64(uint32(i32(0)))+90912, uint32(v11))
+							t213 := int64(load64(mem, uint64(uint32(i32(0)))+91344))
 							store64(mem, uint32(v8+i32(16)), uint64(t213))
-							t214 := int64(load64(mem, uint64(uint32(i32(0)))+91048))
+							t214 := int64(load64(mem, uint64(uint32(i32(0)))+91336))
 							store64(mem, uint64(uint32(v8))+8, uint64(t214))
-							store32(mem, uint64(uint32(i32(0)))+91056, uint32(v8+i32(8)))
-							store32(mem, uint64(uint32(i32(0)))+91052, uint32(v6))
-							store32(mem, uint64(uint32(i32(0)))+91048, uint32(v0))
-							store32(mem, uint64(uint32(i32(0)))+91060, uint32(i32(0)))
+							store32(mem, uint64(uint32(i32(0)))+91344, uint32(v8+i32(8)))
+							store32(mem, uint64(uint32(i32(0)))+91340, uint32(v6))
+							store32(mem, uint64(uint32(i32(0)))+91336, uint32(v0))
+							store32(mem, uint64(uint32(i32(0)))+91348, uint32(i32(0)))
 							v3 = v8 + i32(36)
 						l100:
 							{
@@ -103335,9 +103335,9 @@ l0:
 							l104:
 								store64(mem, uint64(uint32(v4))+16, uint64(i64(0)))
 								store32(mem, uint32(v4+i32(28)), uint32(v3))
-								v5 = v3<<2 + i32(90904)
+								v5 = v3<<2 + i32(91192)
 								{
-									t224 := int32(load32(mem, uint64(uint32(i32(0)))+90604))
+									t224 := int32(load32(mem, uint64(uint32(i32(0)))+90892))
 									v0 = t224
 									t225 := v0
 									v8 = i32_shl(i32(1), v3)
@@ -103373,7 +103373,7 @@ l0:
 										goto l70
 									}
 									store32(mem, uint32(v5), uint32(v4))
-									store32(mem, uint64(uint32(i32(0)))+90604, uint32(v0|v8))
+									store32(mem, uint64(uint32(i32(0)))+90892, uint32(v0|v8))
 									store32(mem, uint32(v4+i32(24)), uint32(v5))
 									store32(mem, uint64(uint32(v4))+8, uint32(v4))
 									store32(mem, uint64(uint32(v4))+12, uint32(v4))
@@ -103381,17 +103381,17 @@ l0:
 								}
 							}
 							v5 = int32(uint32(v6) >> 3)
-							v3 = v5<<3 + i32(90640)
+							v3 = v5<<3 + i32(90928)
 							{
 								{
-									t218 := int32(load32(mem, uint64(uint32(i32(0)))+90600))
+									t218 := int32(load32(mem, uint64(uint32(i32(0)))+90888))
 									v0 = t218
 									t219 := v0
 									v5 = i32_shl(i32(1), v5)
 									if t219&v5 != 0 {
 										goto l102
 									}
-									store32(mem, uint64(uint32(i32(0)))+90600, uint32(v0|v5))
+									store32(mem, uint64(uint32(i32(0)))+90888, uint32(v0|v5))
 									v5 = v3
 									goto l103
 								}
@@ -103434,26 +103434,26 @@ l0:
 			store32(mem, uint64(uint32(v4))+8, uint32(v3))
 		}
 	l70:
-		t233 := int32(load32(mem, uint64(uint32(i32(0)))+90612))
+		t233 := int32(load32(mem, uint64(uint32(i32(0)))+90900))
 		v3 = t233
 		if uint32(v3) <= uint32(v2) {
 			goto l61
 		}
-		t234 := int32(load32(mem, uint64(uint32(i32(0)))+90624))
+		t234 := int32(load32(mem, uint64(uint32(i32(0)))+90912))
 		v4 = t234
 		v5 = v4 + v2
 		t235 := v5
 		v3 = v3 - v2
 		store32(mem, uint64(uint32(t235))+4, uint32(v3|i32(1)))
-		store32(mem, uint64(uint32(i32(0)))+90612, uint32(v3))
-		store32(mem, uint64(uint32(i32(0)))+90624, uint32(v5))
+		store32(mem, uint64(uint32(i32(0)))+90900, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+90912, uint32(v5))
 		store32(mem, uint64(uint32(v4))+4, uint32(v2|i32(3)))
 		v3 = v4 + i32(8)
 		goto l7
 	}
 l61:
 	v3 = i32(0)
-	store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(48)))
+	store32(mem, uint64(uint32(i32(0)))+91384, uint32(i32(48)))
 	goto l7
 l34:
 	{
@@ -103465,7 +103465,7 @@ l34:
 				t236 := int32(load32(mem, uint64(uint32(v8))+28))
 				t237 := v8
 				v5 = t236
-				v3 = v5<<2 + i32(90904)
+				v3 = v5<<2 + i32(91192)
 				t238 := int32(load32(mem, uint32(v3)))
 				if t237 != t238 {
 					goto l109
@@ -103475,7 +103475,7 @@ l34:
 					goto l110
 				}
 				v7 = v7 & i32_rotl(i32(-2), v5)
-				store32(mem, uint64(uint32(i32(0)))+90604, uint32(v7))
+				store32(mem, uint64(uint32(i32(0)))+90892, uint32(v7))
 				goto l108
 			}
 		l109:
@@ -103533,17 +103533,17 @@ l108:
 			goto l114
 		}
 		v4 = int32(uint32(v4) >> 3)
-		v3 = v4<<3 + i32(90640)
+		v3 = v4<<3 + i32(90928)
 		{
 			{
-				t246 := int32(load32(mem, uint64(uint32(i32(0)))+90600))
+				t246 := int32(load32(mem, uint64(uint32(i32(0)))+90888))
 				v5 = t246
 				t247 := v5
 				v4 = i32_shl(i32(1), v4)
 				if t247&v4 != 0 {
 					goto l115
 				}
-				store32(mem, uint64(uint32(i32(0)))+90600, uint32(v5|v4))
+				store32(mem, uint64(uint32(i32(0)))+90888, uint32(v5|v4))
 				v4 = v3
 				goto l116
 			}
@@ -103578,7 +103578,7 @@ l108:
 	l117:
 		store32(mem, uint64(uint32(v0))+28, uint32(v3))
 		store64(mem, uint64(uint32(v0))+16, uint64(i64(0)))
-		v5 = v3<<2 + i32(90904)
+		v5 = v3<<2 + i32(91192)
 		{
 			t252 := v7
 			v2 = i32_shl(i32(1), v3)
@@ -103586,7 +103586,7 @@ l108:
 				goto l118
 			}
 			store32(mem, uint32(v5), uint32(v0))
-			store32(mem, uint64(uint32(i32(0)))+90604, uint32(v7|v2))
+			store32(mem, uint64(uint32(i32(0)))+90892, uint32(v7|v2))
 			store32(mem, uint64(uint32(v0))+24, uint32(v5))
 			store32(mem, uint64(uint32(v0))+8, uint32(v0))
 			store32(mem, uint64(uint32(v0))+12, uint32(v0))
@@ -103644,7 +103644,7 @@ l19:
 				t259 := int32(load32(mem, uint64(uint32(v0))+28))
 				t260 := v0
 				v5 = t259
-				v3 = v5<<2 + i32(90904)
+				v3 = v5<<2 + i32(91192)
 				t261 := int32(load32(mem, uint32(v3)))
 				if t260 != t261 {
 					goto l122
@@ -103653,7 +103653,7 @@ l19:
 				if v8 != 0 {
 					goto l123
 				}
-				store32(mem, uint64(uint32(i32(0)))+90604, uint32(v9&i32_rotl(i32(-2), v5)))
+				store32(mem, uint64(uint32(i32(0)))+90892, uint32(v9&i32_rotl(i32(-2), v5)))
 				goto l121
 			}
 		l122:
@@ -103711,15 +103711,15 @@ l125:
 			goto l127
 		}
 		v8 = int32(uint32(v7) >> 3)
-		v2 = v8<<3 + i32(90640)
-		t269 := int32(load32(mem, uint64(uint32(i32(0)))+90620))
+		v2 = v8<<3 + i32(90928)
+		t269 := int32(load32(mem, uint64(uint32(i32(0)))+90908))
 		v3 = t269
 		{
 			v8 = i32_shl(i32(1), v8)
 			if v8&v6 != 0 {
 				goto l128
 			}
-			store32(mem, uint64(uint32(i32(0)))+90600, uint32(v8|v6))
+			store32(mem, uint64(uint32(i32(0)))+90888, uint32(v8|v6))
 			v8 = v2
 			goto l129
 		l128:
@@ -103733,8 +103733,8 @@ l125:
 		store32(mem, uint64(uint32(v3))+8, uint32(v8))
 	}
 l127:
-	store32(mem, uint64(uint32(i32(0)))+90620, uint32(v5))
-	store32(mem, uint64(uint32(i32(0)))+90608, uint32(v4))
+	store32(mem, uint64(uint32(i32(0)))+90908, uint32(v5))
+	store32(mem, uint64(uint32(i32(0)))+90896, uint32(v4))
 l126:
 	v3 = v0 + i32(8)
 l7:
@@ -103768,7 +103768,7 @@ func (m *Module) _dlfree(v0 int32) {
 			t3 := v1
 			v2 = t2
 			v1 = t3 - v2
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+90616))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+90904))
 			t5 := v1
 			v4 = t4
 			if uint32(t5) < uint32(v4) {
@@ -103776,7 +103776,7 @@ func (m *Module) _dlfree(v0 int32) {
 			}
 			v0 = v2 + v0
 			{
-				t6 := int32(load32(mem, uint64(uint32(i32(0)))+90620))
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+90908))
 				if t6 == v1 {
 					t30 := int32(load32(mem, uint64(uint32(v3))+4))
 					v2 = t30
@@ -103784,7 +103784,7 @@ func (m *Module) _dlfree(v0 int32) {
 						goto l1
 					}
 					store32(mem, uint64(uint32(v3))+4, uint32(v2&i32(-2)))
-					store32(mem, uint64(uint32(i32(0)))+90608, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+90896, uint32(v0))
 					store32(mem, uint32(v1+v0), uint32(v0))
 					store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
 					return
@@ -103854,7 +103854,7 @@ func (m *Module) _dlfree(v0 int32) {
 							{
 								t22 := int32(load32(mem, uint64(uint32(v1))+28))
 								v4 = t22
-								v2 = v4<<2 + i32(90904)
+								v2 = v4<<2 + i32(91192)
 								t23 := int32(load32(mem, uint32(v2)))
 								if t23 != v1 {
 									goto l9
@@ -103863,8 +103863,8 @@ func (m *Module) _dlfree(v0 int32) {
 								if v6 != 0 {
 									goto l10
 								}
-								t24 := int32(load32(mem, uint64(uint32(i32(0)))+90604))
-								store32(mem, uint64(uint32(i32(0)))+90604, uint32(t24&i32_rotl(i32(-2), v4)))
+								t24 := int32(load32(mem, uint64(uint32(i32(0)))+90892))
+								store32(mem, uint64(uint32(i32(0)))+90892, uint32(t24&i32_rotl(i32(-2), v4)))
 								goto l1
 							}
 						l9:
@@ -103904,7 +103904,7 @@ func (m *Module) _dlfree(v0 int32) {
 					v4 = t7
 					t8 := v4
 					v5 = int32(uint32(v2) >> 3)
-					v6 = v5<<3 + i32(90640)
+					v6 = v5<<3 + i32(90928)
 					var p9 int32
 					if t8 == v6 {
 						p9 = 1
@@ -103923,8 +103923,8 @@ func (m *Module) _dlfree(v0 int32) {
 							store32(mem, uint64(uint32(v4))+12, uint32(v2))
 							goto l1
 						}
-						t11 := int32(load32(mem, uint64(uint32(i32(0)))+90600))
-						store32(mem, uint64(uint32(i32(0)))+90600, uint32(t11&i32_rotl(i32(-2), v5)))
+						t11 := int32(load32(mem, uint64(uint32(i32(0)))+90888))
+						store32(mem, uint64(uint32(i32(0)))+90888, uint32(t11&i32_rotl(i32(-2), v5)))
 						goto l1
 					}
 				}
@@ -103943,9 +103943,9 @@ func (m *Module) _dlfree(v0 int32) {
 			goto l12
 		}
 		{
-			t32 := int32(load32(mem, uint64(uint32(i32(0)))+90624))
+			t32 := int32(load32(mem, uint64(uint32(i32(0)))+90912))
 			if t32 != v3 {
-				t35 := int32(load32(mem, uint64(uint32(i32(0)))+90620))
+				t35 := int32(load32(mem, uint64(uint32(i32(0)))+90908))
 				if t35 != v3 {
 					v0 = v2&i32(-8) + v0
 					{
@@ -103957,7 +103957,7 @@ func (m *Module) _dlfree(v0 int32) {
 							v4 = t37
 							t38 := v4
 							v5 = int32(uint32(v2) >> 3)
-							v6 = v5<<3 + i32(90640)
+							v6 = v5<<3 + i32(90928)
 							var p39 int32
 							if t38 == v6 {
 								p39 = 1
@@ -103976,8 +103976,8 @@ func (m *Module) _dlfree(v0 int32) {
 									store32(mem, uint64(uint32(v4))+12, uint32(v2))
 									goto l17
 								}
-								t41 := int32(load32(mem, uint64(uint32(i32(0)))+90600))
-								store32(mem, uint64(uint32(i32(0)))+90600, uint32(t41&i32_rotl(i32(-2), v5)))
+								t41 := int32(load32(mem, uint64(uint32(i32(0)))+90888))
+								store32(mem, uint64(uint32(i32(0)))+90888, uint32(t41&i32_rotl(i32(-2), v5)))
 								goto l17
 							}
 						}
@@ -103990,7 +103990,7 @@ func (m *Module) _dlfree(v0 int32) {
 							if v6 == v3 {
 								goto l18
 							}
-							t45 := int32(load32(mem, uint64(uint32(i32(0)))+90616))
+							t45 := int32(load32(mem, uint64(uint32(i32(0)))+90904))
 							t46 := int32(load32(mem, uint64(uint32(v3))+8))
 							v2 = t46
 							var p47 int32
@@ -104045,7 +104045,7 @@ func (m *Module) _dlfree(v0 int32) {
 							{
 								t52 := int32(load32(mem, uint64(uint32(v3))+28))
 								v4 = t52
-								v2 = v4<<2 + i32(90904)
+								v2 = v4<<2 + i32(91192)
 								t53 := int32(load32(mem, uint32(v2)))
 								if t53 != v3 {
 									goto l22
@@ -104054,8 +104054,8 @@ func (m *Module) _dlfree(v0 int32) {
 								if v6 != 0 {
 									goto l23
 								}
-								t54 := int32(load32(mem, uint64(uint32(i32(0)))+90604))
-								store32(mem, uint64(uint32(i32(0)))+90604, uint32(t54&i32_rotl(i32(-2), v4)))
+								t54 := int32(load32(mem, uint64(uint32(i32(0)))+90892))
+								store32(mem, uint64(uint32(i32(0)))+90892, uint32(t54&i32_rotl(i32(-2), v4)))
 								goto l17
 							}
 						l22:
@@ -104093,32 +104093,32 @@ func (m *Module) _dlfree(v0 int32) {
 				l17:
 					store32(mem, uint32(v1+v0), uint32(v0))
 					store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
-					t60 := int32(load32(mem, uint64(uint32(i32(0)))+90620))
+					t60 := int32(load32(mem, uint64(uint32(i32(0)))+90908))
 					if v1 != t60 {
 						goto l25
 					}
-					store32(mem, uint64(uint32(i32(0)))+90608, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+90896, uint32(v0))
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+90620, uint32(v1))
-				t36 := int32(load32(mem, uint64(uint32(i32(0)))+90608))
+				store32(mem, uint64(uint32(i32(0)))+90908, uint32(v1))
+				t36 := int32(load32(mem, uint64(uint32(i32(0)))+90896))
 				v0 = t36 + v0
-				store32(mem, uint64(uint32(i32(0)))+90608, uint32(v0))
+				store32(mem, uint64(uint32(i32(0)))+90896, uint32(v0))
 				store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
 				store32(mem, uint32(v1+v0), uint32(v0))
 				return
 			}
-			store32(mem, uint64(uint32(i32(0)))+90624, uint32(v1))
-			t33 := int32(load32(mem, uint64(uint32(i32(0)))+90612))
+			store32(mem, uint64(uint32(i32(0)))+90912, uint32(v1))
+			t33 := int32(load32(mem, uint64(uint32(i32(0)))+90900))
 			v0 = t33 + v0
-			store32(mem, uint64(uint32(i32(0)))+90612, uint32(v0))
+			store32(mem, uint64(uint32(i32(0)))+90900, uint32(v0))
 			store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
-			t34 := int32(load32(mem, uint64(uint32(i32(0)))+90620))
+			t34 := int32(load32(mem, uint64(uint32(i32(0)))+90908))
 			if v1 != t34 {
 				return
 			}
-			store32(mem, uint64(uint32(i32(0)))+90608, uint32(i32(0)))
-			store32(mem, uint64(uint32(i32(0)))+90620, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+90896, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+90908, uint32(i32(0)))
 			return
 		}
 	l12:
@@ -104130,17 +104130,17 @@ func (m *Module) _dlfree(v0 int32) {
 			goto l26
 		}
 		v2 = int32(uint32(v0) >> 3)
-		v0 = v2<<3 + i32(90640)
+		v0 = v2<<3 + i32(90928)
 		{
 			{
-				t61 := int32(load32(mem, uint64(uint32(i32(0)))+90600))
+				t61 := int32(load32(mem, uint64(uint32(i32(0)))+90888))
 				v4 = t61
 				t62 := v4
 				v2 = i32_shl(i32(1), v2)
 				if t62&v2 != 0 {
 					goto l27
 				}
-				store32(mem, uint64(uint32(i32(0)))+90600, uint32(v4|v2))
+				store32(mem, uint64(uint32(i32(0)))+90888, uint32(v4|v2))
 				v2 = v0
 				goto l28
 			}
@@ -104175,10 +104175,10 @@ func (m *Module) _dlfree(v0 int32) {
 	l29:
 		store64(mem, uint64(uint32(v1))+16, uint64(i64(0)))
 		store32(mem, uint32(v1+i32(28)), uint32(v2))
-		v4 = v2<<2 + i32(90904)
+		v4 = v2<<2 + i32(91192)
 		{
 			{
-				t67 := int32(load32(mem, uint64(uint32(i32(0)))+90604))
+				t67 := int32(load32(mem, uint64(uint32(i32(0)))+90892))
 				v6 = t67
 				t68 := v6
 				v3 = i32_shl(i32(1), v2)
@@ -104186,7 +104186,7 @@ func (m *Module) _dlfree(v0 int32) {
 					goto l30
 				}
 				store32(mem, uint32(v4), uint32(v1))
-				store32(mem, uint64(uint32(i32(0)))+90604, uint32(v6|v3))
+				store32(mem, uint64(uint32(i32(0)))+90892, uint32(v6|v3))
 				store32(mem, uint32(v1+i32(24)), uint32(v4))
 				store32(mem, uint64(uint32(v1))+8, uint32(v1))
 				store32(mem, uint64(uint32(v1))+12, uint32(v1))
@@ -104232,13 +104232,13 @@ func (m *Module) _dlfree(v0 int32) {
 			store32(mem, uint64(uint32(v1))+8, uint32(v0))
 		}
 	l31:
-		t75 := int32(load32(mem, uint64(uint32(i32(0)))+90632))
+		t75 := int32(load32(mem, uint64(uint32(i32(0)))+90920))
 		v1 = t75 + i32(-1)
 		p76 := i32(-1)
 		if v1 != 0 {
 			p76 = v1
 		}
-		store32(mem, uint64(uint32(i32(0)))+90632, uint32(p76))
+		store32(mem, uint64(uint32(i32(0)))+90920, uint32(p76))
 	}
 }
 func (m *Module) _calloc(v0, v1 int32) int32 {
@@ -104300,9 +104300,9 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 							v7 = v6 + v5
 							{
 								if uint32(v5) < uint32(v2) {
-									t5 := int32(load32(mem, uint64(uint32(i32(0)))+90624))
+									t5 := int32(load32(mem, uint64(uint32(i32(0)))+90912))
 									if t5 != v7 {
-										t7 := int32(load32(mem, uint64(uint32(i32(0)))+90620))
+										t7 := int32(load32(mem, uint64(uint32(i32(0)))+90908))
 										if t7 != v7 {
 											t11 := int32(load32(mem, uint64(uint32(v7))+4))
 											v8 = t11
@@ -104323,7 +104323,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													v1 = t12
 													t13 := v1
 													v11 = int32(uint32(v8) >> 3)
-													v8 = v11<<3 + i32(90640)
+													v8 = v11<<3 + i32(90928)
 													var p14 int32
 													if t13 == v8 {
 														p14 = 1
@@ -104342,8 +104342,8 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 															store32(mem, uint64(uint32(v1))+12, uint32(v5))
 															goto l12
 														}
-														t16 := int32(load32(mem, uint64(uint32(i32(0)))+90600))
-														store32(mem, uint64(uint32(i32(0)))+90600, uint32(t16&i32_rotl(i32(-2), v11)))
+														t16 := int32(load32(mem, uint64(uint32(i32(0)))+90888))
+														store32(mem, uint64(uint32(i32(0)))+90888, uint32(t16&i32_rotl(i32(-2), v11)))
 														goto l12
 													}
 												}
@@ -104356,7 +104356,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													if v8 == v7 {
 														goto l13
 													}
-													t20 := int32(load32(mem, uint64(uint32(i32(0)))+90616))
+													t20 := int32(load32(mem, uint64(uint32(i32(0)))+90904))
 													t21 := int32(load32(mem, uint64(uint32(v7))+8))
 													v1 = t21
 													var p22 int32
@@ -104411,7 +104411,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													{
 														t27 := int32(load32(mem, uint64(uint32(v7))+28))
 														v5 = t27
-														v1 = v5<<2 + i32(90904)
+														v1 = v5<<2 + i32(91192)
 														t28 := int32(load32(mem, uint32(v1)))
 														if t28 != v7 {
 															goto l17
@@ -104420,8 +104420,8 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 														if v8 != 0 {
 															goto l18
 														}
-														t29 := int32(load32(mem, uint64(uint32(i32(0)))+90604))
-														store32(mem, uint64(uint32(i32(0)))+90604, uint32(t29&i32_rotl(i32(-2), v5)))
+														t29 := int32(load32(mem, uint64(uint32(i32(0)))+90892))
+														store32(mem, uint64(uint32(i32(0)))+90892, uint32(t29&i32_rotl(i32(-2), v5)))
 														goto l12
 													}
 												l17:
@@ -104476,7 +104476,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 												return v0
 											}
 										}
-										t8 := int32(load32(mem, uint64(uint32(i32(0)))+90608))
+										t8 := int32(load32(mem, uint64(uint32(i32(0)))+90896))
 										v5 = t8 + v5
 										if uint32(v5) < uint32(v2) {
 											goto l3
@@ -104505,20 +104505,20 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 											v2 = i32(0)
 										}
 									l9:
-										store32(mem, uint64(uint32(i32(0)))+90620, uint32(v2))
-										store32(mem, uint64(uint32(i32(0)))+90608, uint32(v1))
+										store32(mem, uint64(uint32(i32(0)))+90908, uint32(v2))
+										store32(mem, uint64(uint32(i32(0)))+90896, uint32(v1))
 										return v0
 									}
-									t6 := int32(load32(mem, uint64(uint32(i32(0)))+90612))
+									t6 := int32(load32(mem, uint64(uint32(i32(0)))+90900))
 									v5 = t6 + v5
 									if uint32(v5) <= uint32(v2) {
 										goto l3
 									}
 									store32(mem, uint32(v3), uint32(v2|v4&i32(1)|i32(2)))
 									v1 = v6 + v2
-									store32(mem, uint64(uint32(i32(0)))+90624, uint32(v1))
+									store32(mem, uint64(uint32(i32(0)))+90912, uint32(v1))
 									v2 = v5 - v2
-									store32(mem, uint64(uint32(i32(0)))+90612, uint32(v2))
+									store32(mem, uint64(uint32(i32(0)))+90900, uint32(v2))
 									store32(mem, uint64(uint32(v1))+4, uint32(v2|i32(1)))
 									return v0
 								}
@@ -104542,7 +104542,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 						if uint32(v5) < uint32(v2|i32(4)) {
 							goto l3
 						}
-						t3 := int32(load32(mem, uint64(uint32(i32(0)))+91080))
+						t3 := int32(load32(mem, uint64(uint32(i32(0)))+91368))
 						if uint32(v5-v2) <= uint32(t3<<1) {
 							goto l4
 						}
@@ -104580,7 +104580,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 			l4:
 				return v0
 			}
-			store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(48)))
+			store32(mem, uint64(uint32(i32(0)))+91384, uint32(i32(48)))
 			return i32(0)
 		}
 		t0 := m._dlmalloc(v1)
@@ -104605,7 +104605,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 			v3 = t1
 			v1 = v3 + v1
 			{
-				t2 := int32(load32(mem, uint64(uint32(i32(0)))+90620))
+				t2 := int32(load32(mem, uint64(uint32(i32(0)))+90908))
 				v0 = v0 - v3
 				if t2 == v0 {
 					t25 := int32(load32(mem, uint64(uint32(v2))+4))
@@ -104614,7 +104614,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 						goto l0
 					}
 					store32(mem, uint64(uint32(v2))+4, uint32(v3&i32(-2)))
-					store32(mem, uint64(uint32(i32(0)))+90608, uint32(v1))
+					store32(mem, uint64(uint32(i32(0)))+90896, uint32(v1))
 					store32(mem, uint32(v2), uint32(v1))
 					store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
 					return
@@ -104629,7 +104629,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 							if v6 == v0 {
 								goto l5
 							}
-							t10 := int32(load32(mem, uint64(uint32(i32(0)))+90616))
+							t10 := int32(load32(mem, uint64(uint32(i32(0)))+90904))
 							t11 := int32(load32(mem, uint64(uint32(v0))+8))
 							v3 = t11
 							var p12 int32
@@ -104684,7 +104684,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 							{
 								t17 := int32(load32(mem, uint64(uint32(v0))+28))
 								v4 = t17
-								v3 = v4<<2 + i32(90904)
+								v3 = v4<<2 + i32(91192)
 								t18 := int32(load32(mem, uint32(v3)))
 								if t18 != v0 {
 									goto l9
@@ -104693,8 +104693,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								if v6 != 0 {
 									goto l10
 								}
-								t19 := int32(load32(mem, uint64(uint32(i32(0)))+90604))
-								store32(mem, uint64(uint32(i32(0)))+90604, uint32(t19&i32_rotl(i32(-2), v4)))
+								t19 := int32(load32(mem, uint64(uint32(i32(0)))+90892))
+								store32(mem, uint64(uint32(i32(0)))+90892, uint32(t19&i32_rotl(i32(-2), v4)))
 								goto l0
 							}
 						l9:
@@ -104734,7 +104734,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					v4 = t3
 					t4 := v4
 					v5 = int32(uint32(v3) >> 3)
-					v6 = v5<<3 + i32(90640)
+					v6 = v5<<3 + i32(90928)
 					var p5 int32
 					if t4 == v6 {
 						p5 = 1
@@ -104745,8 +104745,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					if v3 != v4 {
 						goto l4
 					}
-					t7 := int32(load32(mem, uint64(uint32(i32(0)))+90600))
-					store32(mem, uint64(uint32(i32(0)))+90600, uint32(t7&i32_rotl(i32(-2), v5)))
+					t7 := int32(load32(mem, uint64(uint32(i32(0)))+90888))
+					store32(mem, uint64(uint32(i32(0)))+90888, uint32(t7&i32_rotl(i32(-2), v5)))
 					goto l0
 				}
 			}
@@ -104768,9 +104768,9 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 				goto l12
 			}
 			{
-				t28 := int32(load32(mem, uint64(uint32(i32(0)))+90624))
+				t28 := int32(load32(mem, uint64(uint32(i32(0)))+90912))
 				if t28 != v2 {
-					t31 := int32(load32(mem, uint64(uint32(i32(0)))+90620))
+					t31 := int32(load32(mem, uint64(uint32(i32(0)))+90908))
 					if t31 != v2 {
 						v1 = v3&i32(-8) + v1
 						{
@@ -104782,7 +104782,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								v4 = t33
 								t34 := v4
 								v5 = int32(uint32(v3) >> 3)
-								v6 = v5<<3 + i32(90640)
+								v6 = v5<<3 + i32(90928)
 								var p35 int32
 								if t34 == v6 {
 									p35 = 1
@@ -104801,8 +104801,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 										store32(mem, uint64(uint32(v4))+12, uint32(v3))
 										goto l17
 									}
-									t37 := int32(load32(mem, uint64(uint32(i32(0)))+90600))
-									store32(mem, uint64(uint32(i32(0)))+90600, uint32(t37&i32_rotl(i32(-2), v5)))
+									t37 := int32(load32(mem, uint64(uint32(i32(0)))+90888))
+									store32(mem, uint64(uint32(i32(0)))+90888, uint32(t37&i32_rotl(i32(-2), v5)))
 									goto l17
 								}
 							}
@@ -104815,7 +104815,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								if v6 == v2 {
 									goto l18
 								}
-								t41 := int32(load32(mem, uint64(uint32(i32(0)))+90616))
+								t41 := int32(load32(mem, uint64(uint32(i32(0)))+90904))
 								t42 := int32(load32(mem, uint64(uint32(v2))+8))
 								v3 = t42
 								var p43 int32
@@ -104870,7 +104870,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								{
 									t48 := int32(load32(mem, uint64(uint32(v2))+28))
 									v4 = t48
-									v3 = v4<<2 + i32(90904)
+									v3 = v4<<2 + i32(91192)
 									t49 := int32(load32(mem, uint32(v3)))
 									if t49 != v2 {
 										goto l22
@@ -104879,8 +104879,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 									if v6 != 0 {
 										goto l23
 									}
-									t50 := int32(load32(mem, uint64(uint32(i32(0)))+90604))
-									store32(mem, uint64(uint32(i32(0)))+90604, uint32(t50&i32_rotl(i32(-2), v4)))
+									t50 := int32(load32(mem, uint64(uint32(i32(0)))+90892))
+									store32(mem, uint64(uint32(i32(0)))+90892, uint32(t50&i32_rotl(i32(-2), v4)))
 									goto l17
 								}
 							l22:
@@ -104918,32 +104918,32 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					l17:
 						store32(mem, uint32(v0+v1), uint32(v1))
 						store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
-						t56 := int32(load32(mem, uint64(uint32(i32(0)))+90620))
+						t56 := int32(load32(mem, uint64(uint32(i32(0)))+90908))
 						if v0 != t56 {
 							goto l25
 						}
-						store32(mem, uint64(uint32(i32(0)))+90608, uint32(v1))
+						store32(mem, uint64(uint32(i32(0)))+90896, uint32(v1))
 						return
 					}
-					store32(mem, uint64(uint32(i32(0)))+90620, uint32(v0))
-					t32 := int32(load32(mem, uint64(uint32(i32(0)))+90608))
+					store32(mem, uint64(uint32(i32(0)))+90908, uint32(v0))
+					t32 := int32(load32(mem, uint64(uint32(i32(0)))+90896))
 					v1 = t32 + v1
-					store32(mem, uint64(uint32(i32(0)))+90608, uint32(v1))
+					store32(mem, uint64(uint32(i32(0)))+90896, uint32(v1))
 					store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
 					store32(mem, uint32(v0+v1), uint32(v1))
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+90624, uint32(v0))
-				t29 := int32(load32(mem, uint64(uint32(i32(0)))+90612))
+				store32(mem, uint64(uint32(i32(0)))+90912, uint32(v0))
+				t29 := int32(load32(mem, uint64(uint32(i32(0)))+90900))
 				v1 = t29 + v1
-				store32(mem, uint64(uint32(i32(0)))+90612, uint32(v1))
+				store32(mem, uint64(uint32(i32(0)))+90900, uint32(v1))
 				store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
-				t30 := int32(load32(mem, uint64(uint32(i32(0)))+90620))
+				t30 := int32(load32(mem, uint64(uint32(i32(0)))+90908))
 				if v0 != t30 {
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+90608, uint32(i32(0)))
-				store32(mem, uint64(uint32(i32(0)))+90620, uint32(i32(0)))
+				store32(mem, uint64(uint32(i32(0)))+90896, uint32(i32(0)))
+				store32(mem, uint64(uint32(i32(0)))+90908, uint32(i32(0)))
 				return
 			}
 		}
@@ -104956,17 +104956,17 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 			goto l26
 		}
 		v3 = int32(uint32(v1) >> 3)
-		v1 = v3<<3 + i32(90640)
+		v1 = v3<<3 + i32(90928)
 		{
 			{
-				t57 := int32(load32(mem, uint64(uint32(i32(0)))+90600))
+				t57 := int32(load32(mem, uint64(uint32(i32(0)))+90888))
 				v4 = t57
 				t58 := v4
 				v3 = i32_shl(i32(1), v3)
 				if t58&v3 != 0 {
 					goto l27
 				}
-				store32(mem, uint64(uint32(i32(0)))+90600, uint32(v4|v3))
+				store32(mem, uint64(uint32(i32(0)))+90888, uint32(v4|v3))
 				v3 = v1
 				goto l28
 			}
@@ -105001,9 +105001,9 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 	l29:
 		store64(mem, uint64(uint32(v0))+16, uint64(i64(0)))
 		store32(mem, uint32(v0+i32(28)), uint32(v3))
-		v4 = v3<<2 + i32(90904)
+		v4 = v3<<2 + i32(91192)
 		{
-			t63 := int32(load32(mem, uint64(uint32(i32(0)))+90604))
+			t63 := int32(load32(mem, uint64(uint32(i32(0)))+90892))
 			v6 = t63
 			t64 := v6
 			v2 = i32_shl(i32(1), v3)
@@ -105011,7 +105011,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 				goto l30
 			}
 			store32(mem, uint32(v4), uint32(v0))
-			store32(mem, uint64(uint32(i32(0)))+90604, uint32(v6|v2))
+			store32(mem, uint64(uint32(i32(0)))+90892, uint32(v6|v2))
 			store32(mem, uint32(v0+i32(24)), uint32(v4))
 			store32(mem, uint64(uint32(v0))+8, uint32(v0))
 			store32(mem, uint64(uint32(v0))+12, uint32(v0))
@@ -105077,7 +105077,7 @@ func (m *Module) _read(v0, v1, v2 int32) int32 {
 			if v0 == i32(76) {
 				p2 = i32(8)
 			}
-			store32(mem, uint64(uint32(i32(0)))+91096, uint32(p2))
+			store32(mem, uint64(uint32(i32(0)))+91384, uint32(p2))
 			v0 = i32(-1)
 			goto l1
 		}
@@ -105093,7 +105093,7 @@ func (m *Module) _close(v0 int32) int32 {
 	t0 := m.___wasi_fd_close(v0)
 	v0 = t0
 	if v0 != 0 {
-		store32(m.memory, uint64(uint32(i32(0)))+91096, uint32(v0))
+		store32(m.memory, uint64(uint32(i32(0)))+91384, uint32(v0))
 		return i32(-1)
 	}
 	return i32(0)
@@ -105114,7 +105114,7 @@ func (m *Module) _fstat(v0, v1 int32) int32 {
 			if v0 == 0 {
 				goto l0
 			}
-			store32(mem, uint64(uint32(i32(0)))+91096, uint32(v0))
+			store32(mem, uint64(uint32(i32(0)))+91384, uint32(v0))
 			v0 = i32(-1)
 			goto l1
 		}
@@ -105170,7 +105170,7 @@ func (m *Module) _fstat(v0, v1 int32) int32 {
 		if uint32(v9&i32(255)) > uint32(i32(6)) {
 			goto l1
 		}
-		t20 := int32(load32(mem, uint32(v9<<24>>24<<2+i32(85276))))
+		t20 := int32(load32(mem, uint32(v9<<24>>24<<2+i32(85564))))
 		store32(mem, uint32(v1+i32(24)), uint32(t20))
 	}
 l1:
@@ -105191,7 +105191,7 @@ func (m *Module) _sbrk(v0 int32) int32 {
 			if v0 != i32(-1) {
 				return v0 << 16
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+91096, uint32(i32(48)))
+			store32(m.memory, uint64(uint32(i32(0)))+91384, uint32(i32(48)))
 			return i32(-1)
 		}
 	l1:
@@ -105217,13 +105217,13 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			goto l0
 		}
 		{
-			t0 := int32(load32(mem, uint64(uint32(i32(0)))+91100))
+			t0 := int32(load32(mem, uint64(uint32(i32(0)))+91388))
 			v2 = t0
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+91108))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+91396))
 			if v2 != t1 {
 				goto l7
 			}
-			t2 := int32(load32(mem, uint64(uint32(i32(0)))+91104))
+			t2 := int32(load32(mem, uint64(uint32(i32(0)))+91392))
 			v3 = t2
 			{
 				p3 := i32(4)
@@ -105243,8 +105243,8 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			t5 := m._memcpy(v5, v3, v2<<3)
 			mem = m.memory
 			v2 = t5
-			store32(mem, uint64(uint32(i32(0)))+91108, uint32(v4))
-			store32(mem, uint64(uint32(i32(0)))+91104, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+91396, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+91392, uint32(v2))
 			m._free(v3)
 			mem = m.memory
 			m._assert_invariants()
@@ -105280,10 +105280,10 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			mem = m.memory
 			v2 = t8
 			if v2 != 0 {
-				t9 := int32(load32(mem, uint64(uint32(i32(0)))+91100))
+				t9 := int32(load32(mem, uint64(uint32(i32(0)))+91388))
 				v1 = t9
-				store32(mem, uint64(uint32(i32(0)))+91100, uint32(v1+i32(1)))
-				t10 := int32(load32(mem, uint64(uint32(i32(0)))+91104))
+				store32(mem, uint64(uint32(i32(0)))+91388, uint32(v1+i32(1)))
+				t10 := int32(load32(mem, uint64(uint32(i32(0)))+91392))
 				v1 = t10 + v1<<3
 				store32(mem, uint64(uint32(v1))+4, uint32(v0))
 				store32(mem, uint32(v1), uint32(v2))
@@ -105301,15 +105301,15 @@ func (m *Module) _assert_invariants() {
 	var v0, v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+91100))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+91388))
 		v0 = t0
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+91108))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+91396))
 		t2 := v0
 		v1 = t1
 		if uint32(t2) > uint32(v1) {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+91104))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+91392))
 		v2 = t3
 		if v1 == 0 {
 			goto l1
@@ -105392,12 +105392,12 @@ l0:
 	}
 	v4 = i32(0)
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+91100))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+91388))
 		v5 = t1
 		if v5 == 0 {
 			goto l1
 		}
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+91104))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+91392))
 		v6 = t2
 		v7 = i32(-1)
 	l8:
@@ -105481,7 +105481,7 @@ l0:
 				}
 			}
 			t13 := v2
-			p12 := i32(65776)
+			p12 := i32(65970)
 			if v3 != 0 {
 				p12 = v0
 			}
@@ -105490,7 +105490,7 @@ l0:
 		}
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(44)))
+	store32(mem, uint64(uint32(i32(0)))+91384, uint32(i32(44)))
 	return i32(-1)
 }
 func (m *Module) ___wasilibc_populate_preopens() {
@@ -105567,7 +105567,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 				goto l2
 			}
 		l0:
-			store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(28)))
+			store32(mem, uint64(uint32(i32(0)))+91384, uint32(i32(28)))
 			v4 = i32(-1)
 			goto l3
 		l1:
@@ -105590,7 +105590,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 			if v4 == 0 {
 				goto l4
 			}
-			store32(mem, uint64(uint32(i32(0)))+91096, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+91384, uint32(v4))
 			v4 = i32(-1)
 			goto l3
 		}
@@ -105609,7 +105609,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l5
 			}
-			store32(mem, uint64(uint32(i32(0)))+91096, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+91384, uint32(v2))
 			goto l3
 		}
 	l5:
@@ -105630,13 +105630,13 @@ func (m *Module) _open(v0, v1, v2 int32) int32 {
 			if i32(0) == 0 {
 				goto l0
 			}
-			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v3+i32(12), i32(91112), i32(91116), i32(1))
+			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v3+i32(12), i32(91400), i32(91404), i32(1))
 			v4 = t1
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+91116))
-		t3 := m.___wasilibc_find_relpath(v0, v3+i32(12), i32(91112), t2)
+		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+91404))
+		t3 := m.___wasilibc_find_relpath(v0, v3+i32(12), i32(91400), t2)
 		v4 = t3
 	}
 l1:
@@ -105645,10 +105645,10 @@ l1:
 		if v4 != i32(-1) {
 			goto l2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+91096, uint32(i32(76)))
+		store32(m.memory, uint64(uint32(i32(0)))+91384, uint32(i32(76)))
 		goto l3
 	l2:
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+91112))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+91400))
 		t5 := m.___wasilibc_nocwd_openat_nomode(v4, t4, v1)
 		v0 = t5
 	}
@@ -105666,13 +105666,13 @@ func (m *Module) ___wasilibc_open_nomode(v0, v1 int32) int32 {
 			if i32(0) == 0 {
 				goto l0
 			}
-			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v2+i32(12), i32(91112), i32(91116), i32(1))
+			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v2+i32(12), i32(91400), i32(91404), i32(1))
 			v3 = t1
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+91116))
-		t3 := m.___wasilibc_find_relpath(v0, v2+i32(12), i32(91112), t2)
+		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+91404))
+		t3 := m.___wasilibc_find_relpath(v0, v2+i32(12), i32(91400), t2)
 		v3 = t3
 	}
 l1:
@@ -105681,10 +105681,10 @@ l1:
 		if v3 != i32(-1) {
 			goto l2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+91096, uint32(i32(76)))
+		store32(m.memory, uint64(uint32(i32(0)))+91384, uint32(i32(76)))
 		goto l3
 	l2:
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+91112))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+91400))
 		t5 := m.___wasilibc_nocwd_openat_nomode(v3, t4, v1)
 		v0 = t5
 	}
@@ -105749,7 +105749,7 @@ func (m *Module) ___wasi_proc_exit(v0 int32) {
 	panic("unreachable")
 }
 func (m *Module) ___wasilibc_ensure_environ() {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+88144))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+88432))
 	if t0 != i32(-1) {
 		return
 	}
@@ -105771,7 +105771,7 @@ func (m *Module) ___wasilibc_initialize_environ() {
 			if v1 != 0 {
 				goto l1
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+88144, uint32(i32(91120)))
+			store32(m.memory, uint64(uint32(i32(0)))+88432, uint32(i32(91408)))
 			goto l2
 		}
 	l1:
@@ -105808,43 +105808,43 @@ l0:
 	m.__Exit(i32(71))
 	panic("unreachable")
 l5:
-	store32(m.memory, uint64(uint32(i32(0)))+88144, uint32(v1))
+	store32(m.memory, uint64(uint32(i32(0)))+88432, uint32(v1))
 l2:
 	m.___stack_pointer = v0 + i32(16)
 }
 func (m *Module) ___wasilibc_deinitialize_environ() {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+88144))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+88432))
 	if t0 == i32(-1) {
 		return
 	}
 	_ = m._clearenv()
-	store32(m.memory, uint64(uint32(i32(0)))+88144, uint32(i32(-1)))
+	store32(m.memory, uint64(uint32(i32(0)))+88432, uint32(i32(-1)))
 }
 func (m *Module) ___wasilibc_get_environ() int32 {
 	m.___wasilibc_ensure_environ()
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+88144))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+88432))
 	return t0
 }
 func (m *Module) _strerror(v0 int32) int32 {
 	var v1 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+91148))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+91436))
 		v1 = t0
 		if v1 != 0 {
 			goto l0
 		}
-		v1 = i32(91124)
-		store32(mem, uint64(uint32(i32(0)))+91148, uint32(i32(91124)))
+		v1 = i32(91412)
+		store32(mem, uint64(uint32(i32(0)))+91436, uint32(i32(91412)))
 	}
 l0:
 	p1 := v0
 	if uint32(v0) > uint32(i32(76)) {
 		p1 = i32(0)
 	}
-	t2 := int32(load16(mem, uint32(p1<<1+i32(86864))))
+	t2 := int32(load16(mem, uint32(p1<<1+i32(87152))))
 	t3 := int32(load32(mem, uint64(uint32(v1))+20))
-	t4 := ___lctrans(t2+i32(85304), t3)
+	t4 := ___lctrans(t2+i32(85592), t3)
 	return t4
 }
 func (m *Module) _inet_pton(v0, v1, v2 int32) int32 {
@@ -106055,7 +106055,7 @@ func (m *Module) _inet_pton(v0, v1, v2 int32) int32 {
 		v4 = p41
 		goto l3
 	default:
-		store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(5)))
+		store32(mem, uint64(uint32(i32(0)))+91384, uint32(i32(5)))
 		goto l3
 	case 1:
 		{
@@ -106481,9 +106481,9 @@ func (m *Module) _clearenv() int32 {
 	var v0, v1 int32
 	m.___wasilibc_ensure_environ()
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+88144))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+88432))
 	v0 = t0
-	store32(mem, uint64(uint32(i32(0)))+88144, uint32(i32(0)))
+	store32(mem, uint64(uint32(i32(0)))+88432, uint32(i32(0)))
 	{
 		if v0 == 0 {
 			goto l0
@@ -106523,7 +106523,7 @@ func (m *Module) _getenv(v0 int32) int32 {
 				if t1 != 0 {
 					goto l1
 				}
-				t2 := int32(load32(mem, uint64(uint32(i32(0)))+88144))
+				t2 := int32(load32(mem, uint64(uint32(i32(0)))+88432))
 				v3 = t2
 				if v3 == 0 {
 					goto l1
@@ -106664,22 +106664,22 @@ func (m *Module) _fflush(v0 int32) int32 {
 	}
 	v1 = i32(0)
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+91152))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+91440))
 		if t0 == 0 {
 			goto l1
 		}
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+91152))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+91440))
 		t2 := m._fflush(t1)
 		mem = m.memory
 		v1 = t2
 	}
 l1:
 	{
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+88264))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+88552))
 		if t3 == 0 {
 			goto l2
 		}
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+88264))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+88552))
 		t5 := m._fflush(t4)
 		mem = m.memory
 		v1 = t5 | v1
@@ -106994,7 +106994,7 @@ func (m *Module) _fcntl(v0, v1, v2 int32) int32 {
 			v1 = v1 | i32(0x14000000)
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+91096, uint32(v1))
+		store32(mem, uint64(uint32(i32(0)))+91384, uint32(v1))
 		goto l6
 	case 3:
 		store32(mem, uint64(uint32(v3))+8, uint32(v2+i32(4)))
@@ -107004,14 +107004,14 @@ func (m *Module) _fcntl(v0, v1, v2 int32) int32 {
 			mem = m.memory
 			v1 = t5
 			if v1 != 0 {
-				store32(mem, uint64(uint32(i32(0)))+91096, uint32(v1))
+				store32(mem, uint64(uint32(i32(0)))+91384, uint32(v1))
 				goto l6
 			}
 			v1 = i32(0)
 			goto l0
 		}
 	default:
-		store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+91384, uint32(i32(28)))
 	}
 l6:
 	v1 = i32(-1)
@@ -107046,7 +107046,7 @@ func (m *Module) ___isatty(v0 int32) int32 {
 	}
 l0:
 	v2 = i32(0)
-	store32(mem, uint64(uint32(i32(0)))+91096, uint32(v0))
+	store32(mem, uint64(uint32(i32(0)))+91384, uint32(v0))
 l1:
 	m.___stack_pointer = v1 + i32(32)
 	return v2
@@ -107067,7 +107067,7 @@ func (m *Module) ___lseek(v0 int32, v1 int64, v2 int32) int64 {
 			if v0 == i32(76) {
 				p2 = i32(70)
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+91096, uint32(p2))
+			store32(m.memory, uint64(uint32(i32(0)))+91384, uint32(p2))
 			v1 = i64(-1)
 			goto l1
 		}
@@ -107095,7 +107095,7 @@ func (m *Module) _writev(v0, v1, v2 int32) int32 {
 		if v2 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+91384, uint32(i32(28)))
 		goto l1
 	l0:
 		{
@@ -107105,7 +107105,7 @@ func (m *Module) _writev(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l2
 			}
-			store32(mem, uint64(uint32(i32(0)))+91096, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+91384, uint32(v2))
 			v4 = i32(-1)
 			goto l1
 		}
@@ -107235,7 +107235,7 @@ func (m *Module) _readv(v0, v1, v2 int32) int32 {
 		if v2 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+91384, uint32(i32(28)))
 		goto l1
 	l0:
 		{
@@ -107245,7 +107245,7 @@ func (m *Module) _readv(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l2
 			}
-			store32(mem, uint64(uint32(i32(0)))+91096, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+91384, uint32(v2))
 			v4 = i32(-1)
 			goto l1
 		}
@@ -107361,13 +107361,13 @@ func (m *Module) ___fdopen(v0, v1 int32) int32 {
 		{
 			t1 := int32(int8(mem[uint32(v1)]))
 			v3 = t1
-			t2 := m._memchr(i32(51890), v3, i32(4))
+			t2 := m._memchr(i32(51980), v3, i32(4))
 			mem = m.memory
 			if t2 != 0 {
 				goto l0
 			}
 			v4 = i32(0)
-			store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(28)))
+			store32(mem, uint64(uint32(i32(0)))+91384, uint32(i32(28)))
 			goto l1
 		}
 	l0:
@@ -107466,7 +107466,7 @@ func (m *Module) _fopen(v0, v1 int32) int32 {
 	var v2 int32
 	{
 		t0 := int32(int8(m.memory[uint32(v1)]))
-		t1 := m._memchr(i32(51890), t0, i32(4))
+		t1 := m._memchr(i32(51980), t0, i32(4))
 		if t1 != 0 {
 			v2 = i32(0)
 			{
@@ -107487,12 +107487,12 @@ func (m *Module) _fopen(v0, v1 int32) int32 {
 		l1:
 			return v2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+91096, uint32(i32(28)))
+		store32(m.memory, uint64(uint32(i32(0)))+91384, uint32(i32(28)))
 		return i32(0)
 	}
 }
 func ___ofl_lock() int32 {
-	return i32(91156)
+	return i32(91444)
 }
 func ___ofl_unlock() {
 }
@@ -108325,7 +108325,7 @@ l7:
 					goto l14
 				}
 				v1 = v1 + i32(1)
-				t44 := int32(mem[uint32(v20+v25*i32(58)+i32(86959))])
+				t44 := int32(mem[uint32(v20+v25*i32(58)+i32(87247))])
 				v20 = t44
 				if uint32(v20+i32(-1)) < uint32(i32(8)) {
 					goto l43
@@ -108404,7 +108404,7 @@ l7:
 											v35 = -v35
 											v36 = i32(1)
 											v37 = i32(0)
-											v38 = i32(27053)
+											v38 = i32(27155)
 											goto l104
 										l103:
 											if v30&i32(2048) == 0 {
@@ -108412,13 +108412,13 @@ l7:
 											}
 											v36 = i32(1)
 											v37 = i32(0)
-											v38 = i32(27056)
+											v38 = i32(27158)
 											goto l104
 										l105:
 											v36 = v30 & i32(1)
-											p123 := i32(27054)
+											p123 := i32(27156)
 											if v36 != 0 {
-												p123 = i32(27059)
+												p123 = i32(27161)
 											}
 											v38 = p123
 											var p124 int32
@@ -109256,7 +109256,7 @@ l7:
 															if t272&i32(32) != 0 {
 																goto l181
 															}
-															_ = m.___fwritex(i32(65776), i32(1), v0)
+															_ = m.___fwritex(i32(65970), i32(1), v0)
 															mem = m.memory
 														}
 													l181:
@@ -109427,7 +109427,7 @@ l7:
 															if t294&i32(32) != 0 {
 																goto l197
 															}
-															_ = m.___fwritex(i32(65776), i32(1), v0)
+															_ = m.___fwritex(i32(65970), i32(1), v0)
 															mem = m.memory
 														}
 													l197:
@@ -109585,13 +109585,13 @@ l7:
 													goto l112
 												}
 												v20 = v31 & i32(32)
-												p137 := i32(54761)
+												p137 := i32(55056)
 												if v20 != 0 {
-													p137 = i32(41193)
+													p137 = i32(41343)
 												}
-												p138 := i32(56549)
+												p138 := i32(56844)
 												if v20 != 0 {
-													p138 = i32(43233)
+													p138 = i32(43383)
 												}
 												p139 := p138
 												if v35 != v35 {
@@ -109669,13 +109669,13 @@ l7:
 										t83 := int64(load64(mem, uint64(uint32(v5))+56))
 										mem[uint64(uint32(v5))+55] = byte(t83)
 										v23 = i32(0)
-										v32 = i32(27043)
+										v32 = i32(27145)
 										v26 = i32(1)
 										v21 = v7
 										v20 = v17
 										goto l83
 									case 44:
-										t84 := int32(load32(mem, uint64(uint32(i32(0)))+91096))
+										t84 := int32(load32(mem, uint64(uint32(i32(0)))+91384))
 										t85 := m._strerror(t84)
 										mem = m.memory
 										v21 = t85
@@ -109686,7 +109686,7 @@ l7:
 										goto l50
 									case 52:
 										v23 = i32(0)
-										v32 = i32(27043)
+										v32 = i32(27145)
 										t50 := int64(load64(mem, uint64(uint32(v5))+56))
 										v33 = t50
 										goto l62
@@ -109735,7 +109735,7 @@ l7:
 										fallthrough
 									case 23, 55:
 										v23 = i32(0)
-										v32 = i32(27043)
+										v32 = i32(27145)
 										{
 											t59 := int64(load64(mem, uint64(uint32(v5))+56))
 											v33 = t59
@@ -109745,7 +109745,7 @@ l7:
 											l72:
 												{
 													v21 = v21 + i32(-1)
-													t60 := int32(mem[uint32(int32(v33)&i32(15)+i32(87488))])
+													t60 := int32(mem[uint32(int32(v33)&i32(15)+i32(87776))])
 													mem[uint32(v21)] = byte(t60 | v25)
 													var p61 int32
 													if uint64(v33) > uint64(i64(15)) {
@@ -109760,7 +109760,7 @@ l7:
 												if v30&i32(8) == 0 {
 													goto l71
 												}
-												v32 = v31>>4 + i32(27043)
+												v32 = v31>>4 + i32(27145)
 												v23 = i32(2)
 												goto l71
 											}
@@ -109793,7 +109793,7 @@ l7:
 										}
 									l73:
 										v23 = i32(0)
-										v32 = i32(27043)
+										v32 = i32(27145)
 										if v30&i32(8) == 0 {
 											goto l71
 										}
@@ -109816,7 +109816,7 @@ l7:
 											v33 = i64(0) - v33
 											store64(mem, uint64(uint32(t67))+56, uint64(v33))
 											v23 = i32(1)
-											v32 = i32(27043)
+											v32 = i32(27145)
 											goto l62
 										}
 									l75:
@@ -109824,13 +109824,13 @@ l7:
 											goto l76
 										}
 										v23 = i32(1)
-										v32 = i32(27044)
+										v32 = i32(27146)
 										goto l62
 									l76:
 										v23 = v30 & i32(1)
-										p68 := i32(27043)
+										p68 := i32(27145)
 										if v23 != 0 {
-											p68 = i32(27045)
+											p68 = i32(27147)
 										}
 										v32 = p68
 									}
@@ -109931,7 +109931,7 @@ l7:
 						l60:
 							t86 := int32(load32(mem, uint64(uint32(v5))+56))
 							v20 = t86
-							p87 := i32(66394)
+							p87 := i32(66588)
 							if v20 != 0 {
 								p87 = v20
 							}
@@ -109949,7 +109949,7 @@ l7:
 						mem = m.memory
 						v26 = t91
 						v20 = t89 + v26
-						v32 = i32(27043)
+						v32 = i32(27145)
 						if v24 > i32(-1) {
 							goto l83
 						}
@@ -110147,7 +110147,7 @@ l7:
 			}
 		l50:
 			v23 = i32(0)
-			v32 = i32(27043)
+			v32 = i32(27145)
 			v20 = v17
 			v29 = v30
 			v26 = v24
@@ -110374,7 +110374,7 @@ l7:
 			goto l7
 		}
 	l14:
-		store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+91384, uint32(i32(28)))
 		goto l90
 	l119:
 		v23 = v38 + v31<<26>>31&i32(9)
@@ -110485,7 +110485,7 @@ l7:
 		l234:
 			v21 = i32(-0x80000000)
 		l235:
-			t364 := int32(mem[uint32(v21+i32(87488))])
+			t364 := int32(mem[uint32(v21+i32(87776))])
 			mem[uint32(v20)] = byte(t364 | v22)
 			v35 = float64(float64(v35-float64(v21)) * float64(16))
 			v21 = v20 + i32(1)
@@ -110750,7 +110750,7 @@ l206:
 		goto l7
 	}
 l0:
-	store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(61)))
+	store32(mem, uint64(uint32(i32(0)))+91384, uint32(i32(61)))
 l90:
 	v19 = i32(-1)
 l21:
@@ -110957,7 +110957,7 @@ l0:
 	m.___stack_pointer = v5 + i32(256)
 }
 func (m *Module) _long_double_not_supported() {
-	_ = m._fputs(i32(74779), i32(88152))
+	_ = m._fputs(i32(74973), i32(88440))
 	_abort()
 	panic("unreachable")
 }
@@ -110992,7 +110992,7 @@ func (m *Module) _vsnprintf(v0, v1, v2, v3 int32) int32 {
 		if v1 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(61)))
+		store32(mem, uint64(uint32(i32(0)))+91384, uint32(i32(61)))
 		goto l1
 	l0:
 		mem[uint32(v0)] = byte(i32(0))
@@ -111287,7 +111287,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 						}
 					l13:
 						v1 = i32(16)
-						t18 := int32(mem[uint32(v5+i32(87505))])
+						t18 := int32(mem[uint32(v5+i32(87793))])
 						if uint32(t18) < uint32(i32(16)) {
 							goto l14
 						}
@@ -111323,7 +111323,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 						p22 = v1
 					}
 					v1 = p22
-					t23 := int32(mem[uint32(v5+i32(87505))])
+					t23 := int32(mem[uint32(v5+i32(87793))])
 					if uint32(v1) > uint32(t23) {
 						goto l18
 					}
@@ -111339,7 +111339,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l19:
 					m.___shlim(v0, i64(0))
 					mem = m.memory
-					store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(28)))
+					store32(mem, uint64(uint32(i32(0)))+91384, uint32(i32(28)))
 					goto l17
 				}
 			l18:
@@ -111428,7 +111428,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				v1 = i32(10)
 				goto l29
 			l0:
-				store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(28)))
+				store32(mem, uint64(uint32(i32(0)))+91384, uint32(i32(28)))
 				v3 = i64(0)
 				goto l17
 			l25:
@@ -111443,7 +111443,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				}
 				v7 = i64(0)
 				{
-					t35 := int32(mem[uint32(v5+i32(87505))])
+					t35 := int32(mem[uint32(v5+i32(87793))])
 					t36 := v1
 					v10 = t35
 					if uint32(t36) <= uint32(v10) {
@@ -111473,7 +111473,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l34:
 					v2 = v10 + v2
 					{
-						t41 := int32(mem[uint32(v5+i32(87505))])
+						t41 := int32(mem[uint32(v5+i32(87793))])
 						t42 := v1
 						v10 = t41
 						if uint32(t42) <= uint32(v10) {
@@ -111519,7 +111519,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					}
 				l38:
 					v7 = v9 + v11
-					t48 := int32(mem[uint32(v5+i32(87505))])
+					t48 := int32(mem[uint32(v5+i32(87793))])
 					t49 := v1
 					v10 = t48
 					if uint32(t49) <= uint32(v10) {
@@ -111534,11 +111534,11 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					goto l39
 				}
 			l31:
-				t51 := int32(int8(mem[uint32(int32(uint32(v1*i32(23))>>5)&i32(7)+i32(87761))]))
+				t51 := int32(int8(mem[uint32(int32(uint32(v1*i32(23))>>5)&i32(7)+i32(88049))]))
 				v12 = t51
 				v7 = i64(0)
 				{
-					t52 := int32(mem[uint32(v5+i32(87505))])
+					t52 := int32(mem[uint32(v5+i32(87793))])
 					t53 := v1
 					v2 = t52
 					if uint32(t53) <= uint32(v2) {
@@ -111568,7 +111568,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l42:
 					v10 = v2 | v10
 					{
-						t58 := int32(mem[uint32(v5+i32(87505))])
+						t58 := int32(mem[uint32(v5+i32(87793))])
 						t59 := v1
 						v2 = t58
 						if uint32(t59) <= uint32(v2) {
@@ -111614,7 +111614,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					}
 				l46:
 					v7 = v7 | v8
-					t64 := int32(mem[uint32(v5+i32(87505))])
+					t64 := int32(mem[uint32(v5+i32(87793))])
 					t65 := v1
 					v2 = t64
 					if uint32(t65) <= uint32(v2) {
@@ -111626,7 +111626,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				}
 			}
 		l29:
-			t66 := int32(mem[uint32(v5+i32(87505))])
+			t66 := int32(mem[uint32(v5+i32(87793))])
 			if uint32(v1) <= uint32(t66) {
 				goto l30
 			}
@@ -111651,12 +111651,12 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					v5 = t70
 				}
 			l49:
-				t71 := int32(mem[uint32(v5+i32(87505))])
+				t71 := int32(mem[uint32(v5+i32(87793))])
 				if uint32(v1) > uint32(t71) {
 					goto l50
 				}
 			}
-			store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+91384, uint32(i32(68)))
 			p72 := i32(0)
 			if v3&i64(1) == 0 {
 				p72 = v6
@@ -111683,14 +111683,14 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 		if v6 != 0 {
 			goto l53
 		}
-		store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+91384, uint32(i32(68)))
 		v3 = v3 + i64(-1)
 		goto l17
 	l53:
 		if uint64(v7) <= uint64(v3) {
 			goto l52
 		}
-		store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+91384, uint32(i32(68)))
 		goto l17
 	l52:
 		t75 := v7
@@ -111908,7 +111908,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 					}
 				l48:
 					if v2 == 0 {
-						store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(28)))
+						store32(mem, uint64(uint32(i32(0)))+91384, uint32(i32(28)))
 						m.___shlim(v0, i64(0))
 						mem = m.memory
 						goto l2
@@ -112216,7 +112216,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 			store32(mem, uint32(v8), uint32(t70+i32(-1)))
 		}
 	l58:
-		store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+91384, uint32(i32(28)))
 		m.___shlim(v0, i64(0))
 		mem = m.memory
 		goto l2
@@ -112535,7 +112535,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 			goto l89
 		}
 	l88:
-		store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+91384, uint32(i32(28)))
 		m.___shlim(v0, i64(0))
 		mem = m.memory
 		v7 = float64(0)
@@ -112573,14 +112573,14 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 		if v12 <= int64(uint32(v4/i32(-2))) {
 			goto l93
 		}
-		store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+91384, uint32(i32(68)))
 		v7 = float64(float64(float64(v9)*float64(0x1.fffffffffffffp+1023)) * float64(0x1.fffffffffffffp+1023))
 		goto l2
 	l93:
 		if v12 >= int64(v4+i32(-106)) {
 			goto l94
 		}
-		store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+91384, uint32(i32(68)))
 		v7 = float64(float64(float64(v9)*float64(0x1p-1022)) * float64(0x1p-1022))
 		goto l2
 	l94:
@@ -112649,12 +112649,12 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 						goto l102
 					}
 				l105:
-					t119 := int32(load32(mem, uint32(v16<<2+i32(87736))))
+					t119 := int32(load32(mem, uint32(v16<<2+i32(88024))))
 					v7 = float64(float64(float64(v9)*float64(uint32(v0))) * float64(t119))
 					goto l2
 				}
 				t116 := int32(load32(mem, uint32(v3)))
-				t117 := int32(load32(mem, uint32((i32(8)-v16)<<2+i32(87776))))
+				t117 := int32(load32(mem, uint32((i32(8)-v16)<<2+i32(88064))))
 				v7 = float64(float64(float64(v9)*float64(uint32(t116))) / float64(t117))
 				goto l2
 			}
@@ -112702,7 +112702,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 				v1 = i32(0)
 				goto l110
 			l109:
-				t124 := int32(load32(mem, uint32((i32(8)-v21)<<2+i32(87776))))
+				t124 := int32(load32(mem, uint32((i32(8)-v21)<<2+i32(88064))))
 				v6 = t124
 				t125 := i32_div_s(i32(1000000000), v6)
 				v17 = t125
@@ -113102,7 +113102,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 				}
 			}
 		l141:
-			store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+91384, uint32(i32(68)))
 		}
 	l140:
 		t187 := _scalbn(v24, v0)
@@ -113393,7 +113393,7 @@ l15:
 			v9 = p35<<2 + v17 + i64(-32)
 			if v9 <= int64(uint32(i32(0)-v2)) {
 				if v9 < int64(v2+i32(-106)) {
-					store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(68)))
+					store32(mem, uint64(uint32(i32(0)))+91384, uint32(i32(68)))
 					return float64(float64(float64(v3)*float64(0x1p-1022)) * float64(0x1p-1022))
 				}
 				if v12 < i32(0) {
@@ -113473,14 +113473,14 @@ l15:
 					if v11 != float64(0) {
 						goto l44
 					}
-					store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(68)))
+					store32(mem, uint64(uint32(i32(0)))+91384, uint32(i32(68)))
 				}
 			l44:
 				t51 := _scalbn(v11, int32(v9))
 				mem = m.memory
 				return t51
 			}
-			store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+91384, uint32(i32(68)))
 			return float64(float64(float64(v3)*float64(0x1.fffffffffffffp+1023)) * float64(0x1.fffffffffffffp+1023))
 		}
 		return float64(float64(v3) * float64(0))
@@ -114757,7 +114757,7 @@ l3:
 	return v6
 }
 func (m *Module) fn1222() {
-	_ = m._fputs(i32(74779), i32(88152))
+	_ = m._fputs(i32(74973), i32(88440))
 	_abort()
 	panic("unreachable")
 }
@@ -117456,7 +117456,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 	var v4, v5, v6, v7 int32
 	t0 := m.___stack_pointer
 	v4 = t0 - i32(16)
-	p1 := i32(91168)
+	p1 := i32(91456)
 	if v3 != 0 {
 		p1 = v3
 	}
@@ -117505,7 +117505,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 			}
 		l5:
 			{
-				t6 := int32(load32(mem, uint64(uint32(i32(0)))+91124))
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+91412))
 				if t6 != 0 {
 					goto l6
 				}
@@ -117517,7 +117517,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 			if uint32(v3) > uint32(i32(50)) {
 				goto l1
 			}
-			t7 := int32(load32(mem, uint32(v3<<2+i32(87808))))
+			t7 := int32(load32(mem, uint32(v3<<2+i32(88096))))
 			v3 = t7
 			v7 = v2 + i32(-1)
 			if v7 == 0 {
@@ -117557,7 +117557,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 		}
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(25)))
+	store32(mem, uint64(uint32(i32(0)))+91384, uint32(i32(25)))
 	store32(mem, uint32(v5), uint32(i32(0)))
 	v6 = i32(-1)
 l2:
@@ -117591,7 +117591,7 @@ func (m *Module) _wcrtomb(v0, v1, v2 int32) int32 {
 	return i32(1)
 l1:
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+91124))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+91412))
 		if t0 != 0 {
 			goto l2
 		}
@@ -117599,7 +117599,7 @@ l1:
 			mem[uint32(v0)] = byte(v1)
 			return i32(1)
 		}
-		store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(25)))
+		store32(mem, uint64(uint32(i32(0)))+91384, uint32(i32(25)))
 		goto l4
 	}
 l2:
@@ -117631,7 +117631,7 @@ l7:
 	mem[uint64(uint32(v0))+1] = byte(int32(uint32(v1)>>12)&i32(63) | i32(128))
 	return i32(4)
 l8:
-	store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(25)))
+	store32(mem, uint64(uint32(i32(0)))+91384, uint32(i32(25)))
 l4:
 	v3 = i32(-1)
 l0:
@@ -118096,4 +118096,4 @@ func table_init[T1, T2, T3 int | int32 | int64](tab, elems []any, dest T1, src T
 	copy(tab[x:y:len(tab)], elems[z:w:len(elems)])
 }
 
-const data0 = "\xfe\xff\x00\xff\xfe\x00\ufeff\x00»\x00\u202f\x00\u00ad\x00«\x00\u2029\x00\u2028\x00•\x00\u00a0\x00\u2060\x00\xe2\x80\x00\u3000\x00lacks the permission ~\x00,;\\()[]{}\x00-_.:/{}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nif ARGV[1] then\n  local key, may = ARGV[3], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') or not may and string.find((redis.pcall('GET', key) or {}).err or '', 'access') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[1] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[1] ~= '' then\n    local ttl = string.match(ARGV[1], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[1], ARGV[2]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nreturn {shown, came, others}\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nlocal due = tonumber(redis.pcall('GET', line .. ':on'))\nlocal owner = redis.pcall('GET', KEYS[1])\nlocal left = redis.call('PTTL', KEYS[1])\nif type(owner) == 'table' then\n  if not string.find(owner.err, 'WRONGTYPE', 1, true) then return owner end\n  if left == -1 then return {0, '-1 0 1'} end\n  return {0, '-2 0 1'}\nend\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nlocal function wait_beside_readers()\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal function is_reader(s) return s and string.sub(s, 57, 57) == 'r' end\nlocal function notify(s, letter, ms)\n  return redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), letter .. string.sub(s, 49) .. ms)\nend\nlocal function first_ticket(verify)\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s or not verify or is_reader(s) then return s end\n    local n = notify(s, 'n', math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return s end\n    redis.call('ZREM', line, s)\n  end\nend\nlocal function call_readers(own)\n  local longest = 0\n  for _, s in ipairs(redis.pcall('ZRANGE', line, 0, 999)) do\n    if is_reader(s) then\n      local token, ms = string.sub(s, 1, 32), string.sub(s, 45, 48) + 0\n      redis.call('ZADD', set, math.max(redis.call('ZSCORE', set, token) or 0, now + ms), token)\n      redis.pcall('ZREM', line, s)\n      if s ~= own then notify(s, 'y', '') end\n      longest = math.max(longest, ms)\n    end\n  end\n  if longest == 0 then return end\n  for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do notify(s, 'n', i * longest) end\nend\n  local overdue = due and due < now\n  if overdue or not due then due = now + left + 1000 end\n  redis.call('PSETEX', line .. ':on', life, string.format('%.0f', due))\n  if is_reader(first_ticket(overdue)) then\n    call_readers(ARGV[1])\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\n  end\n  if tonumber(redis.call('ZSCORE', set, string.sub(ARGV[1], 1, 32)) or 0) > now then\n    redis.call('ZREM', line, ARGV[1])\n    return {1, ''}\n  end\n  return {0, string.format('%.0f %d 1', left, redis.call('ZRANK', line, ARGV[1]) or 0)}\nend\nif owner == 'redlock:shared' then return wait_beside_readers() end\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared' and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0) .. ' ' .. foreign}\x00local line = KEYS[2]\nlocal owner = redis.pcall('GET', KEYS[1])\nlocal left = redis.call('PTTL', KEYS[1])\nif type(owner) == 'table' then\n  if not string.find(owner.err, 'WRONGTYPE', 1, true) then return owner end\n  if left == -1 then return {0, '-1 0 1'} end\n  return {0, '-2 0 1'}\nend\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared' and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0) .. ' ' .. foreign}\x00{redlock}\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal owner, kind = owner_of(KEYS[1])\nif type(owner) == 'table' then owner = redis.call('GET', KEYS[1]) end\nlocal line = redis.pcall('ZRANGE', KEYS[2], 0, 999)\nlocal call = redis.pcall('PUBLISH', 'redlock:wake:', '')\nreturn {owner and string.sub(owner, 1, 256), redis.call('PTTL', KEYS[1]),\n  (line.err or type(call) ~= 'number') and -1 or #line, kind}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal text, old = redis.call('GET', KEYS[1]) or '', {}\nold.run_id, old.born, old.epoch, old.since, old.admitted =\n  string.match(text, '^(%S-):(%d+):(%d+) (%d+) ([01])$')\nlocal is_of_this_data = old.run_id == ARGV[1] and old.born == ARGV[2] and tonumber(old.since) <= now\nlocal function is_stale()\n  return is_of_this_data and tonumber(old.epoch) > tonumber(ARGV[3])\n    and tonumber(old.since) >= tonumber(ARGV[5])\nend\nlocal function judge(admits)\n  if not old.since then return shown, admits end\n  if old.run_id ~= ARGV[1] or old.epoch ~= ARGV[3] or tonumber(old.since) < tonumber(ARGV[6]) then\n    return shown, '0'\n  end\n  if not is_of_this_data then return shown, admits end\n  return old.since, admits == '1' and admits or old.admitted\nend\nif is_stale() then return redis.error_reply('CHANGED the master is already in a later epoch') end\nlocal since, admitted = judge(ARGV[4])\nif is_of_this_data and ARGV[7] ~= '0' and tonumber(ARGV[7]) < tonumber(since) then\n  since, admitted = ARGV[7], ARGV[8]\nend\nlocal new = ARGV[1] .. ':' .. ARGV[2] .. ':' .. ARGV[3] .. ' ' .. since .. ' ' .. admitted\nif new ~= text then redis.call('SET', KEYS[1], new) end\nreturn {since, shown, admitted}\x00redis.call('STRLEN', ARGV[2] .. 'redlock:incarnation' .. ARGV[3])\nlocal found = redis.call('SCAN', ARGV[1], 'COUNT', 1000)\nfor _, key in ipairs(found[2]) do\n  local fenced = string.match(key, '^(.*):fence$')\n  local lock = fenced or key\n  local len = redis.pcall('STRLEN', key)\n  if string.sub(lock, 1, #ARGV[2]) == ARGV[2] and\n     string.sub(lock, #lock - #ARGV[3] + 1) == ARGV[3] and\n     (len == 14 or len == 16 or len == 32) then\n    local v = redis.call('GET', key)\n    if fenced and len == 16 and string.match(v, '^%d+$') or\n       len == 32 and string.match(v, '^[g-v]+$') or v == 'redlock:shared' then\n      return {found[1], lock}\n    end\n  end\nend\nreturn {found[1]}\x00{redlock3}\x00{redlock2}\x00local run, since, id = string.match(ARGV[3], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[2]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nif redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return {1, ''} end\nif redis.call('GET', KEYS[1]) ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nreturn {1, ''}\x00local left\nfor _, key in ipairs(KEYS) do\n  local ms = redis.call('PTTL', key)\n  if ms ~= -2 and (ARGV[3] == '0' or redis.call('GET', key) ~= ARGV[1]) then\n    left = (ms < 0 or left == -1) and -1 or math.max(left or 0, ms)\n  end\nend\nif left then return {0, string.format('%.0f', left)} end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('SET', key, ARGV[1], 'PX', ARGV[2]) end\nend\nreturn {1, ''}\x00local key, set, line, ticket = KEYS[1], KEYS[2], KEYS[1] .. ':line', ARGV[4]\nlocal owner = redis.call('GET', key)\nlocal left = redis.call('PTTL', key)\nlocal turn = ticket and owner == ARGV[1]\nif owner and owner ~= 'redlock:shared' and not turn then return {0, tostring(left)} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal function is_reader(s) return s and string.sub(s, 57, 57) == 'r' end\nlocal function notify(s, letter, ms)\n  return redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), letter .. string.sub(s, 49) .. ms)\nend\nlocal function first_ticket(verify)\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s or not verify or is_reader(s) then return s end\n    local n = notify(s, 'n', math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return s end\n    redis.call('ZREM', line, s)\n  end\nend\nlocal function call_readers(own)\n  local longest = 0\n  for _, s in ipairs(redis.pcall('ZRANGE', line, 0, 999)) do\n    if is_reader(s) then\n      local token, ms = string.sub(s, 1, 32), string.sub(s, 45, 48) + 0\n      redis.call('ZADD', set, math.max(redis.call('ZSCORE', set, token) or 0, now + ms), token)\n      redis.pcall('ZREM', line, s)\n      if s ~= own then notify(s, 'y', '') end\n      longest = math.max(longest, ms)\n    end\n  end\n  if longest == 0 then return end\n  for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do notify(s, 'n', i * longest) end\nend\nlocal ends = tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0)\nlocal function check_queue()\n  if not ticket then\n    if ends > now then return {0, tostring(ends - now)} end\n    if not owner and first_ticket() then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    return {0, tostring(string.sub(t, 45, 48) + 0)}\n  end\nend\n    end\n  end\n  local first = first_ticket(not ticket)\n  turn = is_reader(first)\n  if first and not turn and (not ticket or owner and type(redis.pcall('ZRANK', line, ticket)) == 'number') then\n    return {0, tostring(left)}\n  end\nend\nlocal refusal = ARGV[3] == '0' and not turn and check_queue()\nif refusal then return refusal end\nredis.call('ZADD', set, math.max(ends, now + ARGV[2]), ARGV[1])\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nif owner ~= 'redlock:shared' then\n  redis.call('SET', key, 'redlock:shared', 'PX', ARGV[2])\nend\nif ticket then redis.pcall('ZREM', line, ticket) end\nif turn then call_readers() end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn {1, ''}\x00local owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif not owner then\n  redis.call('PSETEX', KEYS[1], ARGV[2], ARGV[1])\n  redis.pcall('ZREM', KEYS[2], ARGV[3])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nreturn {1, ''}\x00if KEYS[3] then\nlocal run, since, id = string.match(ARGV[8], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[3]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nif ARGV[4] == '0' then return {-3, ''} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nlocal T, delta = tonumber(ARGV[3]), tonumber(ARGV[5])\nlocal repair, advance = ARGV[7] == '1', ARGV[7] == '2'\nif advance and not owner then return {-4, ''} end\nlocal known = tonumber(redis.call('GET', KEYS[2]) or '0')\nlocal floor = math.max(known, tonumber(ARGV[4]) + delta)\nif known == 0 then floor = math.max(floor, now + delta - tonumber(ARGV[6]) * 1000) end\nlocal too_high = T > now + delta and T ~= known + 1\nif not repair then\n  floor = math.max(floor, now - delta)\n  if T <= floor then return {-1, string.format('%.0f', math.max(floor, now))} end\n  if too_high then return {-2, string.format('%.0f', now)} end\nend\nif not owner then\n  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nlocal stored = too_high and floor or math.max(T, floor)\nredis.call('SET', KEYS[2], string.format('%.0f', stored), 'PX', ARGV[6])\nreturn {1, ''}\x00,;\\()[]{}|\x00,;|\x00,|\x00 |\x00{\x00abcdefghijklmnopqrstuvwxyz\x00; check whether the server has reached maxclients, or is down behind a proxy\x00query: sentinel_username or sentinel_password is empty\x00its memory is full: raise maxmemory\x00too many unanswered requests, or out of memory\x00Out of memory\x00options: not set up by redlock_options_init(), or for a newer library\x00options: not set up by redlock_lock_options_init(), or for a newer library\x00use a master whose INFO has a run_id, and that clients reach directly\x00, except early\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function read_login()\n  local login = {run_id = ARGV[1], synced = ARGV[2], loaded = ARGV[3], promotion = ARGV[4]}\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then lives.first, lives.recent = login.life, {} end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function is_allowed(...)\n  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true\nend\nlocal function read_info(run_id)\n  if not is_allowed('INFO') then return nil end\n  local info = ''\n  for _, section in ipairs({'server', 'stats', 'cpu', 'commandstats'}) do\n    local text = redis.pcall('INFO', section)\n    if type(text) ~= 'string' then return nil end\n    info = info .. text\n  end\n  for _, field in ipairs({'run_id:' .. run_id, 'hz:', 'evicted_keys:'}) do\n    if not string.find(info, '\\n' .. field, 1, true) then return nil end\n  end\n  return info\nend\nlocal function sum_fields(info, prefix, names, suffix)\n  local total = 0\n  for name in string.gmatch(names, '%S+') do\n    total = total + (string.match(info, '\\n' .. prefix .. name .. suffix .. '(%d+%.?%d*)') or 0)\n  end\n  return total\nend\nlocal function gather_history(login, old, rewound)\n  local info = read_info(login.run_id)\n  if not info then return nil end\n  local function sum(names) return sum_fields(info, '', names, ':') end\n  local function calls(names) return sum_fields(info, 'cmdstat_', names, ':calls=') end\n  local cycles = sum('eventloop_cycles')\n  local idle = math.max(cycles - sum('total_reads_processed total_connections_received'), 0)\n  local numbers = {\n    sum('uptime_in_seconds'),\n    cycles > 0 and idle + 1 or 0,\n    sum('configured_hz'),\n    math.max(sum('hz'), sum('clients_hz')),\n    sum('used_cpu_sys used_cpu_user') * 1e6,\n    sum('used_cpu_sys_main_thread used_cpu_user_main_thread') * 1e6,\n    calls('time'),\n    calls('config|resetstat'),\n    calls('replicaof slaveof') + sum('total_net_repl_input_bytes') + #login.promotion,\n    calls('flushall flushdb swapdb debug trimslots cluster|flushslot'),\n    sum('evicted_keys'),\n    rewound and 1 or 0,\n    old.born or 0,\n  }\n  for i, number in ipairs(numbers) do\n    numbers[i] = string.format('%.0f', math.min(number, 9e15))\n  end\n  return table.concat(numbers, ' ')\nend\nlocal function was_rewound(login, old, lives, verdict, stored)\n  local deleted = not old.born and (old.text ~= '' or lives.text or stored)\n  return deleted or verdict.rolled_back or login.seen.life == login.life\nend\nlocal function parse_history(stored, head)\n  if type(stored) ~= 'string' or #stored >= 400 then return nil end\n  if string.sub(stored, 1, #head) ~= head then return nil end\n  return string.sub(stored, #head + 1)\nend\nlocal function note_other_life(login, history)\n  if not login.seen.life or login.seen.life == login.life then return history end\n  return (string.gsub(history, '%d+$', function(other)\n    return string.format('%.0f', math.max(other, now - login.seen.ago))\n  end))\nend\nlocal function update_history(login, old, lives, verdict)\n  local key, head = KEYS[1] .. ':ran', login.run_id .. ':' .. verdict.born .. ' '\n  if not lives.usable or login.run_id == '' then return nil end\n  if not is_allowed('SET', key, '') or not is_allowed('GET', key) then return nil end\n  local stored = redis.pcall('GET', key)\n  local history\n  if verdict.kept then\n    history = parse_history(stored, head)\n  else\n    history = gather_history(login, old, was_rewound(login, old, lives, verdict, stored))\n  end\n  if not history then return nil end\n  history = note_other_life(login, history)\n  if head .. history == stored then return history end\n  if redis.pcall('SET', key, head .. history, 'PX', 86400000).err then return nil end\n  return history\nend\nlocal function exchange_settings(settings, client_name, common_key)\n  local came, others\nif settings then\n  local key, may = common_key, redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') or not may and string.find((redis.pcall('GET', key) or {}).err or '', 'access') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == settings then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if settings ~= '' then\n    local ttl = string.match(settings, ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, settings, client_name}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\n  return came, others\nend\nlocal came, others = exchange_settings(ARGV[6], ARGV[7], ARGV[8])\nlocal login, old = read_login(), read_incarnation()\nif old.born and login.run_id == '' then return {old.born, shown, '', came, others} end\nlocal lives = read_lives(old)\nlocal verdict = judge(login, old, lives)\nadd_life(login, old, lives, verdict)\nlocal history = update_history(login, old, lives, verdict)\nlocal reply = store(login, old, lives, verdict.born)\nif reply.err then return reply end\nif came then reply[4], reply[5] = came, others end\nreply[#reply + 1] = history\nreturn reply\x00connection lost: unexpected reply\x00appendonly\x00ms allows only\x00expected one URL, not a list: pass each URL separately\x00use Redis or Valkey\x00; if it requires a client certificate, set tls-cert and tls-key\x00set tls-cert and tls-key to a certificate that the server accepts and its key\x00non-local key\x00non local key\x00maxmemory_policy\x00is confirmed by\x00the lock is already held, or an operation on it is under way\x00make all nodes available, or wait for the startup delay\x00may have forgotten locks, because node %u of the list is not new: it will vote after the startup delay\x00in use, as the lock '%s' shows: it will vote after the startup delay\x00%s, so it cannot be distinguished from a restarted node: it will vote after the startup delay\x00day\x00%012llx\x00+psetex\x00ERR syntax\x00ERR Syntax\x00hand_max\x00retryMax\x00reconnectMax\x00handMax\x00%.*s~%08x\x00\\x%02x\x00-+   0X0x\x00-0X+0X 0X-0x+0x 0x\x00renew\x00expected two lists of nodes at most: old | new\x00ghijklmnopqrstuv\x00resource: expected 1 to %d bytes, got %zu\x00%s %llu\x00node %u: the master is %s:%u, in epoch %llu\x00%lu\x00%u.%06u\x00%s:%u\x00[%s]:%u\x00%.56s/%u\x00#%u\x00permits: expected 1 to %d, got %u\x00the master is confirmed by %u of %u %s, but needs %u\x00not a text file: save it as plain text\x00node-timeout\x00connectTimeout\x00nodeTimeout\x00the lease ran out\x00still held by another owner when the wait timed out\x00too many nodes: 32 at most\x00too many of them, 32 at most\x00connection lost\x00localhost\x00use one of the certificate's host names in its URL, or reissue it for this host\x00o route to host\x00no host\x00node %u: removed, since it is no longer in any list\x00the new list\x00another list\x00too many connections to list\x00same server as node %u of the list\x00same server group as node %u of the list\x00the old list\x00a reply without a request\x00export\x00its master at the announced address: TLS: no answer to the handshake: perhaps no TLS on that port\x00write redis:// instead of rediss://, or give its TLS port\x00tls-cert\x00check whether its keys were deleted, evicted or lost in a restart\x00the term script\x00the handshake script\x00the extend script\x00accept\x00hash to the same slot\x00node_rtt_seconds_count\x00request->sent\x00a reply before its request was sent\x00invalid argument\x00credentials_file: each node has its own file, so add the new nodes and their files to the settings file, or create a new client\x00%u new nodes, and this client has room for %u more: create a new client\x00handshake failure; check that the server has a cipher in common with this client\x00handed over to the next lock of this client\x00another client\x00query: not supported: remove the '?' and the parameters after it; timeouts and TLS files are options of the client\x00min_validity_percent\x00minValidityPercent\x00longer than max-ttl, which is a minute by default\x00rlk_cluster_init\x00finish the work sooner, or raise that limit\x00wait\x00quorumWait\x00this process was paused or too busy to renew it\x00check that the host is up and that no firewall blocks it\x00check that the server is not stuck and that no firewall blocks it\x00another owner may have held the lock, but too few nodes could confirm it\x00too few nodes renewed it\x00enable this command on the server: rename-command or your provider may have disabled it\x00another client may have had it\x00max_in_flight\x00node_in_flight\x00maxInFlight\x00no answer yet\x00the Cluster does not agree on this master yet\x00not connected yet\x00no answer from DNS yet\x00second_repl_offset\x00+time, +get or +set\x00+pttl or +set\x00no password is set\x00is Garnet\x00node_rtt_seconds_bucket\x00path: expected unix:///path/to/socket\x00+config|get\x00+scan, +strlen or +get\x00__redisAsyncDisconnect\x00createArrayObject\x00createIntegerObject\x00createBoolObject\x00createNilObject\x00createStringObject\x00createDoubleObject\x00another list of servers was set before this one took effect\x00key_format\x00key-format\x00%s uses the key format '%s', and this client '%s': their locks do not exclude each other. Next: give all clients the same key format\x00with voters=3, each voter gets its own hash tag: remove the hash tag from the key format\x00in this cluster, the key format\x00keyFormat\x00+pexpireat\x00executing the script can't\x00valkeys\x00always\x00unknown status\x00db: locks in a Cluster use database 0: remove the path after the hosts\x00two lists\x00both lists\x00no scripts\x00node_may_change: no INFO in scripts\x00Sentinel and Cluster need scripts\x00its contents\x00wrong number of arguments\x00cur->idx < prv->elements\x00a reply with too many elements\x00redlock:incarnation:clients\x00max number of clients\x00permits\x00node_debts\x00errorstats\x00rediss\x00aof_rewrite_in_progress\x00the group names a server that has another role: a failover may be in progress\x00node %u: cannot resolve the name: %s; trying its previous address\x00cannot resolve the name, and a different server is at the node's previous address\x00a server with another ID answers at this address\x00host: listed twice: list each server once, by its own address\x00at the announced address\x00URL of node %u: a URL with voters=3 must stand alone in its list, because its shards are not independent servers\x00Cluster servers\x00not supported by this build or by the servers\x00host: too many: the largest supported group has 64 servers\x00refuse_unseen_failovers\x00unseen-failovers\x00use a master whose INFO has a run_id, and that clients reach directly, or accept unseen failovers\x00restarts and failovers\x00refuseUnseenFailovers\x00keep the locks on a smaller group, or on independent masters\x00three voters\x00:readers\x00raise maxclients on the server, or close other connections\x00attempt->pins >= pins\x00%.20sms\x00expected 1 ms to retry_max_ms\x00expected 1 ms to reconnect_max_ms\x00connect_timeout_ms\x00node_timeout_ms\x00retry_min_ms\x00reconnect_min_ms\x00expected 1 ms to max_ttl_ms\x00held for %llu ms\x00no answer in time: %s TTL of %u ms allows only %u ms\x00node %u: no answer for %u ms\x00ttl_ms: too short: drift and min_validity_percent leave nothing of %u ms\x00; an answer took %u ms, which is too long for a TTL of %u ms\x00max_hold_ms: too short: a lease must last longer than %d ms\x00option tls\x00enable TLS 1.2 or newer in the server's tls-protocols\x00num-other-sentinels\x00Sentinels\x00no credentials\x00locks\x00redisProcessCallbacks\x00redis\x00it is\x00flags\x00yes\x00:lives\x00connected_slaves\x00no random bytes\x00token: expected 1 to 64 bytes\x00too long: the limit is 1024 bytes\x00, and votes\x00scheme: there is a quote in front of it; write the URL without quotes\x00wait_in_pauses\x00waitInPauses\x00if that server has failed, restart it or wait for the failover; otherwise make the group announce an address that this client can reach and, with TLS, a TLS port whose certificate covers the announced host (at an IP address, a host of the URL is enough); see docs/sentinel-and-cluster.md#announced-addresses\x00remove-dead-witnesses\x00; its key never expires\x00does\x00these nodes share no majority with the current ones, so two clients could hold one lock: give both lists first, 'old | new'; if the old nodes are gone for good, restart this process with only the new ones\x00the change of nodes cannot finish, because too few of the old nodes can vote: if the old nodes are gone for good, restart this process with only the new ones\x00names\x00oo many open files\x00no nodes\x00wait for the startup delay, or run 'redlock admit' if no lock was ever acquired with this list of nodes\x00%s uses %u of the %u nodes of this client: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s has %s in its list in place of %s: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u of them: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u, and not enough of them are the same: two clients may hold one lock. Next: give all clients the same list of nodes\x00ttl_ms: %u ms is above max-ttl, %u ms, of %s: line %u: ask for less, or raise max-ttl for all clients of the nodes\x00ttl_ms: %u is above the client's max_ttl_ms, %u ms: ask for less, or raise max_ttl_ms in all clients of the nodes\x00several resources\x00expected printable characters without spaces\x00node_rtt_seconds\x00uptime_in_seconds\x00the largest supported group has\x00expected only URLs\x00URL of node %u: %s is in both lists, but with different URLs\x00expected 1 to %d node URLs\x00+%.8s\x00%s%.*s\x00/id=%.*s\x00lacks the permission %s: %.*s\x00the client's\x00called from a thread other than the event loop's\x00lacks the permission +%s|%s\x00%s (%u%s), not %u%s\x00node %u: does not vote for %llu ms%s\x00too few of these nodes can vote yet, so the client keeps using the previous ones%s\x00credentials_file: %zu files for %u nodes: give one for all, or one for each, in the order of the nodes%s\x00the key '%s' %s%s and expires, so it is treated as a lock that another library holds%s\x00expected 1 to %d node URLs%s\x00%.*s%s%.*s%s\x00%s%.*s%s%s\x00%s%s%s%s\x00line %u: %s%s%s\x00node %u: up%s%s\x00restart the %zu that the group reports as down or, if %s gone for good and not merely cut off, run %s%s\x00%s: %s%s\x00new %s%s %llu s%s\x00check that this client can connect and log in to the %zu that the group does not report as down%s\x00node %u: was admitted%s\x00REDLOCK_%s\x00localhost%s@%s\x00%s:%llu:%s\x00certificate needs subjectAltName=%s:%s\x00expected NAME = VALUE, such as key-format = lock:%s\x00redlock:wake:%s\x00%s%s%sURL of node %zu (%s):%s\x00%.*s/%s\x00; use %s+cluster://%s\x00; see docs/sentinel-and-cluster.md#%s\x00the slot of the locks is unavailable: slot %u has no owner according to %u of %u %s\x00certificate is for %s, not %s\x00%s: expected the path of a file, not %s\x00cannot ask %s %s\x00unexpected reply to %s\x00%s, because %s\x00%s: in this cluster, the key format '%s' belongs to the shard %s\x00%s: a cluster needs a hash tag, and the key format '%s%%s' belongs to the shard %s\x00%s: %u of %u %s %s not answer, and the group cannot vote with fewer than %u. Next: find them with 'redlock status', and %s\x00URL of node %zu: %s\x00URL of node %u: %s\x00%s: the server at %s belongs to another group, which could grant the same locks. Next: %s\x00attempt %u lost: %s\x00node %u: has no queue for this client: %s\x00 %s%.*s%s: %s\x00line %u: %s: %s\x00credentials_file: %s: %s\x00node %u: down: %s\x00cannot resolve the name: %s\x00the %s begins or ends with whitespace: %s\x00not renewed: %s\x00certificate refused: %s\x00the TLS files cannot be reloaded, so the previous ones are still used: %s\x00login to the Sentinel failed: %s\x00node %u: its %s may go unnoticed: %s\x00REDLOCK_NODES: %s\x00new master, votes in %llu s\x00hour\x00allocator\x00syntax error\x00Protocol error\x00__redisSetError\x00certificate is for\x00rlk_node_answer\x00local answer, fault = 1, nil\nfor _, key in ipairs(KEYS) do\nlocal owner = redis.pcall('GET', key)\nif type(owner) == 'table' and not string.find(owner.err, 'WRONGTYPE', 1, true) then fault = owner end\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif not n and answer ~= 0 then answer = owner and 0 or -1 end\nif n and n ~= 1 then\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', key, tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nif done == 2 and answer == 1 then answer = 2 end\nend\nend\nreturn fault or answer\x00use a longer TTL, which gives the servers more time to answer\x00no answer\x00no common protocol version: perhaps the server has no TLS 1.2 or newer\x00does not answer as a Cluster server\x00node_may_change: INFO in scripts is about another server\x00the Sentinels report another run_id for the master: it has just restarted, or its address leads to another server\x00node_may_change: %s, so it cannot be distinguished from another server\x00%s, so the master cannot be distinguished from another server\x00correct its URL: redis+sentinel://HOST,HOST,HOST/NAME lists Sentinels, redis+cluster://HOST servers of a Cluster, and redis://HOST any other server\x00host: is only a number: write HOST:PORT for each server\x00a single remote server\x00same server\x00stop the running script with SCRIPT KILL, or restart the server\x00correct the host name in its URL, or check that this machine reaches its DNS server\x00use a server that allows it, or turn off node-may-change in all clients and accept that two may hold one lock after a failover\x00cluster\x00its master\x00No such master\x00has a new or restarted master\x00is not a master\x00is a replica, not a master\x00one voter\x00counter\x00query: expected ?db=n, and no other parameter\x00path: contains a control character\x00host: contains a space or a control character\x00name: contains a space or a control character\x00a string without a NUL character\x00does not answer as a Sentinel of Redis 6.2 or later\x00grant +info to its ACL user\x00put the Sentinels' password at the end of its URL: ?sentinel_password=PASSWORD, and &sentinel_username=USER for an ACL user\x00held by another owner\x00token: \"redlock:shared\" is reserved for readers, choose another\x00token, per_thread: not both, since two threads with the same owner token would not exclude each other\x00one needs the other\x00shared, fence: not both, since a fencing token identifies a single holder\x00a smaller number\x00expected a whole number\x00db: expected a number\x00noaddr\x00correct the URL in all clients, so that it leads only to servers of one group; see docs/sentinel-and-cluster.md#a-server-of-another-group\x00list each server once, either by itself or through its group\x00the server at %.120s belongs to another group\x00URL of node %u: a group and its own member are both listed (see node %u), so it would vote twice: keep only the group\x00node_up\x00expected a pointer that receives the client, and a loop\x00needs tls-key, too\x00needs tls-cert, too\x00query: sentinel_username needs sentinel_password, too\x00expected yes or no\x00+info\x00resource: its key may not end in \"%s\", as helper keys of other locks do\x00unknown\x00s_down\x00cluster is down\x00fence: only with one resource, since each has a fencing token of its own\x00reason\x00the lease expires soon\x00option tls: no node has a rediss:// URL, so the password would be sent in clear text: write rediss:// in the URLs, or remove the option\x00a function\x00%s may evict locks when its memory is full (maxmemory-policy %s), and then two clients may hold one lock. Next: set its maxmemory-policy to noeviction\x00fix the source of the credentials, which is read again for each connection\x00not a regular file, so it cannot be read again for each connection\x00Server closed the connection\x00redlock:incarnation\x00replication\x00garnet_version\x00redis_version\x00:line:on\x00unpin\x00min\x00node %u: answers again\x00retryMin\x00reconnectMin\x00server, votes in\x00master, votes in\x00restarted node, votes in\x00rlk_subscriber_open\x00rlk_round_open\x00+strlen\x00no random bytes for an owner token\x00refused the fencing token\x00-nan\x00+scan\x00\\n\x00raise this program's limit on open files: ulimit -n\x00URL of node %zu:%n\x00redlock_node_rtt_seconds_sum\x00no_quorum\x00onQuorum\x00%s:term\x00give your user write access to the socket: see the server's unixsocketperm\x00drift_ppm\x00driftPpm\x00processItem\x00+zrem\x00credentials_file: the URL of node %u names a user or a password, too: keep one of them\x00histogram\x00Permission denied: make it readable by the user that runs this program\x00+get or +pttl\x00longer than max-ttl\x00maxTtl\x00ssl\x00tell\x00 channel\x00sentinel\x00is a Sentinel\x00does not answer as a Sentinel\x00+del\x00too few nodes answered its renewal\x00the lease of '%s' expires soon, because max_hold_ms allows no further renewal\x00node_timeouts_total\x00node_requests_total\x00attempts_total\x00grants_total\x00waits_total\x00node_disconnects_total\x00node_connects_total\x00node_errors_total\x00renewals_total\x00refusals_total\x00losses_total\x00releases_total\x00node_late_replies_total\x00node_replies_total\x00handed_on_total\x00called_total\x00id != RLK_SCRIPTS || !command->several\x00normal\x00redlock:trial\x00atRisk\x00moveToNextTask\x00ok\x00+zrank\x00libredlock\x00in use, as the lock\x00use another name or key format if the key holds other data, or delete it if it is an abandoned lock\x00__redisGetSubscribeCallback\x00give_back\x00rlk_cluster_fini\x00auth\x00Bad multi-bulk length\x00Bad bulk string length\x00not read on Windows, where any user can create it: delete it, or move it to a protected folder and set REDLOCK_CONFIG to its path\x00expected an absolute path\x00enough\x00mismatch\x00config-epoch\x00; %u %s another master or epoch\x00announces the master at a loopback address, which other machines cannot reach\x00URL of node %u: same master name as node %u: list all Sentinels of a group in one URL; separate groups need different names, or three addresses each\x00lib/core/round.h\x00it cannot write to its disk: free some space, or see its log\x00unexpected reply: a reply that is too long\x00locks_waiting\x00onWaiting\x00no answer while connecting\x00host: missing\x00cannot send: out of memory, or closing\x00is not a string\x00is busy running\x00too few nodes have a queue: polling\x00+config\x00a cluster needs a hash tag\x00/etc/redlock.conf\x00-inf\x00+Inf\x00myself\x00the master is confirmed by %u of %u %s, but reports a later epoch itself\x00off\x00cannot resolve\x00must not be negative\x00slave\x00tls=true\x00ssl=true\x00Bad integer value\x00has no value\x00Bad bignum value\x00Bad bool value\x00Bad nil value\x00Bad simple string value\x00Bad double value\x00the key redlock:incarnation has an invalid value\x00expected a REDLOCK_MISMATCH_ value\x00expected a REDLOCK_GUARD_ value\x00its renewal was not yet due\x00Protocol error, got %s as reply type byte\x00minute\x00node_can_vote\x00too few nodes can vote\x00missing closing quote\x00unexpected text after the closing quote\x00no-appendfsync-on-rewrite\x00redisAsyncHandleWrite\x00late\x00the server does not accept the client certificate\x00the server asks for a client certificate\x00renew the server's certificate\x00expected accept or refuse\x00use a TTL that is well above the longest pause\x00some nodes have not answered, and may already be in use\x00purpose\x00redlock_client_close\x00true or false\x00a majority of the nodes no longer has this lease\x00expected tell, refuse or ignore\x00no mismatch any more\x00 and %u more\x00+zadd or +zscore\x00+zremrangebyscore\x00+pttl or +pexpire\x00check that a Redis or Valkey server is there\x00they are\x00name: longer than 127 bytes, or a bad %-escape\x00host: too long, or a bad %-escape\x00path: too long, or a bad %-escape\x00no credentials: the program supplied none\x00%s lacks %s of nodes, and other clients may too. Next: give all clients both lists before any gets the new list alone\x00local key = KEYS[1]\nlocal owner = redis.call('GET', key)\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return 1 end\nif not n and not ARGV[2] then return owner and 0 or -1 end\nlocal line, done = key .. ':line', 0\nif ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn done\x00URL of node %u: this client was created for nodes without TLS: create a new one\x00a second list of nodes begins here: keep one\x00given twice: keep one\x00a whole number, and not a negative one\x00:line\x00check that the host is up and reachable from this machine\x00check the clocks of the server and of this machine\x00ERR Could not find scripting engine\x00outcome\x00+time\x00no answer in time\x00the lock was refused, but no holder was confirmed in time\x00SENTINEL RESET on the others, one at a time\x00client_name\x00get-master-addr-by-name\x00does not answer as a Sentinel for a master of that name\x00user name\x00clientName\x00role\x00tls_cert_file, tls_key_file\x00tls_cert_file\x00credentials_file\x00tls_ca_file\x00expected an absolute path, such as C:\\redlock\\file\x00credentials-file\x00preload-file\x00correct the user or password in its URL or credentials file\x00correct the password in its URL or credentials file\x00%s: its %s may go unnoticed: %s. After one, two clients may hold one lock. Next: %s, or accept the risk with 'unseen-failovers = accept' in the settings file\x00%s: set REDLOCK_NODES=URL,URL,..., or REDLOCK_CONFIG to the path of a settings file\x00REDLOCK_CONFIG: is set, but names no file\x00o such file\x00; a Cluster has one file\x00tlsKeyFile\x00tlsCertFile\x00credentialsFile\x00tlsCaFile\x00expected on, off or durable\x00the slot of the locks is unavailable\x00, or once all nodes are available\x00unreachable\x00SET in the handshake\x00the\x00gauge\x00the number is too large\x00Double value is too large\x00+zrange\x00DB index is out of range\x00Multi-bulk length out of range\x00Bulk string length out of range\x00%s: not supported by a client with node_may_change\x00node-may-change\x00%s has %s of nodes, and other clients may too. Next: give all clients the same list before the next step of the change\x00nodeMayChange\x00message\x00; voters=3 counts as three\x00rlk_names_free\x00rlk_lock_free\x00redlock_lock_free\x00cluster node\x00names no node\x00redis_mode\x00server_mode\x00not allowed in cluster mode\x00DENIED the server is in protected mode\x00rlk_encode\x00shared: only with one resource\x00persistence\x00:fence\x00query: voters is given twice\x00query: sentinel_username or sentinel_password is given twice\x00URL of node %u: same %s as node %u (%s); it would vote twice\x00resources: one of them is listed twice\x00trace\x00unsubscribe\x00e312fa76cc1f379048eda902bb0473d40dd7dcbe\x0087beeec59afb8666290a2b6545a963fed0feaa0e\x00252c90c30a9d74543e91a27d5ea561887425920e\x00/etc/passwd\x00without any password\x00invalid password\x00NOAUTH the server requires a password\x00more than two lines: expected a password, or a user and, on the next line, a password\x00restart guard\x00in this cluster, the key format belongs to another shard\x00second\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nfor _, key in ipairs(KEYS) do\n  local _, kind = owner_of(key)\n  if kind then return {string.sub(key, 1, 256), kind} end\nend\x00Unknown sentinel subcommand\x00ERR unknown command\x00check the Cluster with 'redis-cli --cluster check', and give all clients one redis+cluster:// URL in place of the Cluster's servers; see docs/sentinel-and-cluster.md\x00if a failover is under way, wait for it; otherwise run 'redlock status', which shows what each Sentinel or Cluster server answers, and what to do; see docs/sentinel-and-cluster.md\x00%s: the group counts %u Sentinels, and the URL lists fewer, so a minority that has forgotten the others could confirm a former master. Next: list all of them, or remove those that are gone; see docs/sentinel-and-cluster.md\x00list the Sentinels and the name of their master in one redis+sentinel:// URL; see docs/sentinel-and-cluster.md\x00maxHold\x00withheld\x00permits: for one name, without token, shared and unless_held\x00locks_held\x00the lease ran out, or the lock is not held\x00unlessHeld\x00%ld\x00myid\x00pid\x00runid\x00master_replid\x00certificate is not yet valid\x00use a server whose INFO has a run_id\x00!claim->owed\x00it was not renewed\x00%s: no node has a rediss:// URL, so the TLS settings are ignored and connections are not encrypted\x00granted\x00connection refused\x00Connection refused\x00the nodes answered too slowly or this process was paused\x00was restarted since it was first used\x00TLS files have changed: %s; the previous ones are still used\x00the client is closed\x00a held lock has not been renewed since the last change of nodes: the new list takes effect when it is renewed or released\x00certificate has expired\x00%s, and may have forgotten locks: it will vote once they have expired\x00redlock:shared\x00the client is closed to new locks, because it is draining or drained\x00certificate is self-signed\x00aof_rewrite_scheduled\x00cancelled\x00!subscriber->failed\x00login to the Sentinel failed\x00cluster support disabled\x00query: not supported: remove the '?' and the parameters after it; family is not needed, since both IPv4 and IPv6 are tried\x00ermission denied\x00!lock->freed\x00calloc and free are both needed\x00TLS files have changed: they were reloaded\x00go unnoticed\x00+zadd\x00list a master that shares no data with other servers instead\x00ignored, since only REDLOCK_NODES and REDLOCK_CONFIG are read from the environment: use the settings file or an option instead\x00per_thread: only for redlock_mutex_new(), since the locks of a loop belong to its thread\x00redisAsyncHandleRead\x00d755cd8c0d7a30c24f627a31ec88cadffe7e195d\x00b1abe10a364192f22a3eb5c12013dd865638422d\x00%s:%llu:%d\x00 %llu %d\x00there are %u %s, and the largest supported group has %d\x00resources: expected 1 to %d\x00appendfsync\x00is Garnet, whose scripts may not be atomic\x00aof_last_rewrite_time_sec\x006c61cbe60f71adfcdd14a79528c78cdda60dedec\x002a96d8550c04bdab9bcbf086da6b34def39de8dc\x004d2339b733401efb17c62588ce1c66651970ca5c\x00lib/core/attempt.c\x00hiredis/hiredis.c\x00lib/core/names.c\x00lib/core/cluster.c\x00lib/core/lock.c\x00lib/client/close.c\x00lib/lock/handle.c\x00lib/core/node.c\x00lib/redis/encode.c\x00lib/redis/subscribe.c\x00hiredis/read.c\x00hiredis/async.c\x0018a22ce4c92520ec6dfedcdac3edb0026e46122b\x00rwa\x00wait until the server has loaded its data\x00node %u: has passed to a server with other data\x00is a replica\x00tls-ca\x00```\x00?sentinel_\x00redlock_\x00ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ+-_\x00query: unknown parameter: expected rediss+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00query: unknown parameter: expected redis+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00,;|\\\x00\\\\\x00:\\\x00[\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ\x00REDLOCK_EBUSY\x00REDLOCK_EENTROPY\x00READONLY\x00XX\x00PX\x00NX\x00%%%02X\x00REDLOCK_ETIMEDOUT\x00REDLOCK_ELOST\x00query: not supported: remove the '?' and the parameters after it, and write the password as redis://:PASSWORD@HOST\x00put its password into its URL: redis://:PASSWORD@HOST\x00host: contains '@', ':' or '='; write a password as :PASSWORD@HOST\x00LIST\x00names no node: expected URLs such as redis://HOST:PORT\x00'%s' is not a URL: expected redis://HOST:PORT\x00expected a URL: redis://HOST:PORT\x00expected rediss:// in front of each node; for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write rediss+cluster://HOST:PORT\x00query: for a Cluster, write rediss+cluster://HOST:PORT\x00scheme: for a Cluster, write rediss+cluster://HOST:PORT\x00expected redis:// in front of each node; for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write redis+cluster://HOST:PORT\x00query: for a Cluster, write redis+cluster://HOST:PORT\x00scheme: for a Cluster, write redis+cluster://HOST:PORT\x00host: separate the hosts with commas only, as in rediss+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in rediss+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected rediss+cluster://HOST:PORT,HOST:PORT\x00host: separate the hosts with commas only, as in redis+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in redis+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected redis+cluster://HOST:PORT,HOST:PORT\x00NOSCRIPT\x00CROSSSLOT\x00CLIENT\x00SET\x00CONFIG GET\x00SELECT\x00PXAT\x00WRONGPASS\x00DNS\x00REDLOCK_TTL_MS\x00TLS\x00%s: set REDLOCK_NODES=URL,URL,..., or write nodes = URL, URL, ... into %s. To try it: eval \"$(redlock cluster start)\"; export REDLOCK_NODES\x00more than one '|': expected OLD NODES | NEW NODES\x00NOREPLICAS\x00ret == REDIS_ERR\x00CLUSTER\x00grant this permission to the user with ACL SETUSER\x00reply->element[2]->type == REDIS_REPLY_INTEGER\x00query: not supported: remove the '?' and the parameters after it, and write the database as redis://HOST/NUMBER\x00IFEQ\x00IP\x00NOPROTO\x00unexpected reply to HELLO\x00type == REDIS_ERR_IO\x00no run_id in its INFO\x00no permission for INFO\x00it has no INFO\x00CLUSTERDOWN\x00MASTERDOWN\x00TRYAGAIN\x00NAN\x00REDLOCK_ENOQUORUM\x00task->type == REDIS_REPLY_ERROR || task->type == REDIS_REPLY_STATUS || task->type == REDIS_REPLY_STRING || task->type == REDIS_REPLY_VERB || task->type == REDIS_REPLY_BIGNUM\x00errorstat_NOPERM\x00OOM\x00REDLOCK_ENOMEM\x00PTTL\x00turn on automatic renewal, extend the lease in time, or use a longer TTL\x00other clients use a different node list, key format or maximum TTL\x00%s uses a maximum TTL of %s, and this client %s: a restarted server may vote too early. Next: give all clients the same maximum TTL\x00%s uses %s in this Cluster, and this client %s: two clients may hold one lock. Next: give all clients the same URL, with or without voters=3, and wait for the maximum TTL\x00set at_risk_ms to less than half of the TTL\x00set a password on the server, and put it into its URL\x00the server does not recognize the host name (SNI); check the host in its URL\x00start the server there, or correct host and port in its URL\x00start the server there, or correct the path in its URL\x00leave the database number out of its URL\x00leave the password out of its URL\x00correct the database number at the end of its URL\x00a URL\x00a URL without a name: expected nodes = URL\x00it is a replica: list its master instead, or use a redis+sentinel:// or redis+cluster:// URL\x00cluster->locks == NULL\x00subscriber->ac == NULL\x00cb != NULL\x00settings: NULL\x00%s: NULL\x00lock: NULL\x00resource: NULL\x00ACL\x00REDLOCK_EINVAL\x00EVAL\x00ASK\x00REDLOCK_OK\x00NOAUTH\x00unexpected reply to AUTH\x00prv->type == REDIS_REPLY_ARRAY || prv->type == REDIS_REPLY_MAP || prv->type == REDIS_REPLY_SET || prv->type == REDIS_REPLY_PUSH\x00parent->type == REDIS_REPLY_ARRAY || parent->type == REDIS_REPLY_MAP || parent->type == REDIS_REPLY_SET || parent->type == REDIS_REPLY_PUSH\x00REDLOCK_EMISMATCH\x00reply->element[0]->type == REDIS_REPLY_STRING\x00PING\x00LOADING\x00REDLOCK_CONFIG\x00tTfF\x00MISCONF\x00INF\x00WRONGTYPE\x00TIME\x00SETNAME\x00is a Sentinel, which keeps no locks; use %s+sentinel://%s,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected rediss+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, in one URL without spaces: rediss+sentinel://HOST,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in redis+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in redis+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected redis+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, in one URL without spaces: redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported: remove the '#' and what follows it; for Sentinel, write redis[s]+sentinel://HOST,HOST,HOST/NAME\x00unexpected reply to SUBSCRIBE\x00query: unknown parameter (in a password, write & as %26): expected rediss+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00query: unknown parameter (in a password, write & as %26): expected redis+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00REDLOCK_EHELD\x00MOVED\x00REDLOCK_EUNSUPPORTED\x00REDLOCK_ECLOSED\x00REDLOCK_EEXPIRED\x00REDLOCK_EABANDONED\x00REDLOCK_ECANCELED\x00REDLOCK_EFORKED\x00CHANGED\x00c->flags & REDIS_SUBSCRIBED\x00REDLOCK_ETHREAD\x00user: give the credentials once, before the first host, and write a comma in them as %2C\x00too long for a settings file: the limit is 64 KiB\x00host: too long: the limit for all hosts and ports together is 4 KiB\x00EVALSHA\x00set tls-ca to the certificate of its CA\x00unknown CA\x00***@\x00no such setting: did you mean %s?\x00fail?\x00client: NULL, is it closed?\x00/?\x00\"'`<>\x00?family=\x00&family=\x00host=\x00master_set=\x00voters=\x00/%s=\x00for=\x00redis_cluster=\x00master=\x00user=\x00addr=\x00redis_sentinel=\x00sentinel_username=\x00master_name=\x00service_name=\x00certificate needs subjectAltName=\x00masterName=\x00serviceName=\x00sentinelServiceName=\x00node=\x00sentinel_password=\x00?password=\x00&password=\x00pid=\x00sentinelMasterId=\x00?db=\x00&db=\x00@=\x00&=\x00?&,;\x00%32[^:]:%*[^:]:%lu:\x00localhost:\x00sentinels:\x00[::1]:\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:\x00\":\x00expected at most 99\x00abcdefghijklmnopqrstuvwxyz0123456789\x00abcdefABCDEF:.0123456789\x00+-123456789\x00host: too long, or not UTF-8\x00bc88963bf812d275baf652d64d4bc3a7ee83f6a7\x00ae6564a98250a3a7ddeed27be365467cc5c98037\x00b97f33138464c78e6a1ce8c16f24e789f40a1b26\x00255\x0017760ad9ccc7a2b376134c23528f25fca0a03225\x002bd9ee7c72f8f95dde65bdedf66606b1c34ded84\x007de45c6dd70f1b6cf276720a831b393d5d1289b3\x0071238cba2ab00e7b74bd5394c44f70fd2c8d6983\x0036d2d65a1d15d3926df1bbe306341359cce5b773\x00392cfaea54482b8b5bd28ed4636b455e17b76933\x00password: write / as %2F, ? as %3F and # as %23\x00cluster-3\x00query: voters must be 1 or 3\x00c4d79b7541ac8bbc870791f0f2239309564756f2\x00db: expected a number, as in rediss+sentinel://HOST,HOST,HOST/NAME/2\x00db: expected a number, as in redis+sentinel://HOST,HOST,HOST/NAME/2\x00no TLS 1.2\x00cluster-2\x00::1\x00511708e3070649d3835942629178db0b0c445881\x00-1\x00expected at least 1\x00if ARGV[4] then\nlocal run, since, id = string.match(ARGV[4], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[#KEYS]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nlocal owner = redis.call('GET', KEYS[1])\nif not owner then return -1 end\nif owner ~= ARGV[1] then return 0 end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nif ARGV[3] and ARGV[3] ~= '0' then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end\nreturn 1\x00local all = true\nfor _, key in ipairs(KEYS) do\n  local owner = redis.call('GET', key)\n  if owner and owner ~= ARGV[1] then return 0 end\n  all = all and owner\nend\nif not all then return -1 end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('PEXPIRE', key, ARGV[2]) end\nend\nreturn 1\x00local key, set = KEYS[1], KEYS[2]\nlocal owner = redis.call('GET', key)\nif owner and owner ~= 'redlock:shared' then redis.pcall('ZREM', set, ARGV[1]) return 0 end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = owner and tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0) or 0\nif ends <= now then redis.pcall('ZREM', set, ARGV[1]) return -1 end\nif ends < now + ARGV[2] then\n  redis.call('ZREMRANGEBYSCORE', set, 0, now)\n  redis.call('ZADD', set, now + ARGV[2], ARGV[1])\nend\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn 1\x004f43ce7f1d3723ac9a78fa95152129b3fed0ece0\x00password: write / as %2F, ? as %3F and # as %23; after the hosts, write @ as %40\x00expected at most 500000\x00expected 1 to 86400000\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nif ARGV[2] and redis.pcall('ZREM', line, ARGV[2]) == 1 and redis.pcall('PTTL', line) == -2 then\n  redis.pcall('DEL', line .. ':on')\nend\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nlocal was = redis.call('ZREM', set, ARGV[1])\nlocal owner = redis.call('GET', key)\nif owner == 'redlock:shared' then\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\n  if last then return was end\nelseif not ARGV[2] or owner ~= ARGV[1] then\n  return owner and 0 or -1\nend\nlocal n = redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return was end\nlocal done = 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn was == 1 and done or 0\x00must be more than 0\x00a whole number above 0\x00it refuses writes without its replicas: bring them back or, if it never fails over to one, run CONFIG SET min-replicas-to-write 0\x00link->connecting.address > 0\x00cluster->names.count == 0\x00seed != 0\x00lists->nodes[0] != 0\x00,|/\x00:\\/\\/\x00:/\x00%cvoter3/\x00valkey://\x00unix://\x00valkeys://\x00; if that port uses TLS, write rediss://\x00name: contains ',', ';' or '|': list all Sentinels before the name, and begin any other node with redis://\x00expected NAME = VALUE, or else a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00URL of node %u: a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00valkey+cluster://\x00valkeys+cluster://\x00rediss+cluster://\x00scheme: expected redis://, rediss://, valkey://, valkeys:// or unix://, or else redis+sentinel:// or redis+cluster://\x00valkey+sentinel://\x00valkeys+sentinel://\x00rediss+sentinel://\x00redis+sentinel://\x00-*=+_~.\x00Acquires under way.\x00Connections that were closed or lost.\x001 if the node is connected and answering, and its votes count.\x00Commands sent.\x00Leases handed over within the client.\x00Commands not answered yet.\x00Lock objects.\x00Answers that were errors.\x001 if the node is believed to be able to grant locks.\x00Time from sending a command to receiving its answer.\x00Attempts that failed, by reason.\x00Answers that came too late.\x00Leases that ended without a release.\x00Attempts to acquire a lease.\x00Lease extensions, by outcome.\x00Commands not answered in time.\x00Connections that became usable.\x00Leases acquired after a notification from a node.\x00Acquires that had to wait, by waiting method.\x00Leases that are valid.\x00Leases released.\x00Leases acquired.\x00Releases that the node has not confirmed.\x00Releases that a node has not confirmed.\x00Answers, errors included.\x00Verbatim string 4 bytes of content type are missing or incorrectly encoded.\x000123456789abcdefABCDEF:.\x00127.\x00is set, but names no node: expected URL,URL,...\x00allkeys-\x00redlock-\x00volatile-\x00--\x00 \t{,\x00?&;,\x00-_.:@+,\x00*append*\x00&redlock:wake:*\x00%.*s://***\x00 (old list: %zu of %zu, needs %zu; new list: %zu of %zu, needs %zu)\x00password: missing (user:password@host, or :password@host)\x00port: expected a number from 1 to 65535 (an IPv6 address goes in brackets)\x00 (if the old nodes are gone for good, restart this process with only the new ones)\x00certificate is from an unknown CA (%s)\x00%s (%s, process %s of %s)\x00 (a single remote server)\x00 (all nodes are needed until the restart guard is over)\x00 (to see its type, grant +type to the ACL user)\x00expected exactly one %s (and %% for a percent sign)\x00(null)\x00token: not for readers (shared)\x00 (%zu of %zu needed)\x00replaced node, votes in %llu s (its address has passed to a server with other data)\x00!(c->flags & REDIS_IN_CALLBACK)\x00query: sentinel_username or sentinel_password is too long, or has a bad %-escape (write % as %25)\x00user: too long, or a bad %-escape (write % as %25)\x00password: too long, or a bad %-escape (write % as %25)\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function read_login()\n  local login = {run_id = ARGV[1], synced = ARGV[2], loaded = ARGV[3], promotion = ARGV[4]}\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then lives.first, lives.recent = login.life, {} end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function has_lost_data(old, lives, verdict)\n  local reset_now = old.born and not verdict.kept\n  local reset_before = lives.count > #lives.recent\n  local deleted = not old.born and lives.usable and lives.text\n  return reset_now or reset_before or deleted\nend\nlocal longest_lease, backdate_by = ARGV[6], ARGV[7]\nlocal login, old = read_login(), read_incarnation()\nif old.born and login.run_id == '' then return {old.born, shown, ''} end\nlocal lives = read_lives(old)\nlocal verdict = judge(login, old, lives)\nlocal promoted = promotion_differs(login, lives)\nadd_life(login, old, lives, verdict)\nif old.born and verdict.born + longest_lease <= now then return {'votes', shown, ''} end\nif promoted or has_lost_data(old, lives, verdict) then return {'used', shown, ''} end\nif backdate_by == '' then return {'new', shown, ''} end\nreturn store(login, old, lives, string.format('%.0f', now - backdate_by))\x00%s, %s:%d, %s()\x00created by the parent process: create a client after fork() or daemon()\x00its thread exited without calling redlock_mutex_unlock()\x00; %u not shown (see 'redlock status')\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal out, queue, readers = {}, {}, 0\nlocal function tell(kind, number, ms, token)\n  local ours = #token == 32 and not string.find(token, '[^g-v]')\n  local head = string.sub(token, 1, ours and 16 or math.min(8, math.floor(#token / 2)))\n  out[#out + 1] = string.format('%s %d %.0f %s %s', kind, number, ms,\n    string.sub(redis.sha1hex(token), 1, 8), (string.gsub(head, '[^!-~]', '?')))\nend\nlocal function look(kind, number, key)\n  local owner = owner_of(key)\n  if type(owner) ~= 'string' then return owner end\n  local line = redis.pcall('ZRANGE', key .. ':line', 0, 999, 'WITHSCORES')\n  if not line.err and #line > #queue then queue = line end\n  if owner ~= 'redlock:shared' then tell(kind, number, redis.call('PTTL', key), owner) end\n  return owner\nend\nlocal key = KEYS[1]\nlocal owner = look('h', 0, key)\nif type(owner) == 'table' then return owner end\nif owner == 'redlock:shared' then\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\n  local set = redis.call('ZRANGE', key .. ':readers', 0, 999, 'WITHSCORES')\n  for i = 1, #set, 2 do\n    if set[i + 1] - now > 0 then\n      readers = readers + 1\n      if readers <= 100 then tell('r', 0, set[i + 1] - now, set[i]) end\n    end\n  end\nend\nlocal at = #key - ARGV[1]\nfor i = 0, 63 do look('p', i, string.sub(key, 1, at) .. '#' .. i .. string.sub(key, at + 1)) end\nfor i = 1, math.min(#queue, 200), 2 do tell('w', 0, queue[i + 1], string.sub(queue[i], 1, 32)) end\nout[#out + 1] = string.format('n %d %d', readers, #queue / 2)\nreturn table.concat(out, '\\n')\x00expected nodes on both sides of '|'\x00all locks must be in one slot of the Cluster: remove the braces from the key format, or put a fixed hash tag before the name, as in '{locks}%s'\x00grant its ACL user access to the key, or give all clients a key format with a prefix that the user may access, such as 'app:%s'\x00is not a master: its role is '%s'\x00NOPERM this user has no permissions to run the 'hello'\x00'eval'\x00wait for the failover or the migration to finish; if none is under way, run 'redis-cli --cluster check'\x00'accept' or 'refuse'\x00'tell', 'refuse' or 'ignore'\x00'on', 'off' or 'durable'\x00'evalsha'\x00host: '[' without ']'\x00host: text after ']'\x00user: missing before '@'\x00name: contains '&' or '=': begin the parameters with '?'\x00 \t\r\n;|&+\\\"'\x00 \t\"'\x00lock '\x00the '\x00-_.:/[]@%\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:%\x00:@/?#\x00:/?#\x00,/?#\x00&#\x00\"\\x%02x\"\x00\"\\t\"\x00!rlk_is_elsewhere(lock->client) && \"from a thread other than the event loop's\"\x00\"\\r\"\x00\"\\n\"\x00!client->closing.gone && \"this client was already closed\"\x00!(lock->is_permit ? rlk_permit_of(lock)->freed : lock->core.freed) && \"this lock was already freed\"\x00\"\\%c\"\x00\"%c\"\x00\"\\b\"\x00\"\\a\"\x00\\\"\x00=\"\x00} \x00,;| \x00%s %u \x00export \x00at the announced address \x00 has no \x00lacks the permission \x00 of \x00has the type \x00 and \x00or restarted \x00does not answer as a \x00ERR \x00-----BEGIN \x00MOVED \x00; \x00line %u: \x00. Next: \x00no credentials: \x00CLUSTER FORGET on all the others, for each of these IDs: \x00lacks the permission %s: \x00warning: \x00, cannot vote: \x00the slot of the locks is unavailable: \x00...': \x00: unreachable, \x00%llu.%06llu\n\x00%llu\n\x00# HELP redlock_%s %s\n# TYPE redlock_%s %s\n\x00Support for formatting long double values is currently disabled.\nTo enable it, add -lc-printscan-long-double to the link command.\n\x00,;| \n\x00+OK\r\n\x00 \t\x00\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x05\x00\x00\x00\t\x00\x00\x00\x11\x00\x00\x00\xff\xff\xff\xff\xfd\xff\xff\xff\xfb\xff\xff\xff\xf7\xff\xff\xff\xef\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\xe9\xa4\x00\x00\x01\x00\x00\x00\xccx\x00\x00?\x00\x00\x00\xe0\x9b\x00\x00@\x00\x00\x00\xb2g\x00\x009\x00\x00\x00\f\x85\x00\x00:\x00\x00\x00\xdc\"\x01\x00;\x00\x00\x00\xd6\xc5\x00\x00<\x00\x00\x00)\xb8\x00\x00=\x00\x00\x00V\xa0\x00\x00>\x00\x00\x00\x92u\x00\x001\x00\x00\x00\xb3\xa8\x00\x002\x00\x00\x00Ѣ\x00\x00!\x00\x00\x00T}\x00\x00\x12\x00\x00\x001\x04\x00\x00\x1a\x00\x00\x00\x9f\"\x01\x00\x19\x00\x00\x00\xa3\xd5\x00\x00\x1b\x00\x00\x00\xf0\xc6\x00\x00$\x00\x00\x00i\x95\x00\x00%\x00\x00\x00{v\x00\x00&\x00\x00\x00W\x96\x00\x006\x00\x00\x00S\xb8\x00\x007\x00\x00\x00g\xa0\x00\x004\x00\x00\x00q\xa0\x00\x003\x00\x00\x00E\xa0\x00\x005\x00\x00\x00\x10\xcb\x00\x00\x1e\x00\x00\x00͗\x00\x00 \x00\x00\x00ss\x00\x00\"\x00\x00\x00n\x96\x00\x00#\x00\x00\x00\x81f\x00\x00\n\x00\x00\x00>\xa9\x00\x00\a\x00\x00\x00dm\x00\x00\v\x00\x00\x00\x12\xea\x00\x00\f\x00\x00\x00\x86\xab\x00\x00\r\x00\x00\x00T\xab\x00\x00\r\x00\x00\x00\xf7\xe5\x00\x00\x0e\x00\x00\x00\r\x8e\x00\x00\x0e\x00\x00\x00\x03\xe5\x00\x00\x0f\x00\x00\x00\x96\xc5\x00\x00\x0f\x00\x00\x00\x9df\x00\x008\x00\x00\x00\xe6\x93\x00\x00\t\x00\x00\x00\x02s\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x97\xc3\x00\x00\x02\x00\x00\x00\x84\xc3\x00\x00\x02\x00\x00\x00\xb7\xb7\x00\x00\x03\x00\x00\x00\x87\xc6\x00\x00\x04\x00\x00\x00p\xb8\x00\x00\x05\x00\x00\x00\x19l\x00\x00\x05\x00\x00\x00C\x81\x00\x00\x06\x00\x00\x00\xe1\xc4\x00\x00\x10\x00\x00\x00\xc6\xc2\x00\x00\x11\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\xbbm\x00\x00\x01\x00\x00\x00M\xa3\x00\x00\xddp\x00\x00\x00\x00\x00\x00\rr\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x02\xa3\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x19q\x00\x00ݫ\x00\x00\x00\x00\x00\x00\x06\xc3\x00\x00\xd6\xd6\x00\x00\x00\x00\x00\x00d\xaa\x00\x00\x91\xd8\x00\x00\x00\x00\x00\x00\xaa\xc3\x00\x00\x0e\xd7\x00\x00\x01\x00\x00\x00!\x00\x00\x00\"\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00/\x00\x00\x00ghijklmnopqrstuv\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\xa5\xb4\x00\x00\v\x00\x00\x00;m\x00\x00?\x00\x00\x00\x16m\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00\x87\xa3\x00\x00\x02\x98\x00\x00\x95\xfd\x00\x00\b\x00\x00\x00R\xa4\x00\x00\x02\x98\x00\x00>\x00\x01\x00\x10\x00\x00\x00\xee\xa3\x00\x00\x02\x98\x00\x00\xf3\xfd\x00\x00\x18\x00\x00\x00s\xa3\x00\x00\x02\x98\x00\x00\x14\xff\x00\x00 \x00\x00\x00:\xa4\x00\x00\x02\x98\x00\x00\x98\xfe\x00\x00(\x00\x00\x00ڣ\x00\x00\x02\x98\x00\x003\xff\x00\x000\x00\x00\x00ã\x00\x00\x02\x98\x00\x000\xfd\x00\x008\x00\x00\x00\xabr\x00\x00\x95\xb8\x00\x00\xca\xfd\x00\x00@\x00\x00\x00Fw\x00\x00\x95\xb8\x00\x00\xec\xff\x00\x00H\x00\x00\x00no such setting: the settings are \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x003\x00\x00\x004\x00\x00\x00\x01\x00\x00\x00a server with another ID answers at this address\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00out of memory\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the master has changed since the login\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the group has a new master\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer in time\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00its group has not confirmed this master lately\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\xc0-\x01\x00.\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer; connecting again\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x01\x00\x00\x00C\x00\x00\x00D\x00\x00\x00WRONGTYPE\x00\x00\x00X\x00\x00\x00Y\x00\x00\x00a\x00\x00\x00b\x00\x00\x00c\x00\x00\x00d\x00\x00\x00e\x00\x00\x00\xfa\xff\xff\xff\xfb\xff\xff\xff\xfa\xff\xff\xffn\x00\x00\x00\x00\x00\x00\x00o\x00\x00\x00\x01\x00\x00\x00connection lost: the server answers only on other connections\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too long for a user and a password: each must be shorter than 64 KiB\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00start time unknown: it cannot vote for a fencing token\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00K\xbf\x00\x00V\xd5\x00\x00Ui\x00\x00`i\x00\x00N\x1f\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00^\xd3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\n\x00\x00\x00\v\x00\x00\x00\n\x00\x00\x00\x15\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0f\x00\x00\x00\r\x00\x00\x00\x15\x00\x00\x00\x10\x00\x00\x00\x0e\x00\x00\x00X \x00\x00p\x00\x00\x00q\x00\x00\x00r\x00\x00\x00s\x00\x00\x00t\x00\x00\x00u\x00\x00\x00\x90\x1e\x00\x00')\x00\x00\x1c)\x00\x00\x8d\x97\x00\x00\x1d\xea\x00\x009\xe9\x00\x00\x7f\x00\x00\x00\x00\x00\x00\x00}\x00\x00\x00\x01\x00\x00\x00cannot send: out of memory, or closing\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x98\xa5\x00\x00\xac$\x01\x00\x00\x00\x00\x00Ȣ\x00\x00\x9a\xc2\x00\x00\x00\x00\x00\x00Ȣ\x00\x00\xf1\x97\x00\x00\x01\x00\x00\x00Ȣ\x00\x00)\xb5\x00\x00\x01\x00\x00\x00Ȣ\x00\x00@}\x00\x00\x01\x00\x00\x00\x8d\x97\x00\x00\xa4\x84\x00\x00\x00\x00\x00\x00\a\x00\x00\x00cannot resolve the name: no answer from DNS yet\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too many connections to list\x00\x00\x00\x00\n\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x96\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*1\r\n$4\r\nPING\r\n\x00\x00y\xd3\x00\x00\x15\x00\x00\x00P\xdb\x00\x00\x17\x00\x00\x00\xb7\xd6\x00\x00\x19\x00\x00\x00)\xdb\x00\x00\x19\x00\x00\x00G\xcd\x00\x00\x1f\x00\x00\x00\xd5\xd5\x00\x00\x1f\x00\x00\x00\xc1\xdc\x00\x00'\x00\x00\x00\xdd\xdc\x00\x00)\x00\x00\x00\xbe\xd6\x00\x00*\x00\x00\x00X\xd4\x00\x00+\x00\x00\x00M\xd3\x00\x00/\x00\x00\x00_\xe3\x00\x000\x00\x00\x00A\xdb\x00\x00-\x00\x00\x00\xe0\xd5\x00\x00-\x00\x00\x00\xc9\xd5\x00\x00-\x00\x00\x00\xe9\xdc\x00\x00,\x00\x00\x00O\xbf\x00\x00\x1c\x00\x00\x00\xad\xba\x00\x00\x13\x00\x00\x00(w\x00\x00\x14\x00\x00\x00e\xbc\x00\x00\x16\x00\x00\x00`s\x00\x00\x18\x00\x00\x00P\xbc\x00\x00\x18\x00\x00\x00w\xa8\x00\x00(\x00\x00\x00y\xba\x00\x00.\x00\x00\x00ո\x00\x00\x1d\x00\x00\x00\x93g\x00\x000\x00\x00\x00|\x9d\x00\x00-\x00\x00\x00\x88\xba\x00\x00-\x00\x00\x00G\xba\x00\x00-\x00\x00\x00\xee\x8d\x00\x00\n\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfd\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x1f\x9d\x00\x00\x1f\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x05\xad\x00\x00\x0e\xad\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x1f\x9d\x00\x00\x1f\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9f\xb4\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x95\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00[s\x00\x00\x95\xa2\x00\x00\x0e\xad\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00[s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x1f\x9d\x00\x00\x1f\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00[s\x00\x00\x8d\xa2\x00\x00\x05\xad\x00\x00\x00\x00\x00\x00\x9f\xb4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\x9f\xb4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9f\xb4\x00\x00\x00\x00\x00\x00\u0378\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\xa2\x00\x00Mi\x00\x00\xfd\xc6\x00\x00\x0e\xad\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ߡ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00פ\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x95\xa2\x00\x00\x00\x00\x00\x00Mi\x00\x00\x00\x00\x00\x00\x95\xa2\x00\x00\x0e\xad\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\xa2\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Rs\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x05\xad\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfd\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x95\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9f\xb4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ߡ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe2\xac\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xeb\xac\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfd\xc6\x00\x00\xf3\xac\x00\x00\x00\x00\x00\x00[s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\u0378\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbcu\x00\x00\xbcu\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\xa2\x00\x00Mi\x00\x00\xfd\xc6\x00\x00\x0e\xad\x00\x00\x00\x00\x00\x00\x9f\xb4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ߡ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe2\xac\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Mi\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\u0378\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbcu\x00\x00\xbcu\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xeb\xac\x00\x00ߡ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00פ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ߡ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00פ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\x9f\xb4\x00\x00\x00\x00\x00\x00\xeb\xac\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf3\xac\x00\x00\xfd\xc6\x00\x00\x00\x00\x00\x00\u0378\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbcu\x00\x00\xbcu\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9f\xb4\x00\x00\x00\x00\x00\x00\xf3\xac\x00\x00ߡ\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\u0378\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbcu\x00\x00\xbcu\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfd\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\xa2\x00\x00\x00\x00\x00\x00\x9f\xb4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\xa3\xa0\x00\x00\xed\xa0\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\x9f\xb4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00[s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00`\xae\x00\x00\xe0\xe8\x00\x00\xe05\x01\x00\x18\x00\x00\x00k\xea\x00\x00\x1b\xbc\x00\x00@6\x01\x00\x0e\x00\x00\x00\xa9;\x00\x00\xb7\xe8\x00\x00x6\x01\x00!\x00\x00\x002)\x00\x00V\xc8\x00\x00\xfc6\x01\x00\n\x00\x00\x00\xc1C\x00\x00-\xc8\x00\x00$7\x01\x00\x0e\x00\x00\x00Z\x04\x00\x00\xf2\xbb\x00\x00\\7\x01\x00\x02\x00\x00\x00\x9a\x1e\x00\x00\xbd\xe7\x00\x00d7\x01\x00\r\x00\x00\x00\x88\x16\x01\x00e\xe8\x00\x00\x987\x01\x00\x1e\x00\x00\x00\x8b\x18\x00\x00`\xe9\x00\x00\x108\x01\x00!\x00\x00\x00B:\x00\x00a\xc9\x00\x00\x948\x01\x00\b\x00\x00\x00\xcb+\x00\x00<\xe8\x00\x00\xb48\x01\x00\v\x00\x00\x00\x1c\xed\x00\x00\xe6\xe7\x00\x00\xe08\x01\x00\n\x00\x00\x000\x8e\x00\x00+\xea\x00\x00\b9\x01\x00\x19\x00\x00\x00\x87-\x00\x00\x8e\xe8\x00\x00l9\x01\x00J\x00\x00\x00=\n\x00\x00\x8a\xc9\x00\x00\x94:\x01\x00S\x00\x00\x00e\xee\x00\x00\x13\xe8\x00\x00\xe0;\x01\x00\x11\x00\x00\x00\xdf\xf1\x00\x00ɻ\x00\x00$<\x01\x00(\x00\x00\x00@\xbd\x00\x006\xf1\x00\x00\xc4<\x01\x00\x05\x00\x00\x00\xd6\x04\x01\x00\x89\xca\x00\x00\xd8<\x01\x00\x0e\x00\x00\x00w&\x00\x00\x94\xe7\x00\x00\x10=\x01\x00\v\x00\x00\x00n!\x00\x008\xc9\x00\x00<=\x01\x00\x1b\x00\x00\x00an error without a message\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00, with args beginning with\x00run the '\x00user_script:\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xad\x00\x00\x00\xae\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\xfc\x00\x00\x00\x00\x00\x00\x00\x00\x00\x009\xfa\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\xfd\xf9\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0f\xfa\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\a\xfa\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x02\xfd\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\xef\xfc\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\xb7\xfc\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00@\xfc\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\xc8\xfc\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\xdb\xfc\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x1b\xfc\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00-\xfc\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00password=\x00\x00\x00\xac$\x01\x00\x00\x00\x00\x00\x10\x00\x00\x00@\x00\x00\x00 \x00\x00\x00@\x00\x00\x00@\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00expected a duration: 500ms, 10s, 1m30s, 2h, 1d or plain seconds\x00the duration is too long\x00\x00\x00\x00\x00\x00\x00\x00\xf2|\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00Ѝ\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x004\xc9\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x009\xbd\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\x8b\xa2\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\x14\xa0\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\xaa\xaa\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\x95\xa7\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00ҍ\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00\xe5\xc8\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00Ai\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00:... (a URL, not a path)\x00\x00\x00\x00\x00\x00\x00\x00 B\x01\x00\x04\x00\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00%B\x01\x00\x04\x00\x00\x00\x00\x00\x00\x00\x04\x00\x00\x00\x06\x04\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x03\x04\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x00\x04\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\xff\xfe\x00\x00\x00\x00\x00\xfe\xff\x00\x00\xc0\xe0\xf0password=\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\b\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00@\xd9\x00\x00|\xd9\x00\x00u\xa1\x00\x00\x06\xb4\x00\x00\xf6\xa0\x00\x00\xba\x96\x00\x00Iq\x00\x00\x82q\x00\x00\x17\xad\x00\x00xm\x00\x00\x00}\x00\x007g\x00\x00\xc9k\x00\x00\xdb\xe4\x00\x00\xa4\xab\x00\x00@\xb4\x00\x00\x1d\x9f\x00\x00\xbd\xd8\x00\x00\xdaz\x00\x00+\xb6\x00\x00g\xb6\x00\x00\xf3\xcd\x00\x00\xdc\xd9\x00\x00|\xd4\x00\x00\xac\x1e\x01\x00\f\x99\x00\x00&r\x00\x00\xfe\xd9\x00\x00r\xda\x00\x00a\xda\x00\x00\x03\xc7\x00\x00\x98\xc1\x00\x00\xe3f\x00\x00\x8e\x9b\x00\x00\xf8y\x00\x00lC\x00\x00\x0e\x97\x00\x00\xb6\xca\x00\x00z\x96\x00\x00\x97\xa7\x00\x00zB\x00\x00\x0e\xf9\x00\x00\x00\x00\x00\x00_\xbf\x00\x00\xb3\xd9\x00\x00\x97\xbf\x00\x00\x97\xbf\x00\x00\x97\xbf\x00\x00\x97\xbf\x00\x00_\x81\x00\x00_\x81\x00\x00\x1ch\x00\x00_\x81\x00\x00\xffg\x00\x00\xa8\x93\x00\x00\x05\xc0\x00\x00\x87z\x00\x00\x8b\x95\x00\x00(\x99\x00\x00\x8c\x1f\x01\x00_\x81\x00\x00k~\x00\x00\x04\x9b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9et\x00\x00\xa9t\x00\x00\x05\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ε\x00\x00\x1d\xcb\x00\x00\x06\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xaf\xb5\x00\x00\xb2m\x00\x00\x06\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa2\xb5\x00\x00/g\x00\x00\x06\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbd\xb5\x00\x00\r\xb6\x00\x00\a\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc5{\x00\x00\xa7\xa2\x00\x00\x01\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\xc8\xf1\x00\x00\x01\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9{\x00\x00\xab\xa2\x00\x00\x02\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\xb4{\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x86{\x00\x00\tk\x00\x00\x02\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1d\xb5\x00\x00\x00\x00\x00\x00\x05\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00D\xac\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc0\xa1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\xb0\xf1\x00\x00\x00\x00\x00\x00 \xa1\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00rp\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00\x19\xe7\x00\x00\x00\x00\x00\x00c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x96{\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x003{\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00D{\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa3{\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00Q{\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00b{\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00s{\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00W\xea\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9dr\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00W\xea\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ki\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfa\xbc\x00\x00\x00\x00\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00D\xaa\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\v\xa0\x00\x00:\xa9\x00\x00!\xb8\x00\x00\x00\x00\x00\x00\r\xb8\x00\x00& \x01\x00P\xb9\x00\x00`\xb9\x00\x00\x03\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00O~\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xcfy\x00\x00\xe7y\x00\x00\x03\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x004n\x00\x00֫\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ë\x00\x00\xf4\x1f\x01\x00m\xa6\x00\x00m\xa6\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00!\xaa\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\xba\xa2\x00\x00֫\x00\x00\xb9\xac\x00\x00\x00\x00\x00\x00\xa0\xac\x00\x00\t \x01\x00\x00\x00\x00\x00\x10'\x00\x00`\xea\x00\x00\x10'\x00\x00\x00\x00\x00\x00\xd0\a\x00\x00\x14\x00\x00\x00\x05\x00\x00\x00\xfa\x00\x00\x002\x00\x00\x00\x88\x13\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\xb3\x8d\x00\x00ޤ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1c\x9d\x00\x00\x91}\x00\x00i\xac\x00\x00u\xa9\x00\x00:\xa9\x00\x00\v\xa0\x00\x00\xe4\xf9\x00\x004\xf1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789ABCDEF\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe5\xad\x00\x00|\xc3\x00\x00\x86\xc2\x00\x008\xa8\x00\x00\xf7\x8d\x00\x00mk\x00\x00p\xb8\x00\x00\x0f\xc2\x00\x00|\xdc\x00\x00\x9b\xe3\x00\x00\xf4\xe3\x00\x00\xc0\xe3\x00\x006\xcd\x00\x00e\xe3\x00\x00z\xe3\x00\x00\xae\xe3\x00\x00r\xcd\x00\x00\x8a\xe3\x00\x00`\xcd\x00\x00\xed\xd5\x00\x00Q\xe3\x00\x00(\xcd\x00\x00\xc2\xd6\x00\x00-\xdb\x00\x00E\xdb\x00\x00\x1f\xd7\x00\x00)\x16\x01\x00\u0605\x00\x00\xe1\x15\x01\x00\xab\xa0\x00\x00fy\x00\x00F\xc4\x00\x00\xb8\xc5\x00\x00o\xac\x00\x00`\xc2\x00\x00Ck\x00\x00\xbf\xaa\x00\x00\xa4\x99\x00\x00\xc2g\x00\x00\xbfB\x00\x00\x9an\x00\x00Ԥ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb2u\x00\x00\x03\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x03\xb8\x00\x00\x03\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\xe7\xb7\x00\x00\x03\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00ܷ\x00\x00\x03\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\xf3\xb7\x00\x00\x03\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\xaf\xa2\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\xab\xa2\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00%k\x00\x00\x01\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\x83\xb5\x00\x00\x03\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00D\xac\x00\x00\x03\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00ʡ\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\x87p\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00/\xa0\x00\x00\x00\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00ti\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x008\xa0\x00\x00\x00\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00}i\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x16k\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00\xbar\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00\x8ai\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00\xfa\xbc\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\xe7\xb9\x00\x00\x02\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00^~\x00\x00\x02\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00qz\x00\x00\x02\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00m\xa6\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00\xfc|\x00\x00\x02\x00\x00\x00\x8b\x00\x00\x00\x01\x00\x00\x00W}\x00\x00\x05\x00\x00\x00\x88\x00\x00\x00\x01\x00\x00\x00\xb7\xbb\x00\x00\x05\x00\x00\x00\x89\x00\x00\x00\x01\x00\x00\x00d\xa1\x00\x00\x05\x00\x00\x00\x8a\x00\x00\x00\x01\x00\x00\x00\tq\x00\x00\x00\x00\x00\x00\xe0\x00\x00\x00\b\x00\x00\x00\xab\xa2\x00\x00\x01\x00\x00\x00\x94\x00\x00\x00\x04\x00\x00\x00\xbe\xa4\x00\x00\x01\x00\x00\x00\x98\x00\x00\x00\x04\x00\x00\x00\a\xc2\x00\x00\x01\x00\x00\x00\xa0\x00\x00\x00\b\x00\x00\x00\xc0i\x00\x00\x02\x00\x00\x00\xa8\x00\x00\x00\x01\x00\x00\x00\xf3\xba\x00\x00\x02\x00\x00\x00\xa9\x00\x00\x00\x01\x00\x00\x00\xe2\xa0\x00\x00\x03\x00\x00\x00\xac\x00\x00\x00\x04\x00\x00\x00;\xc5\x00\x00\x02\x00\x00\x00\xc0\x00\x00\x00\x01\x00\x00\x00\x8b\xc2\x00\x00\x02\x00\x00\x00\xcd\x00\x00\x00\x01\x00\x00\x00\x0eq\x00\x00\x01\x00\x00\x00\xd0\x00\x00\x00\b\x00\x00\x00>w\x00\x00\x01\x00\x00\x00\xd8\x00\x00\x00\x04\x00\x00\x00\r\xa8\x00\x00\x05\x00\x00\x00\xe8\x00\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00`\x00\x00\x00 \x00\x00\x00@\x00\x00\x00\x80\x00\x00\x00\xc0\x00\x00\x00\xc0\x00\x00\x00\xa0\x00\x00Success\x00Illegal byte sequence\x00Domain error\x00Result not representable\x00Not a tty\x00Permission denied\x00Operation not permitted\x00No such file or directory\x00No such process\x00File exists\x00Value too large for data type\x00No space left on device\x00Out of memory\x00Resource busy\x00Interrupted system call\x00Resource temporarily unavailable\x00Invalid seek\x00Cross-device link\x00Read-only file system\x00Directory not empty\x00Connection reset by peer\x00Operation timed out\x00Connection refused\x00Host is unreachable\x00Address in use\x00Broken pipe\x00I/O error\x00No such device or address\x00No such device\x00Not a directory\x00Is a directory\x00Text file busy\x00Exec format error\x00Invalid argument\x00Argument list too long\x00Symbolic link loop\x00Filename too long\x00Too many open files in system\x00No file descriptors available\x00Bad file descriptor\x00No child process\x00Bad address\x00File too large\x00Too many links\x00No locks available\x00Resource deadlock would occur\x00State not recoverable\x00Previous owner died\x00Operation canceled\x00Function not implemented\x00No message of desired type\x00Identifier removed\x00Link has been severed\x00Protocol error\x00Bad message\x00Not a socket\x00Destination address required\x00Message too large\x00Protocol wrong type for socket\x00Protocol not available\x00Protocol not supported\x00Not supported\x00Address family not supported by protocol\x00Address not available\x00Network is down\x00Network unreachable\x00Connection reset by network\x00Connection aborted\x00No buffer space available\x00Socket is connected\x00Socket not connected\x00Operation already in progress\x00Operation in progress\x00Stale file handle\x00Quota exceeded\x00Multihop attempted\x00Capabilities insufficient\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\x02N\x00\xd6\x01\xe2\x04\xb9\x04\x18\x01\x8e\x05\xed\x02\x16\x04\xf2\x00\x97\x03\x01\x038\x05\xaf\x01\x82\x01O\x03/\x04\x1e\x00\xd4\x05\xa2\x00\x12\x03\x1e\x03\xc2\x01\xde\x03\b\x00\xac\x05\x00\x01d\x02\xf1\x01e\x054\x02\x8c\x02\xcf\x02-\x03L\x04\xe3\x05\x9f\x02\xf8\x04\x1c\x05\b\x05\xb1\x02K\x05\x15\x02x\x00R\x02<\x03\xf1\x03\xe4\x00\xc3\x03}\x04\xcc\x00\xaa\x03y\x05$\x02n\x01m\x03\"\x04\xab\x04D\x00\xfb\x01\xae\x00\x83\x03`\x00\xe5\x01\a\x04\x94\x04^\x04+\x00X\x019\x01\x92\x00\xc2\x05\x9b\x01C\x02F\x01\xf6\x05\x00\x00\x00\x00\x00\x00\x19\x00\n\x00\x19\x19\x19\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\v\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\x11\n\x19\x19\x19\x03\n\a\x00\x01\x1b\t\v\x18\x00\x00\t\x06\v\x00\x00\v\x00\x06\x19\x00\x00\x00\x19\x19\x19\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\n\r\x19\x19\x19\x00\r\x00\x00\x02\x00\t\x0e\x00\x00\x00\t\x00\x0e\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x13\x00\x00\x00\x00\x13\x00\x00\x00\x00\t\f\x00\x00\x00\x00\x00\f\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0f\x00\x00\x00\x04\x0f\x00\x00\x00\x00\t\x10\x00\x00\x00\x00\x00\x10\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11\x00\x00\x00\x00\x11\x00\x00\x00\x00\t\x12\x00\x00\x00\x00\x00\x12\x00\x00\x12\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\x00\x00\x00\x00\x17\x00\x00\x00\x00\t\x14\x00\x00\x00\x00\x00\x14\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15\x00\x00\x00\x00\x15\x00\x00\x00\x00\t\x16\x00\x00\x00\x00\x00\x16\x00\x00\x16\x00\x000123456789ABCDEF\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x03\x04\x05\x06\a\b\t\xff\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x04\a\x03\x06\x05\x00\x00\x00\x00\x00\x00\x00\n\x00\x00\x00d\x00\x00\x00\xe8\x03\x00\x00\x10'\x00\x00\xa0\x86\x01\x00@B\x0f\x00\x80\x96\x98\x00\x00\xe1\xf5\x05\x02\x00\x00\xc0\x03\x00\x00\xc0\x04\x00\x00\xc0\x05\x00\x00\xc0\x06\x00\x00\xc0\a\x00\x00\xc0\b\x00\x00\xc0\t\x00\x00\xc0\n\x00\x00\xc0\v\x00\x00\xc0\f\x00\x00\xc0\r\x00\x00\xc0\x0e\x00\x00\xc0\x0f\x00\x00\xc0\x10\x00\x00\xc0\x11\x00\x00\xc0\x12\x00\x00\xc0\x13\x00\x00\xc0\x14\x00\x00\xc0\x15\x00\x00\xc0\x16\x00\x00\xc0\x17\x00\x00\xc0\x18\x00\x00\xc0\x19\x00\x00\xc0\x1a\x00\x00\xc0\x1b\x00\x00\xc0\x1c\x00\x00\xc0\x1d\x00\x00\xc0\x1e\x00\x00\xc0\x1f\x00\x00\xc0\x00\x00\x00\xb3\x01\x00\x00\xc3\x02\x00\x00\xc3\x03\x00\x00\xc3\x04\x00\x00\xc3\x05\x00\x00\xc3\x06\x00\x00\xc3\a\x00\x00\xc3\b\x00\x00\xc3\t\x00\x00\xc3\n\x00\x00\xc3\v\x00\x00\xc3\f\x00\x00\xc3\r\x00\x00\xd3\x0e\x00\x00\xc3\x0f\x00\x00\xc3\x00\x00\f\xbb\x01\x00\f\xc3\x02\x00\f\xc3\x03\x00\f\xc3\x04\x00\f\xdb\x00\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x03\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\b\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\x0f\x00\x00\x00\x10\x00\x00\x00\x11\x00\x00\x00\x12\x00\x00\x00\x13\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x15\x00\x00\x00\x16\x00\x00\x00\x17\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbf\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc1\x00\x00\x00\xc0\x00\x00\x00 d\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00XX\x01\x00"
+const data0 = "\xfe\xff\x00\xff\xfe\x00\ufeff\x00»\x00\u202f\x00\u00ad\x00«\x00\u2029\x00\u2028\x00•\x00\u00a0\x00\u2060\x00\xe2\x80\x00\u3000\x00lacks the permission ~\x00,;\\()[]{}\x00-_.:/{}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nif ARGV[1] then\n  local key, may = ARGV[3], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '')\n    or not may and string.find((redis.pcall('GET', key) or {}).err or '', 'access') then\n    key = KEYS[1] .. ':clients'\n  end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[1] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[1] ~= '' then\n    local ttl = string.match(ARGV[1], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[1], ARGV[2]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nreturn {shown, came, others}\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nlocal due = tonumber(redis.pcall('GET', line .. ':on'))\nlocal owner = redis.pcall('GET', KEYS[1])\nlocal left = redis.call('PTTL', KEYS[1])\nif type(owner) == 'table' then\n  if not string.find(owner.err, 'WRONGTYPE', 1, true) then return owner end\n  if left == -1 then return {0, '-1 0 1'} end\n  return {0, '-2 0 1'}\nend\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nlocal function wait_beside_readers()\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal function is_reader(s) return s and string.sub(s, 57, 57) == 'r' end\nlocal function notify(s, letter, ms)\n  return redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n    letter .. string.sub(s, 49) .. ms)\nend\nlocal function first_ticket(verify)\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s or not verify or is_reader(s) then return s end\n    local n = notify(s, 'n', math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return s end\n    redis.call('ZREM', line, s)\n  end\nend\nlocal function call_readers(own)\n  local longest = 0\n  for _, s in ipairs(redis.pcall('ZRANGE', line, 0, 999)) do\n    if is_reader(s) then\n      local token, ms = string.sub(s, 1, 32), string.sub(s, 45, 48) + 0\n      redis.call('ZADD', set, math.max(redis.call('ZSCORE', set, token) or 0, now + ms), token)\n      redis.pcall('ZREM', line, s)\n      if s ~= own then notify(s, 'y', '') end\n      longest = math.max(longest, ms)\n    end\n  end\n  if longest == 0 then return end\n  for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do notify(s, 'n', i * longest) end\nend\n  local overdue = due and due < now\n  if overdue or not due then due = now + left + 1000 end\n  redis.call('PSETEX', line .. ':on', life, string.format('%.0f', due))\n  if is_reader(first_ticket(overdue)) then\n    call_readers(ARGV[1])\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\n  end\n  if tonumber(redis.call('ZSCORE', set, string.sub(ARGV[1], 1, 32)) or 0) > now then\n    redis.call('ZREM', line, ARGV[1])\n    return {1, ''}\n  end\n  return {0, string.format('%.0f %d 1', left, redis.call('ZRANK', line, ARGV[1]) or 0)}\nend\nif owner == 'redlock:shared' then return wait_beside_readers() end\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared'\n  and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0)\n  .. ' ' .. foreign}\x00local line = KEYS[2]\nlocal owner = redis.pcall('GET', KEYS[1])\nlocal left = redis.call('PTTL', KEYS[1])\nif type(owner) == 'table' then\n  if not string.find(owner.err, 'WRONGTYPE', 1, true) then return owner end\n  if left == -1 then return {0, '-1 0 1'} end\n  return {0, '-2 0 1'}\nend\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared'\n  and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0)\n  .. ' ' .. foreign}\x00{redlock}\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal owner, kind = owner_of(KEYS[1])\nif type(owner) == 'table' then owner = redis.call('GET', KEYS[1]) end\nlocal line = redis.pcall('ZRANGE', KEYS[2], 0, 999)\nlocal call = redis.pcall('PUBLISH', 'redlock:wake:', '')\nreturn {owner and string.sub(owner, 1, 256), redis.call('PTTL', KEYS[1]),\n  (line.err or type(call) ~= 'number') and -1 or #line, kind}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal text, old = redis.call('GET', KEYS[1]) or '', {}\nold.run_id, old.born, old.epoch, old.since, old.admitted =\n  string.match(text, '^(%S-):(%d+):(%d+) (%d+) ([01])$')\nlocal is_of_this_data = old.run_id == ARGV[1] and old.born == ARGV[2] and tonumber(old.since) <= now\nlocal function is_stale()\n  return is_of_this_data and tonumber(old.epoch) > tonumber(ARGV[3])\n    and tonumber(old.since) >= tonumber(ARGV[5])\nend\nlocal function judge(admits)\n  if not old.since then return shown, admits end\n  if old.run_id ~= ARGV[1] or old.epoch ~= ARGV[3] or tonumber(old.since) < tonumber(ARGV[6]) then\n    return shown, '0'\n  end\n  if not is_of_this_data then return shown, admits end\n  return old.since, admits == '1' and admits or old.admitted\nend\nif is_stale() then return redis.error_reply('CHANGED the master is already in a later epoch') end\nlocal since, admitted = judge(ARGV[4])\nif is_of_this_data and ARGV[7] ~= '0' and tonumber(ARGV[7]) < tonumber(since) then\n  since, admitted = ARGV[7], ARGV[8]\nend\nlocal new = ARGV[1] .. ':' .. ARGV[2] .. ':' .. ARGV[3] .. ' ' .. since .. ' ' .. admitted\nif new ~= text then redis.call('SET', KEYS[1], new) end\nreturn {since, shown, admitted}\x00redis.call('STRLEN', ARGV[2] .. 'redlock:incarnation' .. ARGV[3])\nlocal found = redis.call('SCAN', ARGV[1], 'COUNT', 1000)\nfor _, key in ipairs(found[2]) do\n  local fenced = string.match(key, '^(.*):fence$')\n  local lock = fenced or key\n  local len = redis.pcall('STRLEN', key)\n  if string.sub(lock, 1, #ARGV[2]) == ARGV[2] and\n     string.sub(lock, #lock - #ARGV[3] + 1) == ARGV[3] and\n     (len == 14 or len == 16 or len == 32) then\n    local v = redis.call('GET', key)\n    if fenced and len == 16 and string.match(v, '^%d+$') or\n       len == 32 and string.match(v, '^[g-v]+$') or v == 'redlock:shared' then\n      return {found[1], lock}\n    end\n  end\nend\nreturn {found[1]}\x00{redlock3}\x00{redlock2}\x00local run, since, id = string.match(ARGV[3], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[2]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nif redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return {1, ''} end\nif redis.call('GET', KEYS[1]) ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nreturn {1, ''}\x00local left\nfor _, key in ipairs(KEYS) do\n  local ms = redis.call('PTTL', key)\n  if ms ~= -2 and (ARGV[3] == '0' or redis.call('GET', key) ~= ARGV[1]) then\n    left = (ms < 0 or left == -1) and -1 or math.max(left or 0, ms)\n  end\nend\nif left then return {0, string.format('%.0f', left)} end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('SET', key, ARGV[1], 'PX', ARGV[2])\n  end\nend\nreturn {1, ''}\x00local key, set, line, ticket = KEYS[1], KEYS[2], KEYS[1] .. ':line', ARGV[4]\nlocal owner = redis.call('GET', key)\nlocal left = redis.call('PTTL', key)\nlocal turn = ticket and owner == ARGV[1]\nif owner and owner ~= 'redlock:shared' and not turn then return {0, tostring(left)} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal function is_reader(s) return s and string.sub(s, 57, 57) == 'r' end\nlocal function notify(s, letter, ms)\n  return redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n    letter .. string.sub(s, 49) .. ms)\nend\nlocal function first_ticket(verify)\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s or not verify or is_reader(s) then return s end\n    local n = notify(s, 'n', math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return s end\n    redis.call('ZREM', line, s)\n  end\nend\nlocal function call_readers(own)\n  local longest = 0\n  for _, s in ipairs(redis.pcall('ZRANGE', line, 0, 999)) do\n    if is_reader(s) then\n      local token, ms = string.sub(s, 1, 32), string.sub(s, 45, 48) + 0\n      redis.call('ZADD', set, math.max(redis.call('ZSCORE', set, token) or 0, now + ms), token)\n      redis.pcall('ZREM', line, s)\n      if s ~= own then notify(s, 'y', '') end\n      longest = math.max(longest, ms)\n    end\n  end\n  if longest == 0 then return end\n  for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do notify(s, 'n', i * longest) end\nend\nlocal ends = tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0)\nlocal function check_queue()\n  if not ticket then\n    if ends > now then return {0, tostring(ends - now)} end\n    if not owner and first_ticket() then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    return {0, tostring(string.sub(t, 45, 48) + 0)}\n  end\nend\n    end\n  end\n  local first = first_ticket(not ticket)\n  turn = is_reader(first)\n  if first and not turn\n    and (not ticket or owner and type(redis.pcall('ZRANK', line, ticket)) == 'number') then\n    return {0, tostring(left)}\n  end\nend\nlocal refusal = ARGV[3] == '0' and not turn and check_queue()\nif refusal then return refusal end\nredis.call('ZADD', set, math.max(ends, now + ARGV[2]), ARGV[1])\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nif owner ~= 'redlock:shared' then\n  redis.call('SET', key, 'redlock:shared', 'PX', ARGV[2])\nend\nif ticket then redis.pcall('ZREM', line, ticket) end\nif turn then call_readers() end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn {1, ''}\x00local owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif not owner then\n  redis.call('PSETEX', KEYS[1], ARGV[2], ARGV[1])\n  redis.pcall('ZREM', KEYS[2], ARGV[3])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nreturn {1, ''}\x00if KEYS[3] then\nlocal run, since, id = string.match(ARGV[8], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[3]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nif ARGV[4] == '0' then return {-3, ''} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nlocal T, delta = tonumber(ARGV[3]), tonumber(ARGV[5])\nlocal repair, advance = ARGV[7] == '1', ARGV[7] == '2'\nif advance and not owner then return {-4, ''} end\nlocal known = tonumber(redis.call('GET', KEYS[2]) or '0')\nlocal floor = math.max(known, tonumber(ARGV[4]) + delta)\nif known == 0 then floor = math.max(floor, now + delta - tonumber(ARGV[6]) * 1000) end\nlocal too_high = T > now + delta and T ~= known + 1\nif not repair then\n  floor = math.max(floor, now - delta)\n  if T <= floor then return {-1, string.format('%.0f', math.max(floor, now))} end\n  if too_high then return {-2, string.format('%.0f', now)} end\nend\nif not owner then\n  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nlocal stored = too_high and floor or math.max(T, floor)\nredis.call('SET', KEYS[2], string.format('%.0f', stored), 'PX', ARGV[6])\nreturn {1, ''}\x00,;\\()[]{}|\x00,;|\x00,|\x00 |\x00{\x00abcdefghijklmnopqrstuvwxyz\x00; check whether the server has reached maxclients, or is down behind a proxy\x00query: sentinel_username or sentinel_password is empty\x00its memory is full: raise maxmemory\x00too many unanswered requests, or out of memory\x00Out of memory\x00options: not set up by redlock_options_init(), or for a newer library\x00options: not set up by redlock_lock_options_init(), or for a newer library\x00use a master whose INFO has a run_id, and that clients reach directly\x00, except early\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function read_login()\n  local login = {run_id = ARGV[1], synced = ARGV[2], loaded = ARGV[3], promotion = ARGV[4]}\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then lives.first, lives.recent = login.life, {} end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function is_allowed(...)\n  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true\nend\nlocal function read_info(run_id)\n  if not is_allowed('INFO') then return nil end\n  local info = ''\n  for _, section in ipairs({'server', 'stats', 'cpu', 'commandstats'}) do\n    local text = redis.pcall('INFO', section)\n    if type(text) ~= 'string' then return nil end\n    info = info .. text\n  end\n  for _, field in ipairs({'run_id:' .. run_id, 'hz:', 'evicted_keys:'}) do\n    if not string.find(info, '\\n' .. field, 1, true) then return nil end\n  end\n  return info\nend\nlocal function sum_fields(info, prefix, names, suffix)\n  local total = 0\n  for name in string.gmatch(names, '%S+') do\n    total = total + (string.match(info, '\\n' .. prefix .. name .. suffix .. '(%d+%.?%d*)') or 0)\n  end\n  return total\nend\nlocal function gather_history(login, old, rewound)\n  local info = read_info(login.run_id)\n  if not info then return nil end\n  local function sum(names) return sum_fields(info, '', names, ':') end\n  local function calls(names) return sum_fields(info, 'cmdstat_', names, ':calls=') end\n  local cycles = sum('eventloop_cycles')\n  local idle = math.max(cycles - sum('total_reads_processed total_connections_received'), 0)\n  local numbers = {\n    sum('uptime_in_seconds'),\n    cycles > 0 and idle + 1 or 0,\n    sum('configured_hz'),\n    math.max(sum('hz'), sum('clients_hz')),\n    sum('used_cpu_sys used_cpu_user') * 1e6,\n    sum('used_cpu_sys_main_thread used_cpu_user_main_thread') * 1e6,\n    calls('time'),\n    calls('config|resetstat'),\n    calls('replicaof slaveof') + sum('total_net_repl_input_bytes') + #login.promotion,\n    calls('flushall flushdb swapdb debug trimslots cluster|flushslot'),\n    sum('evicted_keys'),\n    rewound and 1 or 0,\n    old.born or 0,\n  }\n  for i, number in ipairs(numbers) do\n    numbers[i] = string.format('%.0f', math.min(number, 9e15))\n  end\n  return table.concat(numbers, ' ')\nend\nlocal function was_rewound(login, old, lives, verdict, stored)\n  local deleted = not old.born and (old.text ~= '' or lives.text or stored)\n  return deleted or verdict.rolled_back or login.seen.life == login.life\nend\nlocal function parse_history(stored, head)\n  if type(stored) ~= 'string' or #stored >= 400 then return nil end\n  if string.sub(stored, 1, #head) ~= head then return nil end\n  return string.sub(stored, #head + 1)\nend\nlocal function note_other_life(login, history)\n  if not login.seen.life or login.seen.life == login.life then return history end\n  return (string.gsub(history, '%d+$', function(other)\n    return string.format('%.0f', math.max(other, now - login.seen.ago))\n  end))\nend\nlocal function update_history(login, old, lives, verdict)\n  local key, head = KEYS[1] .. ':ran', login.run_id .. ':' .. verdict.born .. ' '\n  if not lives.usable or login.run_id == '' then return nil end\n  if not is_allowed('SET', key, '') or not is_allowed('GET', key) then return nil end\n  local stored = redis.pcall('GET', key)\n  local history\n  if verdict.kept then\n    history = parse_history(stored, head)\n  else\n    history = gather_history(login, old, was_rewound(login, old, lives, verdict, stored))\n  end\n  if not history then return nil end\n  history = note_other_life(login, history)\n  if head .. history == stored then return history end\n  if redis.pcall('SET', key, head .. history, 'PX', 86400000).err then return nil end\n  return history\nend\nlocal function exchange_settings(settings, client_name, common_key)\n  local came, others\nif settings then\n  local key, may = common_key, redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '')\n    or not may and string.find((redis.pcall('GET', key) or {}).err or '', 'access') then\n    key = KEYS[1] .. ':clients'\n  end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == settings then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if settings ~= '' then\n    local ttl = string.match(settings, ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, settings, client_name}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\n  return came, others\nend\nlocal came, others = exchange_settings(ARGV[6], ARGV[7], ARGV[8])\nlocal login, old = read_login(), read_incarnation()\nif old.born and login.run_id == '' then return {old.born, shown, '', came, others} end\nlocal lives = read_lives(old)\nlocal verdict = judge(login, old, lives)\nadd_life(login, old, lives, verdict)\nlocal history = update_history(login, old, lives, verdict)\nlocal reply = store(login, old, lives, verdict.born)\nif reply.err then return reply end\nif came then reply[4], reply[5] = came, others end\nreply[#reply + 1] = history\nreturn reply\x00connection lost: unexpected reply\x00appendonly\x00ms allows only\x00expected one URL, not a list: pass each URL separately\x00use Redis or Valkey\x00; if it requires a client certificate, set tls-cert and tls-key\x00set tls-cert and tls-key to a certificate that the server accepts and its key\x00non-local key\x00non local key\x00maxmemory_policy\x00is confirmed by\x00the lock is already held, or an operation on it is under way\x00make all nodes available, or wait for the startup delay\x00may have forgotten locks, because node %u of the list is not new: it will vote after the startup delay\x00in use, as the lock '%s' shows: it will vote after the startup delay\x00%s, so it cannot be distinguished from a restarted node: it will vote after the startup delay\x00day\x00%012llx\x00+psetex\x00ERR syntax\x00ERR Syntax\x00hand_max\x00retryMax\x00reconnectMax\x00handMax\x00%.*s~%08x\x00\\x%02x\x00-+   0X0x\x00-0X+0X 0X-0x+0x 0x\x00renew\x00expected two lists of nodes at most: old | new\x00ghijklmnopqrstuv\x00resource: expected 1 to %d bytes, got %zu\x00%s %llu\x00node %u: the master is %s:%u, in epoch %llu\x00%lu\x00%u.%06u\x00%s:%u\x00[%s]:%u\x00%.56s/%u\x00#%u\x00permits: expected 1 to %d, got %u\x00the master is confirmed by %u of %u %s, but needs %u\x00not a text file: save it as plain text\x00node-timeout\x00connectTimeout\x00nodeTimeout\x00the lease ran out\x00still held by another owner when the wait timed out\x00too many nodes: 32 at most\x00too many of them, 32 at most\x00connection lost\x00localhost\x00use one of the certificate's host names in its URL, or reissue it for this host\x00o route to host\x00no host\x00node %u: removed, since it is no longer in any list\x00the new list\x00another list\x00too many connections to list\x00same server as node %u of the list\x00same server group as node %u of the list\x00the old list\x00a reply without a request\x00export\x00its master at the announced address: TLS: no answer to the handshake: perhaps no TLS on that port\x00write redis:// instead of rediss://, or give its TLS port\x00tls-cert\x00check whether its keys were deleted, evicted or lost in a restart\x00the term script\x00the handshake script\x00the extend script\x00accept\x00hash to the same slot\x00node_rtt_seconds_count\x00request->sent\x00a reply before its request was sent\x00invalid argument\x00credentials_file: each node has its own file, so add the new nodes and their files to the settings file, or create a new client\x00%u new nodes, and this client has room for %u more: create a new client\x00handshake failure; check that the server has a cipher in common with this client\x00handed over to the next lock of this client\x00another client\x00query: not supported: remove the '?' and the parameters after it; timeouts and TLS files are options of the client\x00min_validity_percent\x00minValidityPercent\x00longer than max-ttl, which is a minute by default\x00rlk_cluster_init\x00finish the work sooner, or raise that limit\x00wait\x00quorumWait\x00this process was paused or too busy to renew it\x00check that the host is up and that no firewall blocks it\x00check that the server is not stuck and that no firewall blocks it\x00another owner may have held the lock, but too few nodes could confirm it\x00too few nodes renewed it\x00enable this command on the server: rename-command or your provider may have disabled it\x00another client may have had it\x00max_in_flight\x00node_in_flight\x00maxInFlight\x00no answer yet\x00the Cluster does not agree on this master yet\x00not connected yet\x00no answer from DNS yet\x00second_repl_offset\x00+time, +get or +set\x00+pttl or +set\x00no password is set\x00is Garnet\x00node_rtt_seconds_bucket\x00path: expected unix:///path/to/socket\x00+config|get\x00+scan, +strlen or +get\x00__redisAsyncDisconnect\x00createArrayObject\x00createIntegerObject\x00createBoolObject\x00createNilObject\x00createStringObject\x00createDoubleObject\x00another list of servers was set before this one took effect\x00key_format\x00key-format\x00%s uses the key format '%s', and this client '%s': their locks do not exclude each other. Next: give all clients the same key format\x00with voters=3, each voter gets its own hash tag: remove the hash tag from the key format\x00in this cluster, the key format\x00keyFormat\x00+pexpireat\x00executing the script can't\x00valkeys\x00always\x00unknown status\x00db: locks in a Cluster use database 0: remove the path after the hosts\x00two lists\x00both lists\x00no scripts\x00node_may_change: no INFO in scripts\x00Sentinel and Cluster need scripts\x00its contents\x00wrong number of arguments\x00cur->idx < prv->elements\x00a reply with too many elements\x00redlock:incarnation:clients\x00max number of clients\x00permits\x00node_debts\x00errorstats\x00rediss\x00aof_rewrite_in_progress\x00the group names a server that has another role: a failover may be in progress\x00node %u: cannot resolve the name: %s; trying its previous address\x00cannot resolve the name, and a different server is at the node's previous address\x00a server with another ID answers at this address\x00host: listed twice: list each server once, by its own address\x00at the announced address\x00URL of node %u: a URL with voters=3 must stand alone in its list, because its shards are not independent servers\x00Cluster servers\x00not supported by this build or by the servers\x00host: too many: the largest supported group has 64 servers\x00refuse_unseen_failovers\x00unseen-failovers\x00use a master whose INFO has a run_id, and that clients reach directly, or accept unseen failovers\x00restarts and failovers\x00refuseUnseenFailovers\x00keep the locks on a smaller group, or on independent masters\x00three voters\x00:readers\x00raise maxclients on the server, or close other connections\x00attempt->pins >= pins\x00%.20sms\x00expected 1 ms to retry_max_ms\x00expected 1 ms to reconnect_max_ms\x00connect_timeout_ms\x00node_timeout_ms\x00retry_min_ms\x00reconnect_min_ms\x00expected 1 ms to max_ttl_ms\x00held for %llu ms\x00no answer in time: %s TTL of %u ms allows only %u ms\x00node %u: no answer for %u ms\x00ttl_ms: too short: drift and min_validity_percent leave nothing of %u ms\x00; an answer took %u ms, which is too long for a TTL of %u ms\x00max_hold_ms: too short: a lease must last longer than %d ms\x00option tls\x00enable TLS 1.2 or newer in the server's tls-protocols\x00num-other-sentinels\x00Sentinels\x00no credentials\x00locks\x00redisProcessCallbacks\x00redis\x00it is\x00flags\x00yes\x00:lives\x00connected_slaves\x00no random bytes\x00token: expected 1 to 64 bytes\x00too long: the limit is 1024 bytes\x00, and votes\x00scheme: there is a quote in front of it; write the URL without quotes\x00wait_in_pauses\x00waitInPauses\x00if that server has failed, restart it or wait for the failover; otherwise make the group announce an address that this client can reach and, with TLS, a TLS port whose certificate covers the announced host (at an IP address, a host of the URL is enough); see docs/sentinel-and-cluster.md#announced-addresses\x00remove-dead-witnesses\x00; its key never expires\x00does\x00these nodes share no majority with the current ones, so two clients could hold one lock: give both lists first, 'old | new'; if the old nodes are gone for good, restart this process with only the new ones\x00the change of nodes cannot finish, because too few of the old nodes can vote: if the old nodes are gone for good, restart this process with only the new ones\x00names\x00oo many open files\x00no nodes\x00wait for the startup delay, or run 'redlock admit' if no lock was ever acquired with this list of nodes\x00%s uses %u of the %u nodes of this client: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s has %s in its list in place of %s: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u of them: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u, and not enough of them are the same: two clients may hold one lock. Next: give all clients the same list of nodes\x00ttl_ms: %u ms is above max-ttl, %u ms, of %s: line %u: ask for less, or raise max-ttl for all clients of the nodes\x00ttl_ms: %u is above the client's max_ttl_ms, %u ms: ask for less, or raise max_ttl_ms in all clients of the nodes\x00several resources\x00expected printable characters without spaces\x00node_rtt_seconds\x00uptime_in_seconds\x00the largest supported group has\x00expected only URLs\x00URL of node %u: %s is in both lists, but with different URLs\x00expected 1 to %d node URLs\x00+%.8s\x00%s%.*s\x00/id=%.*s\x00lacks the permission %s: %.*s\x00the client's\x00called from a thread other than the event loop's\x00lacks the permission +%s|%s\x00%s (%u%s), not %u%s\x00node %u: does not vote for %llu ms%s\x00too few of these nodes can vote yet, so the client keeps using the previous ones%s\x00credentials_file: %zu files for %u nodes: give one for all, or one for each, in the order of the nodes%s\x00the key '%s' %s%s and expires, so it is treated as a lock that another library holds%s\x00expected 1 to %d node URLs%s\x00%.*s%s%.*s%s\x00%s%.*s%s%s\x00%s%s%s%s\x00line %u: %s%s%s\x00node %u: up%s%s\x00restart the %zu that the group reports as down or, if %s gone for good and not merely cut off, run %s%s\x00%s: %s%s\x00new %s%s %llu s%s\x00check that this client can connect and log in to the %zu that the group does not report as down%s\x00node %u: was admitted%s\x00REDLOCK_%s\x00localhost%s@%s\x00%s:%llu:%s\x00certificate needs subjectAltName=%s:%s\x00expected NAME = VALUE, such as key-format = lock:%s\x00redlock:wake:%s\x00%s%s%sURL of node %zu (%s):%s\x00%.*s/%s\x00; use %s+cluster://%s\x00; see docs/sentinel-and-cluster.md#%s\x00the slot of the locks is unavailable: slot %u has no owner according to %u of %u %s\x00certificate is for %s, not %s\x00%s: expected the path of a file, not %s\x00cannot ask %s %s\x00unexpected reply to %s\x00%s, because %s\x00%s: in this cluster, the key format '%s' belongs to the shard %s\x00%s: a cluster needs a hash tag, and the key format '%s%%s' belongs to the shard %s\x00%s: %u of %u %s %s not answer, and the group cannot vote with fewer than %u. Next: find them with 'redlock status', and %s\x00URL of node %zu: %s\x00URL of node %u: %s\x00%s: the server at %s belongs to another group, which could grant the same locks. Next: %s\x00attempt %u lost: %s\x00node %u: has no queue for this client: %s\x00 %s%.*s%s: %s\x00line %u: %s: %s\x00credentials_file: %s: %s\x00node %u: down: %s\x00cannot resolve the name: %s\x00the %s begins or ends with whitespace: %s\x00not renewed: %s\x00certificate refused: %s\x00the TLS files cannot be reloaded, so the previous ones are still used: %s\x00login to the Sentinel failed: %s\x00node %u: its %s may go unnoticed: %s\x00REDLOCK_NODES: %s\x00new master, votes in %llu s\x00hour\x00allocator\x00syntax error\x00Protocol error\x00__redisSetError\x00certificate is for\x00rlk_node_answer\x00local answer, fault = 1, nil\nfor _, key in ipairs(KEYS) do\n  local owner = redis.pcall('GET', key)\n  if type(owner) == 'table' and not string.find(owner.err, 'WRONGTYPE', 1, true) then\n    fault = owner\n  end\n  local n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\n  if not n and answer ~= 0 then answer = owner and 0 or -1 end\n  if n and n ~= 1 then\n    local line, done = key .. ':line', 0\nif n == 2 then\n  done = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', key, tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\n    if done == 2 and answer == 1 then answer = 2 end\n  end\nend\nreturn fault or answer\x00use a longer TTL, which gives the servers more time to answer\x00no answer\x00no common protocol version: perhaps the server has no TLS 1.2 or newer\x00does not answer as a Cluster server\x00node_may_change: INFO in scripts is about another server\x00the Sentinels report another run_id for the master: it has just restarted, or its address leads to another server\x00node_may_change: %s, so it cannot be distinguished from another server\x00%s, so the master cannot be distinguished from another server\x00correct its URL: redis+sentinel://HOST,HOST,HOST/NAME lists Sentinels, redis+cluster://HOST servers of a Cluster, and redis://HOST any other server\x00host: is only a number: write HOST:PORT for each server\x00a single remote server\x00same server\x00stop the running script with SCRIPT KILL, or restart the server\x00correct the host name in its URL, or check that this machine reaches its DNS server\x00use a server that allows it, or turn off node-may-change in all clients and accept that two may hold one lock after a failover\x00cluster\x00its master\x00No such master\x00has a new or restarted master\x00is not a master\x00is a replica, not a master\x00one voter\x00counter\x00query: expected ?db=n, and no other parameter\x00path: contains a control character\x00host: contains a space or a control character\x00name: contains a space or a control character\x00a string without a NUL character\x00does not answer as a Sentinel of Redis 6.2 or later\x00grant +info to its ACL user\x00put the Sentinels' password at the end of its URL: ?sentinel_password=PASSWORD, and &sentinel_username=USER for an ACL user\x00held by another owner\x00token: \"redlock:shared\" is reserved for readers, choose another\x00token, per_thread: not both, since two threads with the same owner token would not exclude each other\x00one needs the other\x00shared, fence: not both, since a fencing token identifies a single holder\x00a smaller number\x00expected a whole number\x00db: expected a number\x00noaddr\x00correct the URL in all clients, so that it leads only to servers of one group; see docs/sentinel-and-cluster.md#a-server-of-another-group\x00list each server once, either by itself or through its group\x00the server at %.120s belongs to another group\x00URL of node %u: a group and its own member are both listed (see node %u), so it would vote twice: keep only the group\x00node_up\x00expected a pointer that receives the client, and a loop\x00needs tls-key, too\x00needs tls-cert, too\x00query: sentinel_username needs sentinel_password, too\x00expected yes or no\x00+info\x00resource: its key may not end in \"%s\", as helper keys of other locks do\x00unknown\x00s_down\x00cluster is down\x00fence: only with one resource, since each has a fencing token of its own\x00reason\x00the lease expires soon\x00option tls: no node has a rediss:// URL, so the password would be sent in clear text: write rediss:// in the URLs, or remove the option\x00a function\x00%s may evict locks when its memory is full (maxmemory-policy %s), and then two clients may hold one lock. Next: set its maxmemory-policy to noeviction\x00fix the source of the credentials, which is read again for each connection\x00not a regular file, so it cannot be read again for each connection\x00Server closed the connection\x00redlock:incarnation\x00replication\x00garnet_version\x00redis_version\x00:line:on\x00unpin\x00min\x00node %u: answers again\x00retryMin\x00reconnectMin\x00server, votes in\x00master, votes in\x00restarted node, votes in\x00rlk_subscriber_open\x00rlk_round_open\x00+strlen\x00no random bytes for an owner token\x00refused the fencing token\x00-nan\x00+scan\x00\\n\x00raise this program's limit on open files: ulimit -n\x00URL of node %zu:%n\x00redlock_node_rtt_seconds_sum\x00no_quorum\x00onQuorum\x00%s:term\x00give your user write access to the socket: see the server's unixsocketperm\x00drift_ppm\x00driftPpm\x00processItem\x00+zrem\x00credentials_file: the URL of node %u names a user or a password, too: keep one of them\x00histogram\x00Permission denied: make it readable by the user that runs this program\x00+get or +pttl\x00longer than max-ttl\x00maxTtl\x00ssl\x00tell\x00 channel\x00sentinel\x00is a Sentinel\x00does not answer as a Sentinel\x00+del\x00too few nodes answered its renewal\x00the lease of '%s' expires soon, because max_hold_ms allows no further renewal\x00node_timeouts_total\x00node_requests_total\x00attempts_total\x00grants_total\x00waits_total\x00node_disconnects_total\x00node_connects_total\x00node_errors_total\x00renewals_total\x00refusals_total\x00losses_total\x00releases_total\x00node_late_replies_total\x00node_replies_total\x00handed_on_total\x00called_total\x00id != RLK_SCRIPTS || !command->several\x00normal\x00redlock:trial\x00atRisk\x00moveToNextTask\x00ok\x00+zrank\x00libredlock\x00in use, as the lock\x00use another name or key format if the key holds other data, or delete it if it is an abandoned lock\x00__redisGetSubscribeCallback\x00give_back\x00rlk_cluster_fini\x00auth\x00Bad multi-bulk length\x00Bad bulk string length\x00not read on Windows, where any user can create it: delete it, or move it to a protected folder and set REDLOCK_CONFIG to its path\x00expected an absolute path\x00enough\x00mismatch\x00config-epoch\x00; %u %s another master or epoch\x00announces the master at a loopback address, which other machines cannot reach\x00URL of node %u: same master name as node %u: list all Sentinels of a group in one URL; separate groups need different names, or three addresses each\x00lib/core/round.h\x00it cannot write to its disk: free some space, or see its log\x00unexpected reply: a reply that is too long\x00locks_waiting\x00onWaiting\x00no answer while connecting\x00host: missing\x00cannot send: out of memory, or closing\x00is not a string\x00is busy running\x00too few nodes have a queue: polling\x00+config\x00a cluster needs a hash tag\x00/etc/redlock.conf\x00-inf\x00+Inf\x00myself\x00the master is confirmed by %u of %u %s, but reports a later epoch itself\x00off\x00f8d63fd448258a7eb3616747aa952cc5effae87f\x00cannot resolve\x00must not be negative\x00slave\x00tls=true\x00ssl=true\x00Bad integer value\x00has no value\x00Bad bignum value\x00Bad bool value\x00Bad nil value\x00Bad simple string value\x00Bad double value\x00the key redlock:incarnation has an invalid value\x00expected a REDLOCK_MISMATCH_ value\x00expected a REDLOCK_GUARD_ value\x00its renewal was not yet due\x00Protocol error, got %s as reply type byte\x00minute\x00node_can_vote\x00too few nodes can vote\x00missing closing quote\x00unexpected text after the closing quote\x00no-appendfsync-on-rewrite\x00redisAsyncHandleWrite\x00late\x00the server does not accept the client certificate\x00the server asks for a client certificate\x00renew the server's certificate\x00expected accept or refuse\x00use a TTL that is well above the longest pause\x00some nodes have not answered, and may already be in use\x00purpose\x00redlock_client_close\x00true or false\x00a majority of the nodes no longer has this lease\x00expected tell, refuse or ignore\x00no mismatch any more\x00 and %u more\x00+zadd or +zscore\x00+zremrangebyscore\x00+pttl or +pexpire\x00check that a Redis or Valkey server is there\x00they are\x00name: longer than 127 bytes, or a bad %-escape\x00host: too long, or a bad %-escape\x00path: too long, or a bad %-escape\x00no credentials: the program supplied none\x00%s lacks %s of nodes, and other clients may too. Next: give all clients both lists before any gets the new list alone\x00local key = KEYS[1]\nlocal owner = redis.call('GET', key)\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return 1 end\nif not n and not ARGV[2] then return owner and 0 or -1 end\nlocal line, done = key .. ':line', 0\nif ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\nif n == 2 then\n  done = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn done\x00URL of node %u: this client was created for nodes without TLS: create a new one\x00a second list of nodes begins here: keep one\x00given twice: keep one\x00a whole number, and not a negative one\x00:line\x00check that the host is up and reachable from this machine\x00check the clocks of the server and of this machine\x00ERR Could not find scripting engine\x00outcome\x00+time\x00no answer in time\x00the lock was refused, but no holder was confirmed in time\x00SENTINEL RESET on the others, one at a time\x00client_name\x00get-master-addr-by-name\x00does not answer as a Sentinel for a master of that name\x00user name\x00clientName\x00role\x00tls_cert_file, tls_key_file\x00tls_cert_file\x00credentials_file\x00tls_ca_file\x00expected an absolute path, such as C:\\redlock\\file\x00credentials-file\x00preload-file\x00correct the user or password in its URL or credentials file\x00correct the password in its URL or credentials file\x00%s: its %s may go unnoticed: %s. After one, two clients may hold one lock. Next: %s, or accept the risk with 'unseen-failovers = accept' in the settings file\x00%s: set REDLOCK_NODES=URL,URL,..., or REDLOCK_CONFIG to the path of a settings file\x00REDLOCK_CONFIG: is set, but names no file\x00o such file\x00; a Cluster has one file\x00tlsKeyFile\x00tlsCertFile\x00credentialsFile\x00tlsCaFile\x00expected on, off or durable\x00the slot of the locks is unavailable\x00, or once all nodes are available\x00unreachable\x00SET in the handshake\x00the\x00gauge\x00the number is too large\x00Double value is too large\x00+zrange\x00DB index is out of range\x00Multi-bulk length out of range\x00Bulk string length out of range\x00%s: not supported by a client with node_may_change\x00node-may-change\x00%s has %s of nodes, and other clients may too. Next: give all clients the same list before the next step of the change\x00nodeMayChange\x00message\x00; voters=3 counts as three\x00rlk_names_free\x00rlk_lock_free\x00redlock_lock_free\x00cluster node\x00names no node\x00redis_mode\x00server_mode\x00not allowed in cluster mode\x00DENIED the server is in protected mode\x00rlk_encode\x00shared: only with one resource\x00persistence\x00:fence\x00query: voters is given twice\x00query: sentinel_username or sentinel_password is given twice\x00URL of node %u: same %s as node %u (%s); it would vote twice\x00resources: one of them is listed twice\x00trace\x00unsubscribe\x00252c90c30a9d74543e91a27d5ea561887425920e\x00/etc/passwd\x00without any password\x00invalid password\x00NOAUTH the server requires a password\x00more than two lines: expected a password, or a user and, on the next line, a password\x00restart guard\x00in this cluster, the key format belongs to another shard\x00second\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nfor _, key in ipairs(KEYS) do\n  local _, kind = owner_of(key)\n  if kind then return {string.sub(key, 1, 256), kind} end\nend\x00Unknown sentinel subcommand\x00ERR unknown command\x00check the Cluster with 'redis-cli --cluster check', and give all clients one redis+cluster:// URL in place of the Cluster's servers; see docs/sentinel-and-cluster.md\x00if a failover is under way, wait for it; otherwise run 'redlock status', which shows what each Sentinel or Cluster server answers, and what to do; see docs/sentinel-and-cluster.md\x00%s: the group counts %u Sentinels, and the URL lists fewer, so a minority that has forgotten the others could confirm a former master. Next: list all of them, or remove those that are gone; see docs/sentinel-and-cluster.md\x00list the Sentinels and the name of their master in one redis+sentinel:// URL; see docs/sentinel-and-cluster.md\x00maxHold\x00withheld\x00permits: for one name, without token, shared and unless_held\x00locks_held\x00the lease ran out, or the lock is not held\x00unlessHeld\x00%ld\x00myid\x00pid\x00runid\x00master_replid\x00certificate is not yet valid\x00use a server whose INFO has a run_id\x00!claim->owed\x00it was not renewed\x00%s: no node has a rediss:// URL, so the TLS settings are ignored and connections are not encrypted\x00granted\x00connection refused\x00Connection refused\x00the nodes answered too slowly or this process was paused\x00was restarted since it was first used\x00TLS files have changed: %s; the previous ones are still used\x00the client is closed\x00a held lock has not been renewed since the last change of nodes: the new list takes effect when it is renewed or released\x00certificate has expired\x00%s, and may have forgotten locks: it will vote once they have expired\x00redlock:shared\x00the client is closed to new locks, because it is draining or drained\x00certificate is self-signed\x00aof_rewrite_scheduled\x00cancelled\x00!subscriber->failed\x00login to the Sentinel failed\x00cluster support disabled\x00query: not supported: remove the '?' and the parameters after it; family is not needed, since both IPv4 and IPv6 are tried\x00ermission denied\x00!lock->freed\x00calloc and free are both needed\x00TLS files have changed: they were reloaded\x00go unnoticed\x00+zadd\x00list a master that shares no data with other servers instead\x00ignored, since only REDLOCK_NODES and REDLOCK_CONFIG are read from the environment: use the settings file or an option instead\x00per_thread: only for redlock_mutex_new(), since the locks of a loop belong to its thread\x00redisAsyncHandleRead\x00b1abe10a364192f22a3eb5c12013dd865638422d\x00%s:%llu:%d\x00 %llu %d\x00there are %u %s, and the largest supported group has %d\x00resources: expected 1 to %d\x00appendfsync\x00is Garnet, whose scripts may not be atomic\x00aof_last_rewrite_time_sec\x006c61cbe60f71adfcdd14a79528c78cdda60dedec\x002a96d8550c04bdab9bcbf086da6b34def39de8dc\x0025e207d4cfa55dcd6ed163570493aed643ca5e4c\x00lib/core/attempt.c\x00hiredis/hiredis.c\x00lib/core/names.c\x00lib/core/cluster.c\x00lib/core/lock.c\x00lib/client/close.c\x00lib/lock/handle.c\x00lib/core/node.c\x00lib/redis/encode.c\x00lib/redis/subscribe.c\x00hiredis/read.c\x00hiredis/async.c\x0018a22ce4c92520ec6dfedcdac3edb0026e46122b\x00rwa\x00wait until the server has loaded its data\x00node %u: has passed to a server with other data\x001e9e6250232712474f00abb19aff84cf17f172fa\x00is a replica\x00tls-ca\x0040ea62c78c33094a1addbcbb0623542e03dbee8a\x00c1f785ac11503baaf934751717b75e6cca6a1d8a\x0058bd858d9fe70e8a22787c92cdf96a4d1025851a\x00f40d659e54ced0d250d763c08b52900fe85b020a\x00```\x00?sentinel_\x00redlock_\x00ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ+-_\x00query: unknown parameter: expected rediss+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00query: unknown parameter: expected redis+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00,;|\\\x00\\\\\x00:\\\x00[\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ\x00REDLOCK_EBUSY\x00REDLOCK_EENTROPY\x00READONLY\x00XX\x00PX\x00NX\x00%%%02X\x00REDLOCK_ETIMEDOUT\x00REDLOCK_ELOST\x00query: not supported: remove the '?' and the parameters after it, and write the password as redis://:PASSWORD@HOST\x00put its password into its URL: redis://:PASSWORD@HOST\x00host: contains '@', ':' or '='; write a password as :PASSWORD@HOST\x00LIST\x00names no node: expected URLs such as redis://HOST:PORT\x00'%s' is not a URL: expected redis://HOST:PORT\x00expected a URL: redis://HOST:PORT\x00expected rediss:// in front of each node; for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write rediss+cluster://HOST:PORT\x00query: for a Cluster, write rediss+cluster://HOST:PORT\x00scheme: for a Cluster, write rediss+cluster://HOST:PORT\x00expected redis:// in front of each node; for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write redis+cluster://HOST:PORT\x00query: for a Cluster, write redis+cluster://HOST:PORT\x00scheme: for a Cluster, write redis+cluster://HOST:PORT\x00host: separate the hosts with commas only, as in rediss+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in rediss+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected rediss+cluster://HOST:PORT,HOST:PORT\x00host: separate the hosts with commas only, as in redis+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in redis+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected redis+cluster://HOST:PORT,HOST:PORT\x00NOSCRIPT\x00CROSSSLOT\x00CLIENT\x00SET\x00CONFIG GET\x00SELECT\x00PXAT\x00WRONGPASS\x00DNS\x00REDLOCK_TTL_MS\x00TLS\x00%s: set REDLOCK_NODES=URL,URL,..., or write nodes = URL, URL, ... into %s. To try it: eval \"$(redlock cluster start)\"; export REDLOCK_NODES\x00more than one '|': expected OLD NODES | NEW NODES\x00NOREPLICAS\x00ret == REDIS_ERR\x00CLUSTER\x00grant this permission to the user with ACL SETUSER\x00reply->element[2]->type == REDIS_REPLY_INTEGER\x00query: not supported: remove the '?' and the parameters after it, and write the database as redis://HOST/NUMBER\x00IFEQ\x00IP\x00NOPROTO\x00unexpected reply to HELLO\x00type == REDIS_ERR_IO\x00no run_id in its INFO\x00no permission for INFO\x00it has no INFO\x00CLUSTERDOWN\x00MASTERDOWN\x00TRYAGAIN\x00NAN\x00REDLOCK_ENOQUORUM\x00task->type == REDIS_REPLY_ERROR || task->type == REDIS_REPLY_STATUS || task->type == REDIS_REPLY_STRING || task->type == REDIS_REPLY_VERB || task->type == REDIS_REPLY_BIGNUM\x00errorstat_NOPERM\x00OOM\x00REDLOCK_ENOMEM\x00PTTL\x00turn on automatic renewal, extend the lease in time, or use a longer TTL\x00other clients use a different node list, key format or maximum TTL\x00%s uses a maximum TTL of %s, and this client %s: a restarted server may vote too early. Next: give all clients the same maximum TTL\x00%s uses %s in this Cluster, and this client %s: two clients may hold one lock. Next: give all clients the same URL, with or without voters=3, and wait for the maximum TTL\x00set at_risk_ms to less than half of the TTL\x00set a password on the server, and put it into its URL\x00the server does not recognize the host name (SNI); check the host in its URL\x00start the server there, or correct host and port in its URL\x00start the server there, or correct the path in its URL\x00leave the database number out of its URL\x00leave the password out of its URL\x00correct the database number at the end of its URL\x00a URL\x00a URL without a name: expected nodes = URL\x00it is a replica: list its master instead, or use a redis+sentinel:// or redis+cluster:// URL\x00cluster->locks == NULL\x00subscriber->ac == NULL\x00cb != NULL\x00settings: NULL\x00%s: NULL\x00lock: NULL\x00resource: NULL\x00ACL\x00REDLOCK_EINVAL\x00EVAL\x00ASK\x00REDLOCK_OK\x00NOAUTH\x00unexpected reply to AUTH\x00prv->type == REDIS_REPLY_ARRAY || prv->type == REDIS_REPLY_MAP || prv->type == REDIS_REPLY_SET || prv->type == REDIS_REPLY_PUSH\x00parent->type == REDIS_REPLY_ARRAY || parent->type == REDIS_REPLY_MAP || parent->type == REDIS_REPLY_SET || parent->type == REDIS_REPLY_PUSH\x00REDLOCK_EMISMATCH\x00reply->element[0]->type == REDIS_REPLY_STRING\x00PING\x00LOADING\x00REDLOCK_CONFIG\x00tTfF\x00MISCONF\x00INF\x00WRONGTYPE\x00TIME\x00SETNAME\x00is a Sentinel, which keeps no locks; use %s+sentinel://%s,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected rediss+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, in one URL without spaces: rediss+sentinel://HOST,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in redis+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in redis+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected redis+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, in one URL without spaces: redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported: remove the '#' and what follows it; for Sentinel, write redis[s]+sentinel://HOST,HOST,HOST/NAME\x00unexpected reply to SUBSCRIBE\x00query: unknown parameter (in a password, write & as %26): expected rediss+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00query: unknown parameter (in a password, write & as %26): expected redis+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00REDLOCK_EHELD\x00MOVED\x00REDLOCK_EUNSUPPORTED\x00REDLOCK_ECLOSED\x00REDLOCK_EEXPIRED\x00REDLOCK_EABANDONED\x00REDLOCK_ECANCELED\x00REDLOCK_EFORKED\x00CHANGED\x00c->flags & REDIS_SUBSCRIBED\x00REDLOCK_ETHREAD\x00user: give the credentials once, before the first host, and write a comma in them as %2C\x00too long for a settings file: the limit is 64 KiB\x00host: too long: the limit for all hosts and ports together is 4 KiB\x00EVALSHA\x00set tls-ca to the certificate of its CA\x00unknown CA\x00***@\x00no such setting: did you mean %s?\x00fail?\x00client: NULL, is it closed?\x00/?\x00\"'`<>\x00?family=\x00&family=\x00host=\x00master_set=\x00voters=\x00/%s=\x00for=\x00redis_cluster=\x00master=\x00user=\x00addr=\x00redis_sentinel=\x00sentinel_username=\x00master_name=\x00service_name=\x00certificate needs subjectAltName=\x00masterName=\x00serviceName=\x00sentinelServiceName=\x00node=\x00sentinel_password=\x00?password=\x00&password=\x00pid=\x00sentinelMasterId=\x00?db=\x00&db=\x00@=\x00&=\x00?&,;\x00%32[^:]:%*[^:]:%lu:\x00localhost:\x00sentinels:\x00[::1]:\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:\x00\":\x00expected at most 99\x00abcdefghijklmnopqrstuvwxyz0123456789\x00abcdefABCDEF:.0123456789\x00+-123456789\x00host: too long, or not UTF-8\x00bc88963bf812d275baf652d64d4bc3a7ee83f6a7\x00ae6564a98250a3a7ddeed27be365467cc5c98037\x00121c24906eb22e57e8036258a0d104ceb7fa8436\x00b97f33138464c78e6a1ce8c16f24e789f40a1b26\x00255\x0017760ad9ccc7a2b376134c23528f25fca0a03225\x007de45c6dd70f1b6cf276720a831b393d5d1289b3\x0036d2d65a1d15d3926df1bbe306341359cce5b773\x00ae1b5f421f3af2a5fba9f5489d78f549810d0453\x00password: write / as %2F, ? as %3F and # as %23\x00cluster-3\x00query: voters must be 1 or 3\x00db: expected a number, as in rediss+sentinel://HOST,HOST,HOST/NAME/2\x00db: expected a number, as in redis+sentinel://HOST,HOST,HOST/NAME/2\x00no TLS 1.2\x00cluster-2\x00::1\x00-1\x00expected at least 1\x00if ARGV[4] then\nlocal run, since, id = string.match(ARGV[4], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[#KEYS]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nlocal owner = redis.call('GET', KEYS[1])\nif not owner then return -1 end\nif owner ~= ARGV[1] then return 0 end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nif ARGV[3] and ARGV[3] ~= '0' then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end\nreturn 1\x00local all = true\nfor _, key in ipairs(KEYS) do\n  local owner = redis.call('GET', key)\n  if owner and owner ~= ARGV[1] then return 0 end\n  all = all and owner\nend\nif not all then return -1 end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('PEXPIRE', key, ARGV[2]) end\nend\nreturn 1\x00local key, set = KEYS[1], KEYS[2]\nlocal owner = redis.call('GET', key)\nif owner and owner ~= 'redlock:shared' then redis.pcall('ZREM', set, ARGV[1]) return 0 end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = owner and tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0) or 0\nif ends <= now then redis.pcall('ZREM', set, ARGV[1]) return -1 end\nif ends < now + ARGV[2] then\n  redis.call('ZREMRANGEBYSCORE', set, 0, now)\n  redis.call('ZADD', set, now + ARGV[2], ARGV[1])\nend\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn 1\x004f43ce7f1d3723ac9a78fa95152129b3fed0ece0\x00password: write / as %2F, ? as %3F and # as %23; after the hosts, write @ as %40\x00expected at most 500000\x00expected 1 to 86400000\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nif ARGV[2] and redis.pcall('ZREM', line, ARGV[2]) == 1 and redis.pcall('PTTL', line) == -2 then\n  redis.pcall('DEL', line .. ':on')\nend\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nlocal was = redis.call('ZREM', set, ARGV[1])\nlocal owner = redis.call('GET', key)\nif owner == 'redlock:shared' then\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\n  if last then return was end\nelseif not ARGV[2] or owner ~= ARGV[1] then\n  return owner and 0 or -1\nend\nlocal n = redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return was end\nlocal done = 0\nif n == 2 then\n  done = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn was == 1 and done or 0\x00must be more than 0\x00a whole number above 0\x00it refuses writes without its replicas: bring them back or, if it never fails over to one, run CONFIG SET min-replicas-to-write 0\x00link->connecting.address > 0\x00cluster->names.count == 0\x00seed != 0\x00lists->nodes[0] != 0\x00,|/\x00:\\/\\/\x00:/\x00%cvoter3/\x00valkey://\x00unix://\x00valkeys://\x00; if that port uses TLS, write rediss://\x00name: contains ',', ';' or '|': list all Sentinels before the name, and begin any other node with redis://\x00expected NAME = VALUE, or else a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00URL of node %u: a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00valkey+cluster://\x00valkeys+cluster://\x00rediss+cluster://\x00scheme: expected redis://, rediss://, valkey://, valkeys:// or unix://, or else redis+sentinel:// or redis+cluster://\x00valkey+sentinel://\x00valkeys+sentinel://\x00rediss+sentinel://\x00redis+sentinel://\x00-*=+_~.\x00Acquires under way.\x00Connections that were closed or lost.\x001 if the node is connected and answering, and its votes count.\x00Commands sent.\x00Leases handed over within the client.\x00Commands not answered yet.\x00Lock objects.\x00Answers that were errors.\x001 if the node is believed to be able to grant locks.\x00Time from sending a command to receiving its answer.\x00Attempts that failed, by reason.\x00Answers that came too late.\x00Leases that ended without a release.\x00Attempts to acquire a lease.\x00Lease extensions, by outcome.\x00Commands not answered in time.\x00Connections that became usable.\x00Leases acquired after a notification from a node.\x00Acquires that had to wait, by waiting method.\x00Leases that are valid.\x00Leases released.\x00Leases acquired.\x00Releases that the node has not confirmed.\x00Releases that a node has not confirmed.\x00Answers, errors included.\x00Verbatim string 4 bytes of content type are missing or incorrectly encoded.\x000123456789abcdefABCDEF:.\x00127.\x00is set, but names no node: expected URL,URL,...\x00allkeys-\x00redlock-\x00volatile-\x00--\x00 \t{,\x00?&;,\x00-_.:@+,\x00*append*\x00&redlock:wake:*\x00%.*s://***\x00 (old list: %zu of %zu, needs %zu; new list: %zu of %zu, needs %zu)\x00password: missing (user:password@host, or :password@host)\x00port: expected a number from 1 to 65535 (an IPv6 address goes in brackets)\x00 (if the old nodes are gone for good, restart this process with only the new ones)\x00certificate is from an unknown CA (%s)\x00%s (%s, process %s of %s)\x00 (a single remote server)\x00 (all nodes are needed until the restart guard is over)\x00 (to see its type, grant +type to the ACL user)\x00expected exactly one %s (and %% for a percent sign)\x00(null)\x00token: not for readers (shared)\x00 (%zu of %zu needed)\x00replaced node, votes in %llu s (its address has passed to a server with other data)\x00!(c->flags & REDIS_IN_CALLBACK)\x00query: sentinel_username or sentinel_password is too long, or has a bad %-escape (write % as %25)\x00user: too long, or a bad %-escape (write % as %25)\x00password: too long, or a bad %-escape (write % as %25)\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function read_login()\n  local login = {run_id = ARGV[1], synced = ARGV[2], loaded = ARGV[3], promotion = ARGV[4]}\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then lives.first, lives.recent = login.life, {} end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function has_lost_data(old, lives, verdict)\n  local reset_now = old.born and not verdict.kept\n  local reset_before = lives.count > #lives.recent\n  local deleted = not old.born and lives.usable and lives.text\n  return reset_now or reset_before or deleted\nend\nlocal longest_lease, backdate_by = ARGV[6], ARGV[7]\nlocal login, old = read_login(), read_incarnation()\nif old.born and login.run_id == '' then return {old.born, shown, ''} end\nlocal lives = read_lives(old)\nlocal verdict = judge(login, old, lives)\nlocal promoted = promotion_differs(login, lives)\nadd_life(login, old, lives, verdict)\nif old.born and verdict.born + longest_lease <= now then return {'votes', shown, ''} end\nif promoted or has_lost_data(old, lives, verdict) then return {'used', shown, ''} end\nif backdate_by == '' then return {'new', shown, ''} end\nreturn store(login, old, lives, string.format('%.0f', now - backdate_by))\x00%s, %s:%d, %s()\x00created by the parent process: create a client after fork() or daemon()\x00its thread exited without calling redlock_mutex_unlock()\x00; %u not shown (see 'redlock status')\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal out, queue, readers = {}, {}, 0\nlocal function tell(kind, number, ms, token)\n  local ours = #token == 32 and not string.find(token, '[^g-v]')\n  local head = string.sub(token, 1, ours and 16 or math.min(8, math.floor(#token / 2)))\n  out[#out + 1] = string.format('%s %d %.0f %s %s', kind, number, ms,\n    string.sub(redis.sha1hex(token), 1, 8), (string.gsub(head, '[^!-~]', '?')))\nend\nlocal function look(kind, number, key)\n  local owner = owner_of(key)\n  if type(owner) ~= 'string' then return owner end\n  local line = redis.pcall('ZRANGE', key .. ':line', 0, 999, 'WITHSCORES')\n  if not line.err and #line > #queue then queue = line end\n  if owner ~= 'redlock:shared' then tell(kind, number, redis.call('PTTL', key), owner) end\n  return owner\nend\nlocal key = KEYS[1]\nlocal owner = look('h', 0, key)\nif type(owner) == 'table' then return owner end\nif owner == 'redlock:shared' then\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\n  local set = redis.call('ZRANGE', key .. ':readers', 0, 999, 'WITHSCORES')\n  for i = 1, #set, 2 do\n    if set[i + 1] - now > 0 then\n      readers = readers + 1\n      if readers <= 100 then tell('r', 0, set[i + 1] - now, set[i]) end\n    end\n  end\nend\nlocal at = #key - ARGV[1]\nfor i = 0, 63 do look('p', i, string.sub(key, 1, at) .. '#' .. i .. string.sub(key, at + 1)) end\nfor i = 1, math.min(#queue, 200), 2 do tell('w', 0, queue[i + 1], string.sub(queue[i], 1, 32)) end\nout[#out + 1] = string.format('n %d %d', readers, #queue / 2)\nreturn table.concat(out, '\\n')\x00expected nodes on both sides of '|'\x00all locks must be in one slot of the Cluster: remove the braces from the key format, or put a fixed hash tag before the name, as in '{locks}%s'\x00grant its ACL user access to the key, or give all clients a key format with a prefix that the user may access, such as 'app:%s'\x00is not a master: its role is '%s'\x00NOPERM this user has no permissions to run the 'hello'\x00'eval'\x00wait for the failover or the migration to finish; if none is under way, run 'redis-cli --cluster check'\x00'accept' or 'refuse'\x00'tell', 'refuse' or 'ignore'\x00'on', 'off' or 'durable'\x00'evalsha'\x00host: '[' without ']'\x00host: text after ']'\x00user: missing before '@'\x00name: contains '&' or '=': begin the parameters with '?'\x00 \t\r\n;|&+\\\"'\x00 \t\"'\x00lock '\x00the '\x00-_.:/[]@%\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:%\x00:@/?#\x00:/?#\x00,/?#\x00&#\x00\"\\x%02x\"\x00\"\\t\"\x00!rlk_is_elsewhere(lock->client) && \"from a thread other than the event loop's\"\x00\"\\r\"\x00\"\\n\"\x00!client->closing.gone && \"this client was already closed\"\x00!(lock->is_permit ? rlk_permit_of(lock)->freed : lock->core.freed) && \"this lock was already freed\"\x00\"\\%c\"\x00\"%c\"\x00\"\\b\"\x00\"\\a\"\x00\\\"\x00=\"\x00} \x00,;| \x00%s %u \x00export \x00at the announced address \x00 has no \x00lacks the permission \x00 of \x00has the type \x00 and \x00or restarted \x00does not answer as a \x00ERR \x00-----BEGIN \x00MOVED \x00; \x00line %u: \x00. Next: \x00no credentials: \x00CLUSTER FORGET on all the others, for each of these IDs: \x00lacks the permission %s: \x00warning: \x00, cannot vote: \x00the slot of the locks is unavailable: \x00...': \x00: unreachable, \x00%llu.%06llu\n\x00%llu\n\x00# HELP redlock_%s %s\n# TYPE redlock_%s %s\n\x00Support for formatting long double values is currently disabled.\nTo enable it, add -lc-printscan-long-double to the link command.\n\x00,;| \n\x00+OK\r\n\x00 \t\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x05\x00\x00\x00\t\x00\x00\x00\x11\x00\x00\x00\xff\xff\xff\xff\xfd\xff\xff\xff\xfb\xff\xff\xff\xf7\xff\xff\xff\xef\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x7f\xa5\x00\x00\x01\x00\x00\x002y\x00\x00?\x00\x00\x00v\x9c\x00\x00@\x00\x00\x00\x18h\x00\x009\x00\x00\x00r\x85\x00\x00:\x00\x00\x00\x9e#\x01\x00;\x00\x00\x00Y\xc6\x00\x00<\x00\x00\x00\xfe\xb8\x00\x00=\x00\x00\x00\xec\xa0\x00\x00>\x00\x00\x00\xf8u\x00\x001\x00\x00\x00I\xa9\x00\x002\x00\x00\x00g\xa3\x00\x00!\x00\x00\x00\xba}\x00\x00\x12\x00\x00\x001\x04\x00\x00\x1a\x00\x00\x00a#\x01\x00\x19\x00\x00\x00\xca\xd6\x00\x00\x1b\x00\x00\x00s\xc7\x00\x00$\x00\x00\x00\xff\x95\x00\x00%\x00\x00\x00\xe1v\x00\x00&\x00\x00\x00\xed\x96\x00\x006\x00\x00\x00(\xb9\x00\x007\x00\x00\x00\xfd\xa0\x00\x004\x00\x00\x00\a\xa1\x00\x003\x00\x00\x00۠\x00\x005\x00\x00\x00\x93\xcb\x00\x00\x1e\x00\x00\x00c\x98\x00\x00 \x00\x00\x00\xd9s\x00\x00\"\x00\x00\x00\x04\x97\x00\x00#\x00\x00\x00\xe7f\x00\x00\n\x00\x00\x00\xfd\xa9\x00\x00\a\x00\x00\x00\xcam\x00\x00\v\x00\x00\x00\xe7\xea\x00\x00\f\x00\x00\x00E\xac\x00\x00\r\x00\x00\x00\x13\xac\x00\x00\r\x00\x00\x00\x1e\xe7\x00\x00\x0e\x00\x00\x00s\x8e\x00\x00\x0e\x00\x00\x00*\xe6\x00\x00\x0f\x00\x00\x00\x19\xc6\x00\x00\x0f\x00\x00\x00\x03g\x00\x008\x00\x00\x00|\x94\x00\x00\t\x00\x00\x00hs\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x1a\xc4\x00\x00\x02\x00\x00\x00\a\xc4\x00\x00\x02\x00\x00\x00\x8c\xb8\x00\x00\x03\x00\x00\x00\n\xc7\x00\x00\x04\x00\x00\x00E\xb9\x00\x00\x05\x00\x00\x00\x7fl\x00\x00\x05\x00\x00\x00\xa9\x81\x00\x00\x06\x00\x00\x00d\xc5\x00\x00\x10\x00\x00\x00I\xc3\x00\x00\x11\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00!n\x00\x00\x01\x00\x00\x00\xe3\xa3\x00\x00Cq\x00\x00\x00\x00\x00\x00sr\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x98\xa3\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x7fq\x00\x00\x9c\xac\x00\x00\x00\x00\x00\x00\x89\xc3\x00\x00\xfd\xd7\x00\x00\x00\x00\x00\x00#\xab\x00\x00\xb8\xd9\x00\x00\x00\x00\x00\x00-\xc4\x00\x005\xd8\x00\x00\x01\x00\x00\x00!\x00\x00\x00\"\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00/\x00\x00\x00ghijklmnopqrstuv\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00z\xb5\x00\x00\v\x00\x00\x00\xa1m\x00\x00?\x00\x00\x00|m\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00\x1d\xa4\x00\x00\x98\x98\x00\x00W\xfe\x00\x00\b\x00\x00\x00\xe8\xa4\x00\x00\x98\x98\x00\x00\x00\x01\x01\x00\x10\x00\x00\x00\x84\xa4\x00\x00\x98\x98\x00\x00\xb5\xfe\x00\x00\x18\x00\x00\x00\t\xa4\x00\x00\x98\x98\x00\x00\xd6\xff\x00\x00 \x00\x00\x00Ф\x00\x00\x98\x98\x00\x00Z\xff\x00\x00(\x00\x00\x00p\xa4\x00\x00\x98\x98\x00\x00\xf5\xff\x00\x000\x00\x00\x00Y\xa4\x00\x00\x98\x98\x00\x00\xf2\xfd\x00\x008\x00\x00\x00\x11s\x00\x00j\xb9\x00\x00\x8c\xfe\x00\x00@\x00\x00\x00\xacw\x00\x00j\xb9\x00\x00\xae\x00\x01\x00H\x00\x00\x00no such setting: the settings are \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x003\x00\x00\x004\x00\x00\x00\x01\x00\x00\x00a server with another ID answers at this address\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00out of memory\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the master has changed since the login\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the group has a new master\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer in time\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00its group has not confirmed this master lately\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x80.\x01\x00.\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer; connecting again\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x01\x00\x00\x00C\x00\x00\x00D\x00\x00\x00WRONGTYPE\x00\x00\x00X\x00\x00\x00Y\x00\x00\x00a\x00\x00\x00b\x00\x00\x00c\x00\x00\x00d\x00\x00\x00e\x00\x00\x00\xfa\xff\xff\xff\xfb\xff\xff\xff\xfa\xff\xff\xffn\x00\x00\x00\x00\x00\x00\x00o\x00\x00\x00\x01\x00\x00\x00connection lost: the server answers only on other connections\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too long for a user and a password: each must be shorter than 64 KiB\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00start time unknown: it cannot vote for a fencing token\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ο\x00\x00}\xd6\x00\x00\xbbi\x00\x00\xc6i\x00\x00\x10 \x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x85\xd4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\n\x00\x00\x00\v\x00\x00\x00\n\x00\x00\x00\x15\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0f\x00\x00\x00\r\x00\x00\x00\x15\x00\x00\x00\x10\x00\x00\x00\x0e\x00\x00\x00X \x00\x00p\x00\x00\x00q\x00\x00\x00r\x00\x00\x00s\x00\x00\x00t\x00\x00\x00u\x00\x00\x00\xce\x1e\x00\x00e)\x00\x00Z)\x00\x00#\x98\x00\x00\xf2\xea\x00\x007\xea\x00\x00\x7f\x00\x00\x00\x00\x00\x00\x00}\x00\x00\x00\x01\x00\x00\x00cannot send: out of memory, or closing\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00.\xa6\x00\x00n%\x01\x00\x00\x00\x00\x00^\xa3\x00\x00\x1d\xc3\x00\x00\x00\x00\x00\x00^\xa3\x00\x00\x87\x98\x00\x00\x01\x00\x00\x00^\xa3\x00\x00\xfe\xb5\x00\x00\x01\x00\x00\x00^\xa3\x00\x00\xa6}\x00\x00\x01\x00\x00\x00#\x98\x00\x00\n\x85\x00\x00\x00\x00\x00\x00\a\x00\x00\x00cannot resolve the name: no answer from DNS yet\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too many connections to list\x00\x00\x00\x00\n\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x96\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*1\r\n$4\r\nPING\r\n\x00\x00\xa0\xd4\x00\x00\x15\x00\x00\x00w\xdc\x00\x00\x17\x00\x00\x00\xde\xd7\x00\x00\x19\x00\x00\x00P\xdc\x00\x00\x19\x00\x00\x00n\xce\x00\x00\x1f\x00\x00\x00\xfc\xd6\x00\x00\x1f\x00\x00\x00\xe8\xdd\x00\x00'\x00\x00\x00\x04\xde\x00\x00)\x00\x00\x00\xe5\xd7\x00\x00*\x00\x00\x00\x7f\xd5\x00\x00+\x00\x00\x00t\xd4\x00\x00/\x00\x00\x00\x86\xe4\x00\x000\x00\x00\x00h\xdc\x00\x00-\x00\x00\x00\a\xd7\x00\x00-\x00\x00\x00\xf0\xd6\x00\x00-\x00\x00\x00\x10\xde\x00\x00,\x00\x00\x00ҿ\x00\x00\x1c\x00\x00\x00\x82\xbb\x00\x00\x13\x00\x00\x00\x8ew\x00\x00\x14\x00\x00\x00\xe8\xbc\x00\x00\x16\x00\x00\x00\xc6s\x00\x00\x18\x00\x00\x00Ӽ\x00\x00\x18\x00\x00\x00\r\xa9\x00\x00(\x00\x00\x00N\xbb\x00\x00.\x00\x00\x00\xaa\xb9\x00\x00\x1d\x00\x00\x00\xf9g\x00\x000\x00\x00\x00\x12\x9e\x00\x00-\x00\x00\x00]\xbb\x00\x00-\x00\x00\x00\x1c\xbb\x00\x00-\x00\x00\x00T\x8e\x00\x00\n\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00?t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x93\xa3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00?t\x00\x00\xb5\x9d\x00\x00\xb5\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00?t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ĭ\x00\x00ͭ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00?t\x00\x00\xb5\x9d\x00\x00\xb5\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00t\xb5\x00\x00\x00\x00\x00\x00?t\x00\x00+\xa3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00?t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc1s\x00\x00+\xa3\x00\x00ͭ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc1s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00?t\x00\x00\xb5\x9d\x00\x00\xb5\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc1s\x00\x00#\xa3\x00\x00ĭ\x00\x00\x00\x00\x00\x00t\xb5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00?t\x00\x00\x00\x00\x00\x00t\xb5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00+\xa3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00?t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00+\xa3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00+\xa3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00+\xa3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00t\xb5\x00\x00\x00\x00\x00\x00\xa2\xb9\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00+\xa3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00+\xa3\x00\x00\xb3i\x00\x00\x80\xc7\x00\x00ͭ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00m\xa5\x00\x00\x00\x00\x00\x00?t\x00\x00+\xa3\x00\x00\x00\x00\x00\x00\xb3i\x00\x00\x00\x00\x00\x00+\xa3\x00\x00ͭ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00+\xa3\x00\x00?t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb8s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00?t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ĭ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x93\xa3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00?t\x00\x00+\xa3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00t\xb5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa1\xad\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xaa\xad\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\xc7\x00\x00\xb2\xad\x00\x00\x00\x00\x00\x00\xc1s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa2\xb9\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\"v\x00\x00\"v\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00+\xa3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00+\xa3\x00\x00\xb3i\x00\x00\x80\xc7\x00\x00ͭ\x00\x00\x00\x00\x00\x00t\xb5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa1\xad\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb3i\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa2\xb9\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\"v\x00\x00\"v\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xaa\xad\x00\x00u\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00m\xa5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00m\xa5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00?t\x00\x00\x00\x00\x00\x00t\xb5\x00\x00\x00\x00\x00\x00\xaa\xad\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb2\xad\x00\x00\x80\xc7\x00\x00\x00\x00\x00\x00\xa2\xb9\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\"v\x00\x00\"v\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00t\xb5\x00\x00\x00\x00\x00\x00\xb2\xad\x00\x00u\xa2\x00\x00?t\x00\x00\x00\x00\x00\x00\xa2\xb9\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\"v\x00\x00\"v\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x93\xa3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00+\xa3\x00\x00\x00\x00\x00\x00t\xb5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00?t\x00\x00\x00\x00\x00\x009\xa1\x00\x00\x83\xa1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00?t\x00\x00\x00\x00\x00\x00t\xb5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00?t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc1s\x00\x00\x00\x00\x00\x00\x1f\xaf\x00\x00\xe4\xc9\x00\x00\xa06\x01\x00\x1b\x00\x00\x00\x17\xeb\x00\x00\x9e\xbc\x00\x00\f7\x01\x00\x0e\x00\x00\x00\x05<\x00\x00\xb5\xe9\x00\x00D7\x01\x00!\x00\x00\x00p)\x00\x00\xb0\xc8\x00\x00\xc87\x01\x00\n\x00\x00\x00\x1dD\x00\x00\xd0\xcb\x00\x00\xf07\x01\x00\x0e\x00\x00\x00Z\x04\x00\x00\xa7\xcb\x00\x00(8\x01\x00\x02\x00\x00\x00\xd8\x1e\x00\x00\xe4\xe8\x00\x0008\x01\x00\r\x00\x00\x00J\x17\x01\x00\x8c\xe9\x00\x00d8\x01\x00\x1e\x00\x00\x00\xb1\x18\x00\x00\r\xe9\x00\x00\xdc8\x01\x00%\x00\x00\x00\x9e:\x00\x00\xbb\xc9\x00\x00p9\x01\x00\b\x00\x00\x00\t,\x00\x00ԩ\x00\x00\x909\x01\x00\v\x00\x00\x00\xc8\xed\x00\x006\xe9\x00\x00\xbc9\x01\x00\n\x00\x00\x00\x96\x8e\x00\x00\"\xcc\x00\x00\xe49\x01\x00\x1e\x00\x00\x00\xc7-\x00\x00\xf9\xcb\x00\x00\\:\x01\x00O\x00\x00\x00G\n\x00\x00\xde\xe9\x00\x00\x98;\x01\x00X\x00\x00\x00\x11\xef\x00\x00c\xe9\x00\x00\xf8<\x01\x00\x11\x00\x00\x00\x8b\xf2\x00\x00j\xcb\x00\x00<=\x01\x00+\x00\x00\x00ý\x00\x00\xe2\xf1\x00\x00\xe8=\x01\x00\x05\x00\x00\x00\x98\x05\x01\x00\xe3\xca\x00\x00\xfc=\x01\x00\x0e\x00\x00\x00\xb5&\x00\x00\xbb\xe8\x00\x004>\x01\x00\v\x00\x00\x00\xac!\x00\x00\x92\xc9\x00\x00`>\x01\x00\x1b\x00\x00\x00an error without a message\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00, with args beginning with\x00run the '\x00user_script:\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xad\x00\x00\x00\xae\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd4\xfc\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfb\xfa\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\xbf\xfa\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd1\xfa\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\xc9\xfa\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xc4\xfd\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\xb1\xfd\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00y\xfd\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x02\xfd\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x8a\xfd\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x9d\xfd\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\xdd\xfc\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\xef\xfc\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00password=\x00\x00\x00n%\x01\x00\x00\x00\x00\x00\x10\x00\x00\x00@\x00\x00\x00 \x00\x00\x00@\x00\x00\x00@\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00expected a duration: 500ms, 10s, 1m30s, 2h, 1d or plain seconds\x00the duration is too long\x00\x00\x00\x00\x00\x00\x00\x00X}\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x006\x8e\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\x8e\xc9\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\xbc\xbd\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00!\xa3\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\xaa\xa0\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00i\xab\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00+\xa8\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x008\x8e\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00?\xc9\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\xa7i\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00:... (a URL, not a path)\x00\x00\x00\x00\x00\x00\x00\x00@C\x01\x00\x04\x00\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00EC\x01\x00\x04\x00\x00\x00\x00\x00\x00\x00\x04\x00\x00\x00\x06\x04\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x03\x04\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x00\x04\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\xff\xfe\x00\x00\x00\x00\x00\xfe\xff\x00\x00\xc0\xe0\xf0password=\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\b\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00g\xda\x00\x00\xa3\xda\x00\x00\v\xa2\x00\x00۴\x00\x00\x8c\xa1\x00\x00P\x97\x00\x00\xafq\x00\x00\xe8q\x00\x00֭\x00\x00\xdem\x00\x00f}\x00\x00\x9dg\x00\x00/l\x00\x00\x02\xe6\x00\x00c\xac\x00\x00\x15\xb5\x00\x00\xb3\x9f\x00\x00\xe4\xd9\x00\x00@{\x00\x00\x00\xb7\x00\x00<\xb7\x00\x00\x1a\xcf\x00\x00\x03\xdb\x00\x00\xa3\xd5\x00\x00n\x1f\x01\x00\xa2\x99\x00\x00\x8cr\x00\x00%\xdb\x00\x00\x99\xdb\x00\x00\x88\xdb\x00\x00\x86\xc7\x00\x00\x1b\xc2\x00\x00Ig\x00\x00$\x9c\x00\x00^z\x00\x00\xc8C\x00\x00\xa4\x97\x00\x00\x10\xcb\x00\x00\x10\x97\x00\x00-\xa8\x00\x00\xd6B\x00\x00\xd0\xf9\x00\x00\x00\x00\x00\x00\xe2\xbf\x00\x00\xda\xda\x00\x00\x1a\xc0\x00\x00\x1a\xc0\x00\x00\x1a\xc0\x00\x00\x1a\xc0\x00\x00Ł\x00\x00Ł\x00\x00\x82h\x00\x00Ł\x00\x00eh\x00\x00>\x94\x00\x00\x88\xc0\x00\x00\xedz\x00\x00!\x96\x00\x00\xbe\x99\x00\x00N \x01\x00Ł\x00\x00\xd1~\x00\x00\x9a\x9b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x04u\x00\x00\x0fu\x00\x00\x05\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa3\xb6\x00\x00\xa0\xcb\x00\x00\x06\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x84\xb6\x00\x00\x18n\x00\x00\x06\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00w\xb6\x00\x00\x95g\x00\x00\x06\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x92\xb6\x00\x00\xe2\xb6\x00\x00\a\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00+|\x00\x00=\xa3\x00\x00\x01\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00t\xf2\x00\x00\x01\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00/|\x00\x00A\xa3\x00\x00\x02\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\x1a|\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xec{\x00\x00ok\x00\x00\x02\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf2\xb5\x00\x00\x00\x00\x00\x00\x05\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03\xad\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00V\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\\\xf2\x00\x00\x00\x00\x00\x00 \xa1\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd8p\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00@\xe8\x00\x00\x00\x00\x00\x00c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfc{\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00\x99{\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xaa{\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t|\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00\xb7{\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc8{\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9{\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00\x03\xeb\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00\x03\xeb\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd1i\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00}\xbd\x00\x00\x00\x00\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\x03\xab\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\xa1\xa0\x00\x00Щ\x00\x00\xf6\xb8\x00\x00\x00\x00\x00\x00\xe2\xb8\x00\x00\xe8 \x01\x00%\xba\x00\x005\xba\x00\x00\x03\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb5~\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x005z\x00\x00Mz\x00\x00\x03\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9an\x00\x00\x95\xac\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x82\xac\x00\x00\xb6 \x01\x00\x03\xa7\x00\x00\x03\xa7\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00\xe0\xaa\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00P\xa3\x00\x00\x95\xac\x00\x00x\xad\x00\x00\x00\x00\x00\x00_\xad\x00\x00\xcb \x01\x00\x00\x00\x00\x00\x10'\x00\x00`\xea\x00\x00\x10'\x00\x00\x00\x00\x00\x00\xd0\a\x00\x00\x14\x00\x00\x00\x05\x00\x00\x00\xfa\x00\x00\x002\x00\x00\x00\x88\x13\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x19\x8e\x00\x00t\xa5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb2\x9d\x00\x00\xf7}\x00\x00(\xad\x00\x004\xaa\x00\x00Щ\x00\x00\xa1\xa0\x00\x00\xa6\xfa\x00\x00\xe0\xf1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789ABCDEF\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa4\xae\x00\x00\xff\xc3\x00\x00\t\xc3\x00\x00Ψ\x00\x00]\x8e\x00\x00\xd3k\x00\x00E\xb9\x00\x00\x92\xc2\x00\x00\xa3\xdd\x00\x00\xc2\xe4\x00\x00\x1b\xe5\x00\x00\xe7\xe4\x00\x00]\xce\x00\x00\x8c\xe4\x00\x00\xa1\xe4\x00\x00\xd5\xe4\x00\x00\x99\xce\x00\x00\xb1\xe4\x00\x00\x87\xce\x00\x00\x14\xd7\x00\x00x\xe4\x00\x00O\xce\x00\x00\xe9\xd7\x00\x00T\xdc\x00\x00l\xdc\x00\x00F\xd8\x00\x00\xeb\x16\x01\x00>\x86\x00\x00\xa3\x16\x01\x00A\xa1\x00\x00\xccy\x00\x00\xc9\xc4\x00\x00;\xc6\x00\x00.\xad\x00\x00\xe3\xc2\x00\x00\xa9k\x00\x00~\xab\x00\x00:\x9a\x00\x00(h\x00\x00\x1bC\x00\x00\x00o\x00\x00j\xa5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x18v\x00\x00\x03\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00ظ\x00\x00\x03\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\xbc\xb8\x00\x00\x03\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\xb1\xb8\x00\x00\x03\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00ȸ\x00\x00\x03\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00E\xa3\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00A\xa3\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\x8bk\x00\x00\x01\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00X\xb6\x00\x00\x03\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\x03\xad\x00\x00\x03\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00`\xa2\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\xedp\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00Š\x00\x00\x00\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00\xdai\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00Π\x00\x00\x00\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00\xe3i\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00|k\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00 s\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00\xf0i\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00}\xbd\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\xbc\xba\x00\x00\x02\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00\xc4~\x00\x00\x02\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\xd7z\x00\x00\x02\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00\x03\xa7\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00b}\x00\x00\x02\x00\x00\x00\x8b\x00\x00\x00\x01\x00\x00\x00\xbd}\x00\x00\x05\x00\x00\x00\x88\x00\x00\x00\x01\x00\x00\x00\x8c\xbc\x00\x00\x05\x00\x00\x00\x89\x00\x00\x00\x01\x00\x00\x00\xfa\xa1\x00\x00\x05\x00\x00\x00\x8a\x00\x00\x00\x01\x00\x00\x00oq\x00\x00\x00\x00\x00\x00\xe0\x00\x00\x00\b\x00\x00\x00A\xa3\x00\x00\x01\x00\x00\x00\x94\x00\x00\x00\x04\x00\x00\x00T\xa5\x00\x00\x01\x00\x00\x00\x98\x00\x00\x00\x04\x00\x00\x00\x8a\xc2\x00\x00\x01\x00\x00\x00\xa0\x00\x00\x00\b\x00\x00\x00&j\x00\x00\x02\x00\x00\x00\xa8\x00\x00\x00\x01\x00\x00\x00Ȼ\x00\x00\x02\x00\x00\x00\xa9\x00\x00\x00\x01\x00\x00\x00x\xa1\x00\x00\x03\x00\x00\x00\xac\x00\x00\x00\x04\x00\x00\x00\xbe\xc5\x00\x00\x02\x00\x00\x00\xc0\x00\x00\x00\x01\x00\x00\x00\x0e\xc3\x00\x00\x02\x00\x00\x00\xcd\x00\x00\x00\x01\x00\x00\x00tq\x00\x00\x01\x00\x00\x00\xd0\x00\x00\x00\b\x00\x00\x00\xa4w\x00\x00\x01\x00\x00\x00\xd8\x00\x00\x00\x04\x00\x00\x00\xa3\xa8\x00\x00\x05\x00\x00\x00\xe8\x00\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00`\x00\x00\x00 \x00\x00\x00@\x00\x00\x00\x80\x00\x00\x00\xc0\x00\x00\x00\xc0\x00\x00\x00\xa0\x00\x00Success\x00Illegal byte sequence\x00Domain error\x00Result not representable\x00Not a tty\x00Permission denied\x00Operation not permitted\x00No such file or directory\x00No such process\x00File exists\x00Value too large for data type\x00No space left on device\x00Out of memory\x00Resource busy\x00Interrupted system call\x00Resource temporarily unavailable\x00Invalid seek\x00Cross-device link\x00Read-only file system\x00Directory not empty\x00Connection reset by peer\x00Operation timed out\x00Connection refused\x00Host is unreachable\x00Address in use\x00Broken pipe\x00I/O error\x00No such device or address\x00No such device\x00Not a directory\x00Is a directory\x00Text file busy\x00Exec format error\x00Invalid argument\x00Argument list too long\x00Symbolic link loop\x00Filename too long\x00Too many open files in system\x00No file descriptors available\x00Bad file descriptor\x00No child process\x00Bad address\x00File too large\x00Too many links\x00No locks available\x00Resource deadlock would occur\x00State not recoverable\x00Previous owner died\x00Operation canceled\x00Function not implemented\x00No message of desired type\x00Identifier removed\x00Link has been severed\x00Protocol error\x00Bad message\x00Not a socket\x00Destination address required\x00Message too large\x00Protocol wrong type for socket\x00Protocol not available\x00Protocol not supported\x00Not supported\x00Address family not supported by protocol\x00Address not available\x00Network is down\x00Network unreachable\x00Connection reset by network\x00Connection aborted\x00No buffer space available\x00Socket is connected\x00Socket not connected\x00Operation already in progress\x00Operation in progress\x00Stale file handle\x00Quota exceeded\x00Multihop attempted\x00Capabilities insufficient\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\x02N\x00\xd6\x01\xe2\x04\xb9\x04\x18\x01\x8e\x05\xed\x02\x16\x04\xf2\x00\x97\x03\x01\x038\x05\xaf\x01\x82\x01O\x03/\x04\x1e\x00\xd4\x05\xa2\x00\x12\x03\x1e\x03\xc2\x01\xde\x03\b\x00\xac\x05\x00\x01d\x02\xf1\x01e\x054\x02\x8c\x02\xcf\x02-\x03L\x04\xe3\x05\x9f\x02\xf8\x04\x1c\x05\b\x05\xb1\x02K\x05\x15\x02x\x00R\x02<\x03\xf1\x03\xe4\x00\xc3\x03}\x04\xcc\x00\xaa\x03y\x05$\x02n\x01m\x03\"\x04\xab\x04D\x00\xfb\x01\xae\x00\x83\x03`\x00\xe5\x01\a\x04\x94\x04^\x04+\x00X\x019\x01\x92\x00\xc2\x05\x9b\x01C\x02F\x01\xf6\x05\x00\x00\x00\x00\x00\x00\x19\x00\n\x00\x19\x19\x19\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\v\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\x11\n\x19\x19\x19\x03\n\a\x00\x01\x1b\t\v\x18\x00\x00\t\x06\v\x00\x00\v\x00\x06\x19\x00\x00\x00\x19\x19\x19\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\n\r\x19\x19\x19\x00\r\x00\x00\x02\x00\t\x0e\x00\x00\x00\t\x00\x0e\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x13\x00\x00\x00\x00\x13\x00\x00\x00\x00\t\f\x00\x00\x00\x00\x00\f\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0f\x00\x00\x00\x04\x0f\x00\x00\x00\x00\t\x10\x00\x00\x00\x00\x00\x10\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11\x00\x00\x00\x00\x11\x00\x00\x00\x00\t\x12\x00\x00\x00\x00\x00\x12\x00\x00\x12\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\x00\x00\x00\x00\x17\x00\x00\x00\x00\t\x14\x00\x00\x00\x00\x00\x14\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15\x00\x00\x00\x00\x15\x00\x00\x00\x00\t\x16\x00\x00\x00\x00\x00\x16\x00\x00\x16\x00\x000123456789ABCDEF\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x03\x04\x05\x06\a\b\t\xff\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x04\a\x03\x06\x05\x00\x00\x00\x00\x00\x00\x00\n\x00\x00\x00d\x00\x00\x00\xe8\x03\x00\x00\x10'\x00\x00\xa0\x86\x01\x00@B\x0f\x00\x80\x96\x98\x00\x00\xe1\xf5\x05\x02\x00\x00\xc0\x03\x00\x00\xc0\x04\x00\x00\xc0\x05\x00\x00\xc0\x06\x00\x00\xc0\a\x00\x00\xc0\b\x00\x00\xc0\t\x00\x00\xc0\n\x00\x00\xc0\v\x00\x00\xc0\f\x00\x00\xc0\r\x00\x00\xc0\x0e\x00\x00\xc0\x0f\x00\x00\xc0\x10\x00\x00\xc0\x11\x00\x00\xc0\x12\x00\x00\xc0\x13\x00\x00\xc0\x14\x00\x00\xc0\x15\x00\x00\xc0\x16\x00\x00\xc0\x17\x00\x00\xc0\x18\x00\x00\xc0\x19\x00\x00\xc0\x1a\x00\x00\xc0\x1b\x00\x00\xc0\x1c\x00\x00\xc0\x1d\x00\x00\xc0\x1e\x00\x00\xc0\x1f\x00\x00\xc0\x00\x00\x00\xb3\x01\x00\x00\xc3\x02\x00\x00\xc3\x03\x00\x00\xc3\x04\x00\x00\xc3\x05\x00\x00\xc3\x06\x00\x00\xc3\a\x00\x00\xc3\b\x00\x00\xc3\t\x00\x00\xc3\n\x00\x00\xc3\v\x00\x00\xc3\f\x00\x00\xc3\r\x00\x00\xd3\x0e\x00\x00\xc3\x0f\x00\x00\xc3\x00\x00\f\xbb\x01\x00\f\xc3\x02\x00\f\xc3\x03\x00\f\xc3\x04\x00\f\xdb\x00\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x03\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\b\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\x0f\x00\x00\x00\x10\x00\x00\x00\x11\x00\x00\x00\x12\x00\x00\x00\x13\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x15\x00\x00\x00\x16\x00\x00\x00\x17\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbf\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc1\x00\x00\x00\xc0\x00\x00\x00@e\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00xY\x01\x00"
