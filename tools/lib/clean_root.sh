@@ -129,7 +129,7 @@ extracted_build()
 	mkdir "$builder/build"
 	source_tree "$builder/build" "$package_name"
 	logged build "$2" clean_run "$builder" --alone \
-		env -C "/build/$package_name" bash "$0" --call "${@:3}"
+		env -C "/build/$package_name" bash "tools/package/${0##*/}" --call "${@:3}"
 }
 
 # extracted_try MESSAGE FUNCTION [ARG...] - call a function of the running script in new network, mount
