@@ -6,16 +6,6 @@
 # shellcheck disable=SC2034 # For the scripts that source this file.
 main_suites=(tree docs install unit sim live tls hostile cli cluster)
 
-# The frameworks in which the Python package is tested. The system's own Python runs them.
-missing_frameworks()
-{
-	local module
-	for module in gunicorn gevent eventlet celery django fastapi starlette redis trio; do
-		/usr/bin/python3 -c "import $module" 2>/dev/null || echo "python3-$module"
-	done
-	command -v uwsgi_python3 >/dev/null || echo uwsgi-plugin-python3
-}
-
 # Install what the Node.js package needs. If Meson has found it missing before, let it look again.
 nodejs_prepare()
 {
@@ -41,18 +31,12 @@ build_suites()
 	install_missing
 	for suite in "${@%% *}"; do
 		case $suite in
-		nodejs | conformance | released | groups) nodejs_prepare ;;
-		python) install_listed missing_frameworks ;;
-		interop) install_listed missing_modules redis.lock=python3-redis ;;
-		bench)
-			install_programs gnuplot=gnuplot-nox
-			install_listed missing_modules redis.lock=python3-redis
-			unpack_etcd
-			;;
-		esac
-		if contains "$suite" nodejs conformance released groups python go interop soak; then
+		nodejs | conformance | released | groups)
+			nodejs_prepare
 			options=(bindings=enabled)
-		fi
+			;;
+		python | go | interop | soak) options=(bindings=enabled) ;;
+		esac
 	done
 	configure_build "${options[@]}"
 	compile_tests build "$@"

@@ -3,6 +3,16 @@
 set -euo pipefail
 . tools/lib/suites.sh
 
+# The frameworks in which the Python package is tested. The system's own Python runs them.
+missing_frameworks()
+{
+	local module
+	for module in gunicorn gevent eventlet celery django fastapi starlette redis trio; do
+		/usr/bin/python3 -c "import $module" 2>/dev/null || echo "python3-$module"
+	done
+	command -v uwsgi_python3 >/dev/null || echo uwsgi-plugin-python3
+}
+
 # For the SQL in the manual. The names of PostgreSQL's packages include its version.
 unpack_database()
 {
@@ -17,10 +27,13 @@ unpack_database()
 install_missing
 install_programs gcc=gcc g++=g++ cmake=cmake git=git mandoc=mandoc abidiff=abigail-tools zsh=zsh \
 	fish=fish sudo=sudo make=make script=bsdutils
-[ "$1" = ci ] || install_programs valgrind=valgrind
 install_listed missing_frameworks
 nodejs_prepare
 have promtool || unpack_packages prometheus
 unpack_database
+if [ "$1" = nightly ]; then
+	install_programs valgrind=valgrind gnuplot=gnuplot-nox
+	unpack_etcd
+fi
 # With the bindings, the docs suite also checks the manual's JavaScript and Go.
 configure_build bindings=enabled
