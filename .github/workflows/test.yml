@@ -67,4 +67,5 @@ jobs:
         with:
           go-version: '1.26'
           cache: false
-      - run: ./dev ${{ matrix.task }}
+      # Status 77 means that the whole check was skipped, for example because it needs Docker.
+      - run: ./dev ${{ matrix.task }} || [ $? = 77 ]

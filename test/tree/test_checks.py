@@ -71,3 +71,7 @@ def test_checks_are_selected_by_name_or_alias(run_checks):
     assert done.returncode == 0 and done.stdout.endswith("\n5 passed, 0 failed\n")
     done = run_checks("nightly", "counted", "count")
     assert done.returncode == 1 and not done.stdout and "no check 'count'" in done.stderr
+
+
+def test_a_run_that_skips_everything_neither_passes_nor_fails(run_checks):
+    assert run_checks("ci", "absent").returncode == 77

@@ -21,7 +21,8 @@ tally_add()
 	printf '%s 1 %s\n' "$1" "$2" >>"$tally"
 }
 
-# Print the totals, and fail if anything failed. run_checks.sh sets REDLOCK_TALLY to get a copy.
+# Print the totals, and return 1 if anything failed, or 77 if everything was skipped.
+# run_checks.sh sets REDLOCK_TALLY to get a copy.
 tally_close()
 {
 	[ -z "${REDLOCK_TALLY:-}" ] || cp "$tally" "$REDLOCK_TALLY"

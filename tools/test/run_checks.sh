@@ -38,7 +38,7 @@ run_command()
 	if [ $status = 0 ]; then
 		[ -s "$counted" ] || tally_add passed "$1"
 	elif [ $status = 77 ]; then
-		tally_add skipped "$1: $(tail -n 1 "$log")"
+		[ -s "$counted" ] || tally_add skipped "$1: $(tail -n 1 "$log")"
 	elif ! grep -q ^failed "$counted"; then
 		tally_add failed "$1: $2"
 		{ say "the last output of: $2" && tail -n 40 "$log"; } >>"$log_dir/failures.log"

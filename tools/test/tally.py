@@ -101,12 +101,12 @@ def close(path):
             sums[word] += int(count)
             if word != "passed":
                 print(f"{word}: {name}".replace("\t", "\n    "))
-    if sums["passed"] == 0 and sums["failed"] == 0:
+    if not any(sums.values()):
         sums["failed"] = 1
         print("failed: nothing was tested")
     skipped = f", {sums['skipped']} skipped" if sums["skipped"] else ""
     print(f"{sums['passed']} passed, {sums['failed']} failed{skipped}")
-    return 1 if sums["failed"] else 0
+    return 1 if sums["failed"] else 0 if sums["passed"] else 77  # Everything was skipped.
 
 
 def main():
