@@ -1,5 +1,6 @@
 """The simulator can fail: its judge reports violations, and its invariants are compiled in."""
 
+import os
 import re
 import subprocess
 
@@ -23,7 +24,8 @@ ASSUMPTIONS = {
 def test_leases_are_not_exclusive_without_an_assumption(assumption):
     violation, options = ASSUMPTIONS[assumption]
     command = [CHAOS, "--as-it-is", "--seed", "1", *options.split(), "--lift", assumption]
-    done = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False)
+    emulator = os.environ.get("MESON_EXE_WRAPPER", "").split()  # In a cross build.
+    done = subprocess.run(emulator + command, stdout=subprocess.PIPE, text=True, check=False)
     print(done.stdout)
     assert done.returncode != 0
     assert re.search(rf"first in seed \d+: .*({violation})", done.stdout)
