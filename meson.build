@@ -89,7 +89,7 @@ if have_tests or have_bindings
   list_tests = find_program('tools/test/list_tests.sh')
   pytest = find_program('pytest-3', 'pytest', 'tools/test/no_pytest.sh')
   pytest_env = {'REDLOCK_BUILD': meson.project_build_root(), 'COLUMNS': '200',
-    'PYTEST_DISABLE_PLUGIN_AUTOLOAD': '1'}
+    'PYTEST_DISABLE_PLUGIN_AUTOLOAD': '1', 'PYTHONDONTWRITEBYTECODE': ''}
 endif
 
 # Outside the loader's path the tool finds the library beside itself, wherever both are moved. Packages

@@ -5,8 +5,7 @@ if not have_cli or not have_server
 endif
 
 # The tests start hundreds of programs, each of which would otherwise compile the package.
-package_env = pytest_env + {'PYTHONDONTWRITEBYTECODE': '',
-  'PYTHONPYCACHEPREFIX': meson.current_build_dir() / 'pycache'}
+package_env = pytest_env + {'PYTHONPYCACHEPREFIX': meson.current_build_dir() / 'pycache'}
 # The same as python -X dev -W error. The frameworks cause warnings of their own.
 strict_env = package_env + {'PYTHONDEVMODE': '1', 'PYTHONWARNINGS': 'error'}
 

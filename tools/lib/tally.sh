@@ -6,6 +6,8 @@
 test_processes=${MESON_TESTTHREADS:-$((4 * $(nproc)))}
 # A script that tests in another system replaces this command.
 meson_runner=(meson)
+# Runs that overlap in one build directory need different logs.
+meson_log=testlog
 
 # tally_open [COMMAND] - call this before the first test. The command runs when the script exits.
 # shellcheck disable=SC2120
@@ -40,10 +42,10 @@ meson_tests()
 		*) arguments+=(--suite "$each") ;;
 		esac
 	done
-	rm -f "$dir"/meson-logs/testlog*.json
+	rm -f "$dir/meson-logs/$meson_log"*.json
 	REDLOCK_TALLY='' "${meson_runner[@]}" test -C "$dir" --no-rebuild --print-errorlogs \
-		--num-processes "$test_processes" "${arguments[@]}" "${names[@]}" || true
+		--logbase "$meson_log" --num-processes "$test_processes" "${arguments[@]}" "${names[@]}" || true
 	# Meson adds the name of the test setup to the name of the log.
-	logs=("$dir"/meson-logs/testlog*.json)
+	logs=("$dir/meson-logs/$meson_log"*.json)
 	tools/test/tally.py log "${logs[0]}" >>"$tally"
 }

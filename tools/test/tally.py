@@ -89,7 +89,8 @@ def log(path):
     for test in tests:
         for word, count, name in judge(test):
             if count > 0:
-                print(word, count, name)
+                # One write for each line, because two runs may append to one tally.
+                print(f"{word} {count} {name}\n", end="", flush=True)
 
 
 def close(path):
