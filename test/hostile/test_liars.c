@@ -15,6 +15,10 @@ TEST(a_node_without_scripts_never_votes_under_the_guard)
 					    SAYS("-NOPERM " PASSWORD " may not run 'eval'\r\n")};
 
 	rig.options.guard = REDLOCK_GUARD_ON;
+	/* Such a server could use plain commands instead, but under the guard those need TIME. */
+	if (server_sets_if_equal(&rig.servers.at[0])) {
+		server_do(&rig.servers.at[0], "ACL SETUSER app -time");
+	}
 	company_open(0, 1, &cue);
 	rig_wait_complaints(client, 1, ": NOPERM *** may not run 'eval'");
 }
