@@ -97,6 +97,8 @@ static void on_tell(struct sim_lock *lock, enum rlk_event news, int status)
 		contender->recorded = true;
 		sim->tally.records++;
 	} else if (news == RLK_LOST) {
+		/* A record is meant to expire, even before a quorum has confirmed a short one. */
+		contender->lost |= lock->rules.record_until_us == 0 || status != REDLOCK_EEXPIRED;
 		sim_judge_cut_short(contender);
 	}
 	if (news == RLK_ACQUIRED && !has_lease) {

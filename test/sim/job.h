@@ -24,6 +24,7 @@ struct sim_contender {
 	bool finished; /* The command has ended. */
 	bool interrupted;
 	bool recorded; /* A quorum has stored its record. */
+	bool lost;     /* Its lease or its record has ended before its time. */
 
 	/* The judge's notes, by the world's time. */
 	uint64_t protects_until_us;		 /* The job must not run again before then. */

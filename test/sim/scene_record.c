@@ -125,6 +125,19 @@ TEST(only_a_successful_job_is_remembered_after_its_machine_has_gone)
 }
 
 /* The replica has the record and Alice is dead, or it lacks the record and she restores it. */
+TEST(a_job_that_ends_within_a_round_trip_of_its_period_loses_nothing)
+{
+	struct sim_contender *machine;
+
+	scene_new(3);
+	sim->latency_us = 5 * MS;
+	scene_enter();
+	machine = sim_job_start(sim_job_new("backup", 3000, 6000, 5997 * MS), 0, alice, 1000);
+	sim_run(7 * S);
+	ck_assert_uint_eq(machine->lock->told[RLK_LOST], 1);
+	ck_assert(!machine->recorded && !machine->lost);
+}
+
 TEST(a_job_is_not_repeated_after_a_failover)
 {
 	for (unsigned i = 0; i < 2 * SIM_GROUP_KINDS; i++) {
