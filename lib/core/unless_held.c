@@ -355,20 +355,38 @@ static void schedule_look(struct rlk_unless_held *check)
 
 /* Once a quorum has replied, limit the wait for the other nodes. Otherwise a hung node could delay
  * the look until a split vote is mistaken for a missed lease. There is no limit if the job may
- * have run already, because a slow node may be needed to confirm the rival. */
+ * have run already, because a slow node may be needed to confirm the rival.
+ *
+ * A lock in doubt makes no attempt until the look ends. It therefore waits for a slow node only as
+ * long as the doubt has lasted, so that a short doubt stays short and a long one hears all nodes.
+ */
 static void set_look_deadline(struct rlk_unless_held *check, const struct rlk_survey *survey)
 {
 	struct rlk_cluster *cluster = survey->cluster;
+	uint64_t now_us = rlk_now(cluster), wait_us = rlk_us(check->lock->config.ttl_ms) / 8;
+	uint64_t doubt_us = rlk_until(now_us, check->asked_us) + rlk_nodes_patience_us(cluster);
 
+	if (check->doubtful != 0 && doubt_us < wait_us) {
+		wait_us = doubt_us;
+	}
 	if (!check->timer.armed && !check->may_have_run &&
 	    rlk_lists_agree(&cluster->lists, rlk_holder_intact_nodes(survey))) {
-		rlk_timer_set(&cluster->timers, &check->timer,
-			      rlk_later(rlk_now(cluster), rlk_us(check->lock->config.ttl_ms) / 8));
+		rlk_timer_set(&cluster->timers, &check->timer, rlk_later(now_us, wait_us));
 	}
 }
 
-/* Finish the look as soon as a quorum shows the same other owner, without waiting for slow
- * nodes. */
+/* Returns true if a quorum rules out every lease, or shows the same other owner as @node. The look
+ * then need not wait for slow nodes. */
+static bool is_conclusive(const struct rlk_unless_held_look *look, unsigned node)
+{
+	const struct rlk_survey *survey = &look->survey;
+	uint32_t before = look->check->rival.voters != 0 ? look->check->rival.voters : UINT32_MAX;
+
+	return (!rlk_holder_may_hold(survey, 0) && find_keys(look) == 0) ||
+	       (has_other_owner(look, node) &&
+		rlk_lists_agree(&survey->cluster->lists, find_voters(survey, node) & before));
+}
+
 static void on_survey_answer(struct rlk_survey *survey, unsigned node,
 			     const struct rlk_answer *answer)
 {
@@ -381,11 +399,7 @@ static void on_survey_answer(struct rlk_survey *survey, unsigned node,
 		look->read_us = rlk_now(survey->cluster);
 	}
 	set_look_deadline(look->check, survey);
-	if (has_other_owner(look, node) &&
-	    rlk_lists_agree(&survey->cluster->lists,
-			    find_voters(survey, node) &
-				    (look->check->rival.voters != 0 ? look->check->rival.voters
-								    : UINT32_MAX))) {
+	if (is_conclusive(look, node)) {
 		rlk_survey_settle(survey);
 	}
 }

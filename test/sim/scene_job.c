@@ -42,6 +42,49 @@ TEST(a_job_is_not_skipped_for_an_attempt_that_is_released)
 	ck_assert_uint_lt(scene_took_us(lock, RLK_ACQUIRED), TIMEOUT_US + 20 * MS);
 }
 
+/* While node 1 has the key, only the frozen node could tell whether it is part of a lease. */
+TEST(a_node_that_freezes_during_a_short_doubt_does_not_delay_the_job)
+{
+	for (uint32_t keys_ms = 15; keys_ms <= 60; keys_ms += 15) {
+		struct sim_lock *lock;
+
+		scene(3);
+		scene_taken(1, 3, keys_ms);
+		lock = unless_held(bob);
+		ck_assert_int_eq(sim_acquire(lock, 60000), 0);
+		sim_run(14 * MS);
+		sim_pause(2);
+		ck_assert_int_eq(sim_heard(lock, RLK_ACQUIRED), REDLOCK_OK);
+		ck_assert_uint_lt(scene_took_us(lock, RLK_ACQUIRED), TIMEOUT_US / 2);
+	}
+}
+
+TEST(a_quorum_ends_a_long_doubt_without_a_slow_node)
+{
+	struct sim_lock *lock;
+
+	scene(3);
+	scene_taken(0, 3, 400);
+	bob->from_us[2] = 300 * MS;
+	lock = unless_held(bob);
+	ck_assert_int_eq(sim_acquired(lock, 60000), REDLOCK_OK);
+	ck_assert_uint_lt(scene_took_us(lock, RLK_ACQUIRED), TIMEOUT_US + 20 * MS);
+}
+
+TEST(a_node_that_becomes_slow_during_a_doubt_can_still_confirm_the_holder)
+{
+	struct sim_lock *lock;
+
+	scene(3);
+	scene_taken(0, 2, 10000);
+	lock = unless_held(bob);
+	ck_assert_int_eq(sim_acquire(lock, 60000), 0);
+	sim_run(14 * MS);
+	bob->from_us[0] = 300 * MS;
+	ck_assert_int_eq(sim_heard(lock, RLK_ACQUIRED), REDLOCK_EHELD);
+	ck_assert_uint_lt(scene_took_us(lock, RLK_ACQUIRED), 4 * TIMEOUT_US);
+}
+
 /* Bob's only attempts were made during the restart guard, because the other owner's key holds him
  * back afterward. */
 TEST(a_job_that_finds_the_winner_no_longer_reports_an_outage)
