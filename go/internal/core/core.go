@@ -24,7 +24,7 @@ func New(v0 Xhost, v1 Xwasi_snapshot_preview1) *Module {
 	m._wasi_snapshot_preview1 = v1
 	m.t0 = make([]any, 198)
 	m.memory = make([]byte, 0x80000)
-	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn135, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._prepare_node, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._describe, m._heard, m._on_node_alarm, m._on_tick, m._gone, m._done, m.fn354, fn437, m._on_alarm, m._heard_remaining, m._on_serve, m.fn509, m._on_answer, m._on_throttle_alarm, m.fn538, m.fn541, m.fn544, m.fn545, m.fn561, m._free_look, m._on_survey_done, m._on_survey_answer, m._done_with_report, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._on_event, m._on_freed, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._create_slot, m._park_seat, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_verdict, m._on_scanned, m._on_disconnect, m._on_connect, m._on_lookups_answered, m.fn660, m._on_vanished, m._rlk_witness_resolved, m._on_ready, m._rlk_link_heard_list, m._rlk_witness_ask, m._rlk_witness_hang_up, m._rlk_witness_forget, m._rlk_group_explain, m._rlk_group_warn, m._warn_of_url, m._on_nodes, m._on_written, m._on_role, m._on_read, m.fn754, m.fn755, m._on_retry, m._on_long_reply, m._on_reply, m.fn756, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_closed, m._on_ttl, m._on_type, m._on_found, m.fn813, m.fn819, m.fn820, m.fn821, m._on_pong, m.fn822, m._on_hello, m._on_auth, m._on_select, m._on_info, m._on_config, m._on_tag_shard, m.fn840, m._on_refreshed, m._on_incarnation, m._on_time, m._on_lives, m.fn879, m.fn876, m.fn877, m._check_and_finish, m._on_checked, m._on_enrolled, m.fn920, m.fn921, m._on_greeted, m._on_subscribed, m._on_patience, m.fn922, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn1023, m.fn1025, m._on_changed, m._on_peeked, m.fn1039, m.fn1040, m.fn1041, m.fn1043, m.fn1044, m.fn1045, m._strcmp, m.fn1104, m.fn1135, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
+	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn135, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._prepare_node, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._describe, m._heard, m._on_node_alarm, m._on_tick, m._gone, m._done, m.fn354, fn437, m._on_alarm, m._heard_remaining, m._on_serve, m.fn509, m._on_answer, m._on_throttle_alarm, m.fn538, m.fn541, m.fn544, m.fn545, m.fn561, m._free_look, m._on_survey_done, m._on_survey_answer, m._done_with_report, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._on_event, m._on_freed, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._create_slot, m._park_seat, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_verdict, m._on_scanned, m._on_disconnect, m._on_connect, m._on_lookups_answered, m.fn661, m._on_vanished, m._rlk_witness_resolved, m._on_ready, m._rlk_link_heard_list, m._rlk_witness_ask, m._rlk_witness_hang_up, m._rlk_witness_forget, m._rlk_group_explain, m._rlk_group_warn, m._warn_of_url, m._on_nodes, m._on_written, m._on_role, m._on_read, m.fn755, m.fn756, m._on_retry, m._on_long_reply, m._on_reply, m.fn757, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_closed, m._on_ttl, m._on_type, m._on_found, m.fn814, m.fn820, m.fn821, m.fn822, m._on_pong, m.fn823, m._on_hello, m._on_auth, m._on_select, m._on_info, m._on_config, m._on_tag_shard, m.fn841, m._on_refreshed, m._on_incarnation, m._on_time, m._on_lives, m.fn880, m.fn877, m.fn878, m._check_and_finish, m._on_checked, m._on_enrolled, m.fn921, m.fn922, m._on_greeted, m._on_subscribed, m._on_patience, m.fn923, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn1024, m.fn1026, m._on_changed, m._on_peeked, m.fn1040, m.fn1041, m.fn1042, m.fn1044, m.fn1045, m.fn1046, m._strcmp, m.fn1105, m.fn1136, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
 	table_init(m.t0, m.elements[0], i32(1), 0, len(m.elements[0]))
 	m.elements[0] = nil
 	memory_init(m.memory, data0, uint32(i32(1024)), 0, len(data0))
@@ -56550,580 +56550,520 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 		l11:
 			v13 = i32(0)
 		l8:
-			{
-				t43 := int32(load32(mem, uint64(uint32(v2))+96))
-				if t43 != 0 {
-					goto l13
-				}
-				v12 = i32(0)
-				goto l14
-			}
-		l13:
-			v1 = v0 + i32(136)
-			v12 = i32(0)
-			v16 = i32(0)
-		l17:
+			t43 := m._find_keys(v2)
+			mem = m.memory
+			v12 = t43
+			t44 := int32(load32(mem, uint64(uint32(v2))+36))
+			v1 = t44
+			t45 := int64(load32(mem, uint32(v1+i32(20))))
+			v5 = t45
+			t46 := int64(load32(mem, uint32(v1+i32(16))))
+			v8 = t46
 			{
 				{
-					t44 := int32(mem[uint32(v1+i32(-30))])
-					if t44 == 0 {
-						goto l15
-					}
-					t45 := int64(load64(mem, uint32(v1+i32(-16))))
-					if t45 < i64(0) {
-						goto l15
+					t47 := int32(load32(mem, uint64(uint32(v3))+56))
+					if t47 == 0 {
+						goto l13
 					}
 					{
-						t46 := int32(load32(mem, uint32(v1+i32(-4))))
-						if t46 != i32(14) {
-							goto l16
-						}
-						t47 := m._memcmp(v1, i32(50614), i32(14))
-						mem = m.memory
-						if t47 == 0 {
-							goto l15
-						}
-					}
-				l16:
-					t48 := m._is_ours(v2, v16)
-					mem = m.memory
-					if t48 != 0 {
-						goto l15
-					}
-					t49 := m._rlk_holder_nodes(v10, v16)
-					mem = m.memory
-					v15 = t49
-					if v15 == 0 {
-						goto l15
-					}
-					t50 := m._rlk_holder_may_hold(v10, v15)
-					mem = m.memory
-					p51 := i32(0)
-					if t50 != 0 {
-						p51 = v15
-					}
-					v12 = p51 | v12
-				}
-			l15:
-				v1 = v1 + i32(288)
-				v16 = v16 + i32(1)
-				t52 := int32(load32(mem, uint64(uint32(v2))+96))
-				if uint32(v16) < uint32(t52) {
-					goto l17
-				}
-			}
-		l14:
-			t53 := int32(load32(mem, uint64(uint32(v2))+36))
-			v1 = t53
-			t54 := int64(load32(mem, uint32(v1+i32(20))))
-			v5 = t54
-			t55 := int64(load32(mem, uint32(v1+i32(16))))
-			v8 = t55
-			{
-				{
-					t56 := int32(load32(mem, uint64(uint32(v3))+56))
-					if t56 == 0 {
-						goto l18
-					}
-					{
-						t57 := int64(load64(mem, uint64(uint32(v2))+8))
-						v6 = t57
-						t58 := int64(load64(mem, uint64(uint32(v3))+64))
-						v9 = v6 - t58
-						p59 := v9
+						t48 := int64(load64(mem, uint64(uint32(v2))+8))
+						v6 = t48
+						t49 := int64(load64(mem, uint64(uint32(v3))+64))
+						v9 = v6 - t49
+						p50 := v9
 						if uint64(v9) > uint64(v6) {
-							p59 = i64(0)
+							p50 = i64(0)
 						}
-						t60 := int32(load32(mem, uint64(uint32(v3))+32))
-						t61 := int64(load32(mem, uint32(t60+i32(84))))
-						if uint64(p59) < uint64(int64(uint64(t61*i64(1000))>>1)) {
-							goto l19
+						t51 := int32(load32(mem, uint64(uint32(v3))+32))
+						t52 := int64(load32(mem, uint32(t51+i32(84))))
+						if uint64(p50) < uint64(int64(uint64(t52*i64(1000))>>1)) {
+							goto l14
 						}
 						mem[uint64(uint32(v3))+80] = byte(i32(1))
 					}
-				l19:
+				l14:
 					if v13 != i32(1) {
-						goto l20
+						goto l15
 					}
 				}
-			l18:
-				t62 := int64(load64(mem, uint64(uint32(v2))+80))
-				store64(mem, uint64(uint32(v3))+64, uint64(t62))
-				t63 := int32(load32(mem, uint64(uint32(v1))+4))
-				t64 := int32(load32(mem, uint32(v1)))
-				t65 := int32(load32(mem, uint32(t64)))
-				t66 := m.t0[uint(t65)].(func(int32) int64)(t63)
+			l13:
+				t53 := int64(load64(mem, uint64(uint32(v2))+80))
+				store64(mem, uint64(uint32(v3))+64, uint64(t53))
+				t54 := int32(load32(mem, uint64(uint32(v1))+4))
+				t55 := int32(load32(mem, uint32(v1)))
+				t56 := int32(load32(mem, uint32(t55)))
+				t57 := m.t0[uint(t56)].(func(int32) int64)(t54)
 				mem = m.memory
-				store64(mem, uint64(uint32(v3))+72, uint64(t66))
+				store64(mem, uint64(uint32(v3))+72, uint64(t57))
 				v6 = i64(2000)
 				{
 					if v12 != 0 {
-						goto l21
+						goto l16
 					}
-					t67 := int64(load64(mem, uint64(uint32(v3))+48))
-					v6 = t67
+					t58 := int64(load64(mem, uint64(uint32(v3))+48))
+					v6 = t58
 				}
-			l21:
+			l16:
 				store64(mem, uint64(uint32(v3))+48, uint64(v6))
 			}
-		l20:
+		l15:
 			{
 				if v12 == 0 {
-					goto l22
+					goto l17
 				}
-				t68 := int64(load64(mem, uint64(uint32(v2))+80))
-				v6 = t68
-				t69 := int64(load64(mem, uint64(uint32(v3))+72))
-				v9 = v6 - t69
-				p70 := v9
+				t59 := int64(load64(mem, uint64(uint32(v2))+80))
+				v6 = t59
+				t60 := int64(load64(mem, uint64(uint32(v3))+72))
+				v9 = v6 - t60
+				p61 := v9
 				if uint64(v9) > uint64(v6) {
-					p70 = i64(0)
+					p61 = i64(0)
 				}
-				if uint64(p70) < uint64((v8+v5)*i64(1000)) {
-					goto l22
+				if uint64(p61) < uint64((v8+v5)*i64(1000)) {
+					goto l17
 				}
 				mem[uint64(uint32(v3))+80] = byte(i32(1))
 			}
-		l22:
-			t71 := int32(load32(mem, uint64(uint32(v3))+56))
-			t72 := int32(load32(mem, uint64(uint32(v2))+16))
-			store32(mem, uint64(uint32(v3))+56, uint32(t71|t72))
-			t73 := m._rlk_holder_intact_nodes(v10)
+		l17:
+			t62 := int32(load32(mem, uint64(uint32(v3))+56))
+			t63 := int32(load32(mem, uint64(uint32(v2))+16))
+			store32(mem, uint64(uint32(v3))+56, uint32(t62|t63))
+			t64 := m._rlk_holder_intact_nodes(v10)
 			mem = m.memory
-			v17 = t73
+			v17 = t64
 			v7 = i32(0)
 			v11 = i32(-1)
 			{
-				t74 := m._rlk_holder_may_hold(v10, i32(0))
+				t65 := m._rlk_holder_may_hold(v10, i32(0))
 				mem = m.memory
-				if t74 == 0 {
-					goto l23
+				if t65 == 0 {
+					goto l18
 				}
 				{
-					t75 := int32(load32(mem, uint64(uint32(v2))+96))
-					v14 = t75
+					t66 := int32(load32(mem, uint64(uint32(v2))+96))
+					v14 = t66
 					if v14 != 0 {
-						goto l24
+						goto l19
 					}
 					v11 = v17
-					goto l23
+					goto l18
 				}
-			l24:
+			l19:
 				v1 = v0 + i32(112)
 				v15 = i32(0)
 				v16 = i32(1536)
 				v11 = v17
-			l26:
+			l21:
 				{
 					{
-						t76 := int32(mem[uint32(v1)])
-						if t76 == 0 {
-							goto l25
+						t67 := int32(mem[uint32(v1)])
+						if t67 == 0 {
+							goto l20
 						}
-						t77 := int32(load32(mem, uint64(uint32(v2))+36))
-						t78 := int32(load32(mem, uint64(uint32(t77))+60))
-						t79 := int64(load64(mem, uint32(t78+v16)))
-						t80 := int32(load32(mem, uint64(uint32(v3))+32))
-						t81 := int64(load64(mem, uint64(uint32(t80))+192))
-						if uint64(t79) < uint64(t81) {
-							goto l25
+						t68 := int32(load32(mem, uint64(uint32(v2))+36))
+						t69 := int32(load32(mem, uint64(uint32(t68))+60))
+						t70 := int64(load64(mem, uint32(t69+v16)))
+						t71 := int32(load32(mem, uint64(uint32(v3))+32))
+						t72 := int64(load64(mem, uint64(uint32(t71))+192))
+						if uint64(t70) < uint64(t72) {
+							goto l20
 						}
 						v11 = v11 & i32_rotl(i32(-2), v15)
 					}
-				l25:
+				l20:
 					v1 = v1 + i32(288)
 					v16 = v16 + i32(1760)
-					t82 := v14
+					t73 := v14
 					v15 = v15 + i32(1)
-					if t82 != v15 {
-						goto l26
+					if t73 != v15 {
+						goto l21
 					}
 				}
 			}
-		l23:
-			t83 := int32(load32(mem, uint64(uint32(v3))+56))
-			t84 := v3
-			v11 = t83&(v11^i32(-1)) | v12
-			store32(mem, uint64(uint32(t84))+56, uint32(v11))
-			var p85 int32
+		l18:
+			t74 := int32(load32(mem, uint64(uint32(v3))+56))
+			t75 := v3
+			v11 = t74&(v11^i32(-1)) | v12
+			store32(mem, uint64(uint32(t75))+56, uint32(v11))
+			var p76 int32
 			if v11 != i32(0) {
-				p85 = 1
+				p76 = 1
 			}
-			v17 = p85
-			var p86 int32
+			v17 = p76
+			var p77 int32
 			if v12 == 0 {
-				p86 = 1
+				p77 = 1
 			}
-			v18 = p86
-			t87 := int32(load32(mem, uint64(uint32(v2))+36))
-			v14 = t87
-			t88 := m._rlk_holder_intact_nodes(v10)
+			v18 = p77
+			t78 := int32(load32(mem, uint64(uint32(v2))+36))
+			v14 = t78
+			t79 := m._rlk_holder_intact_nodes(v10)
 			mem = m.memory
-			v12 = t88
+			v12 = t79
 			{
-				t89 := int32(load32(mem, uint64(uint32(v2))+96))
-				v16 = t89
+				t80 := int32(load32(mem, uint64(uint32(v2))+96))
+				v16 = t80
 				if v16 == 0 {
-					goto l27
+					goto l22
 				}
 				v19 = v16 & i32(1)
 				if v16 != i32(1) {
-					goto l28
+					goto l23
 				}
 				v16 = i32(0)
 				v7 = i32(0)
-				goto l29
-			l28:
+				goto l24
+			l23:
 				v1 = v0 + i32(396)
 				v10 = v16 & i32(-2)
 				v16 = i32(0)
 				v7 = i32(0)
-			l33:
+			l28:
 				v15 = i32(0)
 				{
-					t90 := int32(mem[uint32(v1+i32(-288))])
-					if t90 == 0 {
-						goto l30
+					t81 := int32(mem[uint32(v1+i32(-288))])
+					if t81 == 0 {
+						goto l25
 					}
-					t91 := int32(mem[uint32(v1+i32(-283))])
-					v15 = t91
+					t82 := int32(mem[uint32(v1+i32(-283))])
+					v15 = t82
 				}
-			l30:
+			l25:
 				v15 = i32_shl(v15, v16) | v7
 				{
 					{
-						t92 := int32(mem[uint32(v1)])
-						if t92 != 0 {
-							goto l31
+						t83 := int32(mem[uint32(v1)])
+						if t83 != 0 {
+							goto l26
 						}
 						v7 = i32(0)
-						goto l32
+						goto l27
 					}
-				l31:
-					t93 := int32(mem[uint32(v1+i32(5))])
-					v7 = t93
+				l26:
+					t84 := int32(mem[uint32(v1+i32(5))])
+					v7 = t84
 				}
-			l32:
+			l27:
 				v1 = v1 + i32(576)
 				v7 = i32_shl(v7, v16+i32(1)) | v15
 				v16 = v16 + i32(2)
 				if v16 != v10 {
-					goto l33
+					goto l28
 				}
-			l29:
+			l24:
 				if v19 == 0 {
-					goto l27
+					goto l22
 				}
 				{
 					{
 						v1 = v2 + v16*i32(288)
-						t94 := int32(mem[uint32(v1+i32(132))])
-						if t94 != 0 {
-							goto l34
+						t85 := int32(mem[uint32(v1+i32(132))])
+						if t85 != 0 {
+							goto l29
 						}
 						v1 = i32(0)
-						goto l35
+						goto l30
 					}
-				l34:
-					t95 := int32(mem[uint32(v1+i32(137))])
-					v1 = t95
+				l29:
+					t86 := int32(mem[uint32(v1+i32(137))])
+					v1 = t86
 				}
-			l35:
+			l30:
 				v7 = i32_shl(v1, v16) | v7
 			}
-		l27:
+		l22:
 			v16 = v18 & v17
 			{
 				{
 					{
-						t96 := int32(load32(mem, uint64(uint32(v14))+84))
-						v15 = t96
+						t87 := int32(load32(mem, uint64(uint32(v14))+84))
+						v15 = t87
 						v1 = v15 & v12
 						v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
 						v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
-						t97 := int32(mem[uint32(v14+i32(92))])
-						t98 := int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009)) >> 24)
-						v1 = t97
-						if uint32(t98) < uint32(v1) {
-							goto l36
+						t88 := int32(mem[uint32(v14+i32(92))])
+						t89 := int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009)) >> 24)
+						v1 = t88
+						if uint32(t89) < uint32(v1) {
+							goto l31
 						}
-						t99 := int32(load32(mem, uint32(v14+i32(88))))
-						v10 = t99
+						t90 := int32(load32(mem, uint32(v14+i32(88))))
+						v10 = t90
 						if v10 == 0 {
-							goto l37
+							goto l32
 						}
 						v10 = v10 & v12
 						v10 = v10 - int32(uint32(v10)>>1)&i32(0x55555555)
 						v10 = int32(uint32(v10)>>2)&i32(0x33333333) + v10&i32(0x33333333)
-						t100 := int32(mem[uint32(v14+i32(93))])
-						if uint32(int32(uint32((int32(uint32(v10)>>4)+v10)&i32(252645135)*i32(16843009))>>24)) >= uint32(t100) {
-							goto l37
+						t91 := int32(mem[uint32(v14+i32(93))])
+						if uint32(int32(uint32((int32(uint32(v10)>>4)+v10)&i32(252645135)*i32(16843009))>>24)) >= uint32(t91) {
+							goto l32
 						}
 					}
-				l36:
-					t101 := v15
+				l31:
+					t92 := v15
 					v7 = v7 | v12
-					v15 = t101 & v7
+					v15 = t92 & v7
 					v15 = v15 - int32(uint32(v15)>>1)&i32(0x55555555)
 					v15 = int32(uint32(v15)>>2)&i32(0x33333333) + v15&i32(0x33333333)
 					if uint32(int32(uint32((int32(uint32(v15)>>4)+v15)&i32(252645135)*i32(16843009))>>24)) < uint32(v1) {
-						goto l37
+						goto l32
 					}
-					t102 := int32(load32(mem, uint32(v14+i32(88))))
-					v1 = t102
+					t93 := int32(load32(mem, uint32(v14+i32(88))))
+					v1 = t93
 					if v1 == 0 {
-						goto l38
+						goto l33
 					}
 					v1 = v1 & v7
 					v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
 					v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
-					t103 := int32(mem[uint32(v14+i32(93))])
-					if uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)) >= uint32(t103) {
-						goto l38
+					t94 := int32(mem[uint32(v14+i32(93))])
+					if uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)) >= uint32(t94) {
+						goto l33
 					}
 				}
-			l37:
+			l32:
 				v6 = i64(-1)
-				goto l39
-			l38:
-				t104 := int64(load64(mem, uint64(uint32(v3))+88))
-				v6 = t104
+				goto l34
+			l33:
+				t95 := int64(load64(mem, uint64(uint32(v3))+88))
+				v6 = t95
 				if v6 != i64(-1) {
-					goto l40
+					goto l35
 				}
-				t105 := int64(load64(mem, uint64(uint32(v2))+80))
-				v6 = t105
+				t96 := int64(load64(mem, uint64(uint32(v2))+80))
+				v6 = t96
 			}
-		l39:
+		l34:
 			store64(mem, uint64(uint32(v3))+88, uint64(v6))
-		l40:
-			t106 := int32(mem[uint64(uint32(v3))+80])
-			var p107 int32
-			if t106 != i32(0) {
-				p107 = 1
+		l35:
+			t97 := int32(mem[uint64(uint32(v3))+80])
+			var p98 int32
+			if t97 != i32(0) {
+				p98 = 1
 			}
-			var p108 int32
+			var p99 int32
 			if v11 == 0 {
-				p108 = 1
+				p99 = 1
 			}
-			v15 = p107 & p108
+			v15 = p98 & p99
 			v1 = i32(1)
 			{
-				t109 := int64(load64(mem, uint64(uint32(v2))+80))
-				v5 = t109
+				t100 := int64(load64(mem, uint64(uint32(v2))+80))
+				v5 = t100
 				v6 = v5 - v6
-				p110 := v6
+				p101 := v6
 				if uint64(v6) > uint64(v5) {
-					p110 = i64(0)
+					p101 = i64(0)
 				}
-				t111 := int64(load32(mem, uint32(v14+i32(16))))
-				var p112 int32
-				if uint64(p110) >= uint64(t111*i64(1000)) {
-					p112 = 1
+				t102 := int64(load32(mem, uint32(v14+i32(16))))
+				var p103 int32
+				if uint64(p101) >= uint64(t102*i64(1000)) {
+					p103 = 1
 				}
-				var p113 int32
+				var p104 int32
 				if v11 != i32(0) {
-					p113 = 1
+					p104 = 1
 				}
-				v10 = p112 & p113
+				v10 = p103 & p104
 				if v10|v16 != 0 {
-					goto l41
+					goto l36
 				}
-				t114 := int32(mem[uint32(v4+i32(168))])
-				var p115 int32
-				if t114 != i32(0) {
-					p115 = 1
+				t105 := int32(mem[uint32(v4+i32(168))])
+				var p106 int32
+				if t105 != i32(0) {
+					p106 = 1
 				}
-				v1 = p115 & (v15 ^ i32(1))
+				v1 = p106 & (v15 ^ i32(1))
 			}
-		l41:
+		l36:
 			{
-				t116 := int32(load32(mem, uint64(uint32(v3))+32))
-				v7 = t116
-				t117 := int32(mem[uint64(uint32(v7))+228])
-				if t117 != i32(3) {
-					goto l42
+				t107 := int32(load32(mem, uint64(uint32(v3))+32))
+				v7 = t107
+				t108 := int32(mem[uint64(uint32(v7))+228])
+				if t108 != i32(3) {
+					goto l37
 				}
-				t118 := int32(mem[uint32(v7+i32(170))])
-				if t118 != i32(251) {
-					goto l42
+				t109 := int32(mem[uint32(v7+i32(170))])
+				if t109 != i32(251) {
+					goto l37
 				}
-				t119 := int32(load32(mem, uint64(uint32(v7))+216))
-				v7 = t119
-				t120 := int32(load32(mem, uint64(uint32(v7))+84))
-				t121 := int32(load32(mem, uint64(uint32(v3))+384))
-				v12 = t121
-				v14 = t120 & v12
+				t110 := int32(load32(mem, uint64(uint32(v7))+216))
+				v7 = t110
+				t111 := int32(load32(mem, uint64(uint32(v7))+84))
+				t112 := int32(load32(mem, uint64(uint32(v3))+384))
+				v12 = t112
+				v14 = t111 & v12
 				v14 = v14 - int32(uint32(v14)>>1)&i32(0x55555555)
 				v14 = int32(uint32(v14)>>2)&i32(0x33333333) + v14&i32(0x33333333)
-				t122 := int32(mem[uint32(v7+i32(92))])
-				if uint32(int32(uint32((int32(uint32(v14)>>4)+v14)&i32(252645135)*i32(16843009))>>24)) < uint32(t122) {
-					goto l42
+				t113 := int32(mem[uint32(v7+i32(92))])
+				if uint32(int32(uint32((int32(uint32(v14)>>4)+v14)&i32(252645135)*i32(16843009))>>24)) < uint32(t113) {
+					goto l37
 				}
 				{
-					t123 := int32(load32(mem, uint32(v7+i32(88))))
-					v14 = t123
+					t114 := int32(load32(mem, uint32(v7+i32(88))))
+					v14 = t114
 					if v14 == 0 {
-						goto l43
+						goto l38
 					}
 					v14 = v14 & v12
 					v14 = v14 - int32(uint32(v14)>>1)&i32(0x55555555)
 					v14 = int32(uint32(v14)>>2)&i32(0x33333333) + v14&i32(0x33333333)
-					t124 := int32(mem[uint32(v7+i32(93))])
-					if uint32(int32(uint32((int32(uint32(v14)>>4)+v14)&i32(252645135)*i32(16843009))>>24)) < uint32(t124) {
-						goto l42
+					t115 := int32(mem[uint32(v7+i32(93))])
+					if uint32(int32(uint32((int32(uint32(v14)>>4)+v14)&i32(252645135)*i32(16843009))>>24)) < uint32(t115) {
+						goto l37
 					}
 				}
-			l43:
+			l38:
 				m._rlk_votes_note_why(v4, i32(-4))
 				mem = m.memory
 				v1 = i32(1)
 			}
-		l42:
+		l37:
 			{
 				if v13 != i32(2) {
-					goto l44
+					goto l39
 				}
 				m._rlk_lock_end(v4, i32(-4))
 				mem = m.memory
-				goto l45
-			l44:
+				goto l40
+			l39:
 				if v15|v10 != i32(1) {
-					goto l46
+					goto l41
 				}
 				mem[uint64(uint32(v4))+180] = byte(i32(252))
 				m._rlk_lock_end(v4, i32(-5))
 				mem = m.memory
-				goto l45
-			l46:
+				goto l40
+			l41:
 				{
-					t125 := int32(mem[uint32(v4+i32(169))])
-					if t125 == 0 {
-						goto l47
+					t116 := int32(mem[uint32(v4+i32(169))])
+					if t116 == 0 {
+						goto l42
 					}
 					if v11 != 0 {
-						goto l47
+						goto l42
 					}
 					m._rlk_lock_end(v4, i32(-6))
 					mem = m.memory
-					goto l45
+					goto l40
 				}
-			l47:
+			l42:
 				v15 = v3 + i32(98)
-				t126 := int32(mem[uint32(v15)])
-				t127 := v15
-				var p128 int32
+				t117 := int32(mem[uint32(v15)])
+				t118 := v15
+				var p119 int32
 				if v11 != i32(0) {
-					p128 = 1
+					p119 = 1
 				}
-				v15 = p128
-				mem[uint32(t127)] = byte(t126 & v15)
+				v15 = p119
+				mem[uint32(t118)] = byte(t117 & v15)
 				mem[uint32(v4+i32(168))] = byte(v16)
 				m._rlk_lock_hold_back(v4, v15)
 				mem = m.memory
 			}
-		l45:
+		l40:
 			{
 				if v1 == 0 {
-					goto l48
+					goto l43
 				}
-				t129 := int32(mem[uint64(uint32(v4))+228])
-				if t129 == i32(2) {
-					goto l48
+				t120 := int32(mem[uint64(uint32(v4))+228])
+				if t120 == i32(2) {
+					goto l43
 				}
 				m._rlk_votes_clear(v4)
 				mem = m.memory
-				t130 := int32(load32(mem, uint64(uint32(v2))+96))
-				if t130 == 0 {
-					goto l48
+				t121 := int32(load32(mem, uint64(uint32(v2))+96))
+				if t121 == 0 {
+					goto l43
 				}
 				v16 = v4 + i32(288)
 				v1 = v0 + i32(120)
 				v15 = i32(0)
-			l50:
+			l45:
 				{
-					t131 := int32(load32(mem, uint32(v1+i32(-4))))
-					store32(mem, uint32(v16+i32(4)), uint32(t131))
+					t122 := int32(load32(mem, uint32(v1+i32(-4))))
+					store32(mem, uint32(v16+i32(4)), uint32(t122))
 					{
-						t132 := int32(mem[uint32(v1+i32(-14))])
-						if t132 == 0 {
-							goto l49
+						t123 := int32(mem[uint32(v1+i32(-14))])
+						if t123 == 0 {
+							goto l44
 						}
 						mem[uint32(v16)] = byte(i32(2))
-						t133 := int64(load64(mem, uint32(v1)))
-						m._rlk_votes_note_remaining(v4, v15, t133)
+						t124 := int64(load64(mem, uint32(v1)))
+						m._rlk_votes_note_remaining(v4, v15, t124)
 						mem = m.memory
 					}
-				l49:
-					t134 := int32(mem[uint32(v1+i32(-12))])
-					t136 := v4
-					t137 := v15
-					p135 := i32(0)
-					if t134 != 0 {
-						p135 = i32(6)
+				l44:
+					t125 := int32(mem[uint32(v1+i32(-12))])
+					t127 := v4
+					t128 := v15
+					p126 := i32(0)
+					if t125 != 0 {
+						p126 = i32(6)
 					}
-					m._rlk_votes_explain_node(t136, t137, p135)
+					m._rlk_votes_explain_node(t127, t128, p126)
 					mem = m.memory
 					v16 = v16 + i32(16)
 					v1 = v1 + i32(288)
 					v15 = v15 + i32(1)
-					t138 := int32(load32(mem, uint64(uint32(v2))+96))
-					if uint32(v15) < uint32(t138) {
-						goto l50
+					t129 := int32(load32(mem, uint64(uint32(v2))+96))
+					if uint32(v15) < uint32(t129) {
+						goto l45
 					}
 				}
 			}
-		l48:
-			t139 := int32(load32(mem, uint64(uint32(v3))+32))
-			t140 := int32(load32(mem, uint64(uint32(t139))+216))
-			v1 = t140
-			t141 := int32(load32(mem, uint64(uint32(v1))+4))
-			t142 := int32(load32(mem, uint32(v1)))
-			t143 := int32(load32(mem, uint32(t142)))
-			t144 := m.t0[uint(t143)].(func(int32) int64)(t141)
+		l43:
+			t130 := int32(load32(mem, uint64(uint32(v3))+32))
+			t131 := int32(load32(mem, uint64(uint32(t130))+216))
+			v1 = t131
+			t132 := int32(load32(mem, uint64(uint32(v1))+4))
+			t133 := int32(load32(mem, uint32(v1)))
+			t134 := int32(load32(mem, uint32(t133)))
+			t135 := m.t0[uint(t134)].(func(int32) int64)(t132)
 			mem = m.memory
-			v6 = t144
-			t145 := int64(load64(mem, uint64(uint32(v3))+48))
-			t146 := v3
-			v5 = t145
+			v6 = t135
+			t136 := int64(load64(mem, uint64(uint32(v3))+48))
+			t137 := v3
+			v5 = t136
 			v8 = v5 << 1
-			p147 := i64(500000)
+			p138 := i64(500000)
 			if uint64(v8) < uint64(i64(500000)) {
-				p147 = v8
+				p138 = v8
 			}
-			store64(mem, uint64(uint32(t146))+48, uint64(p147))
-			t148 := int64(load64(mem, uint64(uint32(v3))+392))
-			t149 := v1 + i32(96)
-			t150 := v3
-			v8 = t148
-			t151 := int64(load32(mem, uint32(v1+i32(16))))
-			v9 = v8 + t151*i64(1000)
-			p152 := v9
+			store64(mem, uint64(uint32(t137))+48, uint64(p138))
+			t139 := int64(load64(mem, uint64(uint32(v3))+392))
+			t140 := v1 + i32(96)
+			t141 := v3
+			v8 = t139
+			t142 := int64(load32(mem, uint32(v1+i32(16))))
+			v9 = v8 + t142*i64(1000)
+			p143 := v9
 			if uint64(v9) < uint64(v8) {
-				p152 = i64(-1)
+				p143 = i64(-1)
 			}
-			v8 = p152
-			t153 := v8
+			v8 = p143
+			t144 := v8
 			v5 = v6 + v5
-			p154 := v5
+			p145 := v5
 			if uint64(v5) < uint64(v6) {
-				p154 = i64(-1)
+				p145 = i64(-1)
 			}
-			v5 = p154
-			p155 := v5
+			v5 = p145
+			p146 := v5
 			if uint64(v8) < uint64(v5) {
-				p155 = t153
+				p146 = t144
 			}
-			p156 := v5
+			p147 := v5
 			if uint64(v6) < uint64(v8) {
-				p156 = p155
+				p147 = p146
 			}
-			t157 := int32(mem[uint32(v3+i32(98))])
-			p158 := v5
-			if t157 != 0 {
-				p158 = p156
+			t148 := int32(mem[uint32(v3+i32(98))])
+			p149 := v5
+			if t148 != 0 {
+				p149 = p147
 			}
-			m._rlk_timer_set(t149, t150, p158)
+			m._rlk_timer_set(t140, t141, p149)
 			mem = m.memory
 		}
 	l1:
@@ -57132,8 +57072,9 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 	}
 }
 func (m *Module) _on_survey_answer(v0, v1, v2 int32) {
-	var v3, v4, v5, v6 int32
-	var v7, v8 int64
+	var v3, v4 int32
+	var v5, v6, v7, v8 int64
+	var v9, v10, v11 int32
 	mem := m.memory
 	{
 		v3 = v0 + i32(-24)
@@ -57160,123 +57101,161 @@ func (m *Module) _on_survey_answer(v0, v1, v2 int32) {
 			v4 = t8
 		}
 	l1:
+		t9 := int32(load32(mem, uint64(uint32(v0))+12))
+		v2 = t9
+		t10 := int32(load32(mem, uint64(uint32(v2))+4))
+		t11 := int32(load32(mem, uint32(v2)))
+		t12 := int32(load32(mem, uint32(t11)))
+		t13 := m.t0[uint(t12)].(func(int32) int64)(t10)
+		mem = m.memory
+		v5 = t13
+		t14 := int64(load64(mem, uint64(uint32(v4))+64))
+		v6 = t14
+		t15 := int32(load32(mem, uint64(uint32(v4))+32))
+		t16 := int64(load32(mem, uint32(t15+i32(84))))
+		v7 = t16
+		t17 := m._rlk_nodes_patience_us(v2)
+		mem = m.memory
+		v8 = t17
 		{
-			t9 := int32(mem[uint64(uint32(v4))+24])
-			if t9 != 0 {
+			t18 := int32(mem[uint64(uint32(v4))+24])
+			if t18 != 0 {
 				goto l2
 			}
-			t10 := int32(mem[uint64(uint32(v4))+80])
-			if t10 != 0 {
+			t19 := int32(mem[uint64(uint32(v4))+80])
+			if t19 != 0 {
 				goto l2
 			}
-			t11 := int32(load32(mem, uint64(uint32(v0))+12))
-			v2 = t11
-			t12 := m._rlk_holder_intact_nodes(v0)
+			t20 := int32(load32(mem, uint64(uint32(v4))+56))
+			v9 = t20
+			t21 := m._rlk_holder_intact_nodes(v0)
 			mem = m.memory
-			v5 = t12
-			t13 := int32(load32(mem, uint64(uint32(v2))+84))
-			v6 = v5 & t13
-			v6 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
-			v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
-			t14 := int32(mem[uint32(v2+i32(92))])
-			if uint32(int32(uint32((int32(uint32(v6)>>4)+v6)&i32(252645135)*i32(16843009))>>24)) < uint32(t14) {
+			v10 = t21
+			t22 := int32(load32(mem, uint64(uint32(v2))+84))
+			v11 = v10 & t22
+			v11 = v11 - int32(uint32(v11)>>1)&i32(0x55555555)
+			v11 = int32(uint32(v11)>>2)&i32(0x33333333) + v11&i32(0x33333333)
+			t23 := int32(mem[uint32(v2+i32(92))])
+			if uint32(int32(uint32((int32(uint32(v11)>>4)+v11)&i32(252645135)*i32(16843009))>>24)) < uint32(t23) {
 				goto l2
 			}
 			{
-				t15 := int32(load32(mem, uint32(v2+i32(88))))
-				v6 = t15
-				if v6 == 0 {
+				t24 := int32(load32(mem, uint32(v2+i32(88))))
+				v11 = t24
+				if v11 == 0 {
 					goto l3
 				}
-				v6 = v6 & v5
-				v6 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
-				v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
-				t16 := int32(mem[uint32(v2+i32(93))])
-				if uint32(int32(uint32((int32(uint32(v6)>>4)+v6)&i32(252645135)*i32(16843009))>>24)) < uint32(t16) {
+				v11 = v11 & v10
+				v11 = v11 - int32(uint32(v11)>>1)&i32(0x55555555)
+				v11 = int32(uint32(v11)>>2)&i32(0x33333333) + v11&i32(0x33333333)
+				t25 := int32(mem[uint32(v2+i32(93))])
+				if uint32(int32(uint32((int32(uint32(v11)>>4)+v11)&i32(252645135)*i32(16843009))>>24)) < uint32(t25) {
 					goto l2
 				}
 			}
 		l3:
-			t17 := int32(load32(mem, uint64(uint32(v2))+4))
-			t18 := int32(load32(mem, uint32(v2)))
-			t19 := int32(load32(mem, uint32(t18)))
-			t20 := m.t0[uint(t19)].(func(int32) int64)(t17)
-			mem = m.memory
-			t21 := v2 + i32(96)
-			t22 := v4
-			v7 = t20
-			t23 := int32(load32(mem, uint64(uint32(v4))+32))
-			t24 := int64(load32(mem, uint32(t23+i32(84))))
-			v8 = v7 + int64(uint64(t24*i64(1000))>>3)
-			p25 := v8
-			if uint64(v8) < uint64(v7) {
-				p25 = i64(-1)
+			t26 := v2 + i32(96)
+			t27 := v4
+			t28 := v5
+			v6 = v5 - v6
+			p29 := v6
+			if uint64(v6) > uint64(v5) {
+				p29 = i64(0)
 			}
-			m._rlk_timer_set(t21, t22, p25)
+			v8 = p29 + v8
+			t30 := v8
+			v6 = int64(uint64(v7*i64(1000)) >> 3)
+			p31 := v6
+			if uint64(v8) < uint64(v6) {
+				p31 = t30
+			}
+			p32 := v6
+			if v9 != 0 {
+				p32 = p31
+			}
+			v6 = t28 + p32
+			p33 := v6
+			if uint64(v6) < uint64(v5) {
+				p33 = i64(-1)
+			}
+			m._rlk_timer_set(t26, t27, p33)
 			mem = m.memory
 		}
 	l2:
-		v4 = v3 + v1*i32(288)
-		t26 := int32(mem[uint32(v4+i32(130))])
-		if t26 == 0 {
-			return
-		}
-		t27 := int64(load64(mem, uint32(v4+i32(144))))
-		if t27 < i64(0) {
-			return
-		}
-		{
-			v4 = v3 + v1*i32(288)
-			t28 := int32(load32(mem, uint32(v4+i32(156))))
-			if t28 != i32(14) {
-				goto l4
-			}
-			t29 := m._memcmp(v4+i32(160), i32(50614), i32(14))
-			mem = m.memory
-			if t29 == 0 {
-				return
-			}
-		}
-	l4:
-		t30 := m._is_ours(v3, v1)
-		mem = m.memory
-		if t30 != 0 {
-			return
-		}
-		t31 := int32(load32(mem, uint64(uint32(v0))+12))
-		v4 = t31
-		t32 := m._rlk_holder_nodes(v0, v1)
-		mem = m.memory
-		t33 := m._rlk_holder_unknown(v0)
-		mem = m.memory
 		t34 := int32(load32(mem, uint32(v3)))
 		t35 := int32(load32(mem, uint32(t34+i32(384))))
-		t36 := t32 & (t33 ^ i32(-1))
-		v3 = t35
-		p37 := i32(-1)
-		if v3 != 0 {
-			p37 = v3
-		}
-		v1 = t36 & p37
-		t38 := int32(load32(mem, uint64(uint32(v4))+84))
-		v3 = v1 & t38
-		v3 = v3 - int32(uint32(v3)>>1)&i32(0x55555555)
-		v3 = int32(uint32(v3)>>2)&i32(0x33333333) + v3&i32(0x33333333)
-		t39 := int32(mem[uint32(v4+i32(92))])
-		if uint32(int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24)) < uint32(t39) {
-			return
-		}
+		v2 = t35
 		{
-			t40 := int32(load32(mem, uint32(v4+i32(88))))
-			v3 = t40
-			if v3 == 0 {
+			{
+				v11 = v3 + i32(24)
+				t36 := m._rlk_holder_may_hold(v11, i32(0))
+				mem = m.memory
+				if t36 != 0 {
+					goto l4
+				}
+				t37 := m._find_keys(v3)
+				mem = m.memory
+				if t37 == 0 {
+					goto l5
+				}
+			}
+		l4:
+			v4 = v3 + v1*i32(288)
+			t38 := int32(mem[uint32(v4+i32(130))])
+			if t38 == 0 {
+				return
+			}
+			t39 := int64(load64(mem, uint32(v4+i32(144))))
+			if t39 < i64(0) {
+				return
+			}
+			{
+				v4 = v3 + v1*i32(288)
+				t40 := int32(load32(mem, uint32(v4+i32(156))))
+				if t40 != i32(14) {
+					goto l6
+				}
+				t41 := m._memcmp(v4+i32(160), i32(50614), i32(14))
+				mem = m.memory
+				if t41 == 0 {
+					return
+				}
+			}
+		l6:
+			t42 := m._is_ours(v3, v1)
+			mem = m.memory
+			if t42 != 0 {
+				return
+			}
+			t43 := int32(load32(mem, uint64(uint32(v3))+36))
+			v3 = t43
+			t44 := m._rlk_holder_nodes(v11, v1)
+			mem = m.memory
+			p45 := i32(-1)
+			if v2 != 0 {
+				p45 = v2
+			}
+			t46 := m._rlk_holder_unknown(v11)
+			mem = m.memory
+			v2 = t44 & p45 & (t46 ^ i32(-1))
+			t47 := int32(load32(mem, uint64(uint32(v3))+84))
+			v4 = v2 & t47
+			v4 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
+			v4 = int32(uint32(v4)>>2)&i32(0x33333333) + v4&i32(0x33333333)
+			t48 := int32(mem[uint32(v3+i32(92))])
+			if uint32(int32(uint32((int32(uint32(v4)>>4)+v4)&i32(252645135)*i32(16843009))>>24)) < uint32(t48) {
+				return
+			}
+			t49 := int32(load32(mem, uint32(v3+i32(88))))
+			v4 = t49
+			if v4 == 0 {
 				goto l5
 			}
-			v3 = v3 & v1
-			v3 = v3 - int32(uint32(v3)>>1)&i32(0x55555555)
-			v3 = int32(uint32(v3)>>2)&i32(0x33333333) + v3&i32(0x33333333)
-			t41 := int32(mem[uint32(v4+i32(93))])
-			if uint32(int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24)) < uint32(t41) {
+			v4 = v4 & v2
+			v4 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
+			v4 = int32(uint32(v4)>>2)&i32(0x33333333) + v4&i32(0x33333333)
+			t50 := int32(mem[uint32(v3+i32(93))])
+			if uint32(int32(uint32((int32(uint32(v4)>>4)+v4)&i32(252645135)*i32(16843009))>>24)) < uint32(t50) {
 				return
 			}
 		}
@@ -57384,6 +57363,70 @@ func (m *Module) _rlk_unless_held_end(v0 int32) {
 		store32(mem, uint32(v1), uint32(i32(0)))
 		store32(mem, uint64(uint32(v0))+40, uint32(i32(0)))
 	}
+}
+func (m *Module) _find_keys(v0 int32) int32 {
+	var v1, v2, v3, v4, v5 int32
+	{
+		t0 := int32(load32(m.memory, uint32(v0+i32(96))))
+		if t0 != 0 {
+			goto l0
+		}
+		v1 = i32(0)
+		goto l1
+	}
+l0:
+	v2 = v0 + i32(24)
+	v3 = v0 + i32(130)
+	v1 = i32(0)
+	v4 = i32(0)
+l4:
+	{
+		{
+			t1 := int32(m.memory[uint32(v3)])
+			if t1 == 0 {
+				goto l2
+			}
+			t2 := int64(load64(m.memory, uint32(v3+i32(14))))
+			if t2 < i64(0) {
+				goto l2
+			}
+			{
+				t3 := int32(load32(m.memory, uint32(v3+i32(26))))
+				if t3 != i32(14) {
+					goto l3
+				}
+				t4 := m._memcmp(v3+i32(30), i32(50614), i32(14))
+				if t4 == 0 {
+					goto l2
+				}
+			}
+		l3:
+			t5 := m._is_ours(v0, v4)
+			if t5 != 0 {
+				goto l2
+			}
+			t6 := m._rlk_holder_nodes(v2, v4)
+			v5 = t6
+			if v5 == 0 {
+				goto l2
+			}
+			t7 := m._rlk_holder_may_hold(v2, v5)
+			p8 := i32(0)
+			if t7 != 0 {
+				p8 = v5
+			}
+			v1 = p8 | v1
+		}
+	l2:
+		v3 = v3 + i32(288)
+		v4 = v4 + i32(1)
+		t9 := int32(load32(m.memory, uint64(uint32(v0))+96))
+		if uint32(v4) < uint32(t9) {
+			goto l4
+		}
+	}
+l1:
+	return v1
 }
 func (m *Module) _is_ours(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
@@ -58146,7 +58189,7 @@ l9:
 						}
 					l18:
 						v5 = i32(1)
-						t60 := m.fn575(v0+i32(232), v3)
+						t60 := m.fn576(v0+i32(232), v3)
 						mem = m.memory
 						if t60 != 0 {
 							goto l20
@@ -58191,7 +58234,7 @@ l9:
 					goto l24
 				l22:
 					v5 = i32(0)
-					t68 := m.fn575(v0+i32(232), v3)
+					t68 := m.fn576(v0+i32(232), v3)
 					mem = m.memory
 					if t68 != 0 {
 						goto l20
@@ -58231,7 +58274,7 @@ l9:
 			}
 		l25:
 			v5 = i32(3)
-			t75 := m.fn575(v0+i32(232), v3)
+			t75 := m.fn576(v0+i32(232), v3)
 			mem = m.memory
 			if t75 == 0 {
 				goto l20
@@ -58243,7 +58286,7 @@ l9:
 		mem[uint64(uint32(v0))+280] = byte(v5)
 	}
 }
-func (m *Module) fn575(v0, v1 int32) int32 {
+func (m *Module) fn576(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	t0 := int32(mem[uint32(v0+i32(45))])
@@ -58617,7 +58660,7 @@ func (m *Module) _rlk_votes_why_refused(v0 int32) int32 {
 			}
 		l6:
 			v1 = i32(-4)
-			t24 := m.fn575(v0+i32(232), v5)
+			t24 := m.fn576(v0+i32(232), v5)
 			if t24 != 0 {
 				goto l0
 			}
@@ -59335,7 +59378,7 @@ func (m *Module) _rlk_votes_note_why(v0, v1 int32) {
 			goto l2
 		}
 	l0:
-		t8 := m.fn575(v0+i32(232), v2|(v3|v4^i32(-1)))
+		t8 := m.fn576(v0+i32(232), v2|(v3|v4^i32(-1)))
 		mem = m.memory
 		if t8 == 0 {
 			goto l1
@@ -65226,7 +65269,7 @@ func (m *Module) _on_lookups_answered(v0 int32) {
 		}
 	}
 }
-func (m *Module) fn660(v0 int32, v1 int64) {
+func (m *Module) fn661(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(32)
@@ -75518,7 +75561,7 @@ l0:
 				if uint32(v3+i32(-5)) < uint32(i32(-3)) {
 					p15 = i32(2)
 				}
-				m.fn749(t16, t17, p15, v2+i32(4))
+				m.fn750(t16, t17, p15, v2+i32(4))
 				mem = m.memory
 				if v5 == v3 {
 					goto l2
@@ -75730,7 +75773,7 @@ l6:
 l11:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn749(v0, v1, v2, v3 int32) {
+func (m *Module) fn750(v0, v1, v2, v3 int32) {
 	var v4, v5, v6 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+4048))
@@ -76185,7 +76228,7 @@ l3:
 l4:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn754(v0, v1 int32) {
+func (m *Module) fn755(v0, v1 int32) {
 	var v2, v3, v4, v5, v6, v7 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(304)
@@ -76295,7 +76338,7 @@ func (m *Module) fn754(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(304)
 }
-func (m *Module) fn755(v0, v1 int32) {
+func (m *Module) fn756(v0, v1 int32) {
 	var v2, v3, v4, v5, v6 int32
 	var v7, v8 int64
 	t0 := m.___stack_pointer
@@ -76449,7 +76492,7 @@ func (m *Module) fn755(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(304)
 }
-func (m *Module) fn756(v0 int32) {
+func (m *Module) fn757(v0 int32) {
 	var v1, v2, v3, v4, v5 int32
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(240)
@@ -76594,7 +76637,7 @@ func (m *Module) fn756(v0 int32) {
 			if v0 < i32(1) {
 				goto l11
 			}
-			m.fn749(v2, i32(0), v0, v1)
+			m.fn750(v2, i32(0), v0, v1)
 			mem = m.memory
 		}
 	l11:
@@ -76630,7 +76673,7 @@ func (m *Module) fn756(v0 int32) {
 			if uint32(v0+i32(-5)) < uint32(i32(-3)) {
 				p41 = i32(2)
 			}
-			m.fn749(t42, t43, p41, v1+i32(228))
+			m.fn750(t42, t43, p41, v1+i32(228))
 			mem = m.memory
 			if v5 == v0 {
 				goto l0
@@ -77008,7 +77051,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 		switch v4 + i32(-48) {
 		case 0, 12:
 			t59 := int32(load32(mem, uint64(uint32(v2))+4048))
-			m.fn760(v2, t59+i32(10732))
+			m.fn761(v2, t59+i32(10732))
 			mem = m.memory
 			goto l0
 		default:
@@ -77017,7 +77060,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 				goto l0
 			}
 			t61 := int32(load32(mem, uint64(uint32(v2))+4048))
-			m.fn760(v2, t61+i32(10732))
+			m.fn761(v2, t61+i32(10732))
 			mem = m.memory
 			m._close_connection(v2)
 			mem = m.memory
@@ -77097,7 +77140,7 @@ l2:
 	store32(mem, uint64(uint32(v0))+5664, uint32(v1))
 	m._rlk_timer_set(v2+i32(96), v0+i32(5632), i64(0))
 }
-func (m *Module) fn760(v0, v1 int32) {
+func (m *Module) fn761(v0, v1 int32) {
 	var v2, v3, v4, v5, v6 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(224)
@@ -80456,9 +80499,9 @@ func (m *Module) _rlk_link_heard_list(v0, v1, v2 int32) {
 		return
 	}
 l0:
-	m.fn813(v0, v1, v2)
+	m.fn814(v0, v1, v2)
 }
-func (m *Module) fn813(v0, v1, v2 int32) {
+func (m *Module) fn814(v0, v1, v2 int32) {
 	var v3, v4 int32
 	var v5 int64
 	var v6, v7, v8, v9 int32
@@ -81350,7 +81393,7 @@ func (m *Module) _rlk_liveness_init(v0, v1 int32) {
 	store32(mem, uint64(uint32(v0))+272, uint32(v1))
 	store32(mem, uint32(v0+i32(268)), uint32(i32(146)))
 }
-func (m *Module) fn819(v0 int32, v1 int64) {
+func (m *Module) fn820(v0 int32, v1 int64) {
 	var v2, v3, v4, v5 int32
 	var v6, v7 int64
 	t0 := m.___stack_pointer
@@ -81439,7 +81482,7 @@ func (m *Module) fn819(v0 int32, v1 int64) {
 l2:
 	m.___stack_pointer = v2 + i32(304)
 }
-func (m *Module) fn820(v0, v1 int32) {
+func (m *Module) fn821(v0, v1 int32) {
 	var v2 int32
 	mem := m.memory
 	{
@@ -81459,7 +81502,7 @@ func (m *Module) fn820(v0, v1 int32) {
 		m._rlk_timer_set(v2+i32(96), v0+i32(240), t6)
 	}
 }
-func (m *Module) fn821(v0, v1 int32) {
+func (m *Module) fn822(v0, v1 int32) {
 	var v2, v3, v4 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(304)
@@ -81509,7 +81552,7 @@ func (m *Module) fn821(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(304)
 }
-func (m *Module) fn822(v0 int32) {
+func (m *Module) fn823(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	{
@@ -83894,7 +83937,7 @@ func (m *Module) _rlk_mismatch_refresh(v0 int32) {
 l0:
 	m._rlk_timer_set(v1+i32(96), v0+i32(376), v2)
 }
-func (m *Module) fn840(v0 int32, v1 int64) {
+func (m *Module) fn841(v0 int32, v1 int64) {
 	var v2 int32
 	var v3, v4 int64
 	mem := m.memory
@@ -87428,7 +87471,7 @@ l0:
 	m.___stack_pointer = v1 + i32(16)
 	return v2
 }
-func (m *Module) fn876(v0, v1, v2 int32) {
+func (m *Module) fn877(v0, v1, v2 int32) {
 	var v3, v4 int32
 	var v5, v6 int64
 	t0 := m.___stack_pointer
@@ -87507,7 +87550,7 @@ func (m *Module) fn876(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(16)
 }
-func (m *Module) fn877(v0, v1, v2 int32) {
+func (m *Module) fn878(v0, v1, v2 int32) {
 	var v3, v4, v5 int32
 	var v6 int64
 	t0 := m.___stack_pointer
@@ -87558,7 +87601,7 @@ func (m *Module) fn877(v0, v1, v2 int32) {
 				{
 					t11 := int64(load64(mem, uint32(v0+i32(9760))))
 					if t11 != i64(0) {
-						t14 := m.fn878(v0, v3+i32(48))
+						t14 := m.fn879(v0, v3+i32(48))
 						mem = m.memory
 						v1 = t14
 						t15 := int64(load64(mem, uint64(uint32(v3))+48))
@@ -87665,7 +87708,7 @@ func (m *Module) fn877(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(256)
 }
-func (m *Module) fn878(v0, v1 int32) int32 {
+func (m *Module) fn879(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7, v8, v9 int32
 	var v10, v11 int64
 	mem := m.memory
@@ -87819,7 +87862,7 @@ l11:
 	store64(mem, uint32(v1), uint64(v10))
 	return i32(1)
 }
-func (m *Module) fn879(v0, v1, v2 int32) {
+func (m *Module) fn880(v0, v1, v2 int32) {
 	var v3 int32
 	var v4 int64
 	var v5 int32
@@ -87844,7 +87887,7 @@ func (m *Module) fn879(v0, v1, v2 int32) {
 				mem = m.memory
 				goto l0
 			case 1:
-				_ = m.fn878(v0, v3)
+				_ = m.fn879(v0, v3)
 				mem = m.memory
 				t4 := int64(load64(mem, uint32(v3)))
 				v4 = t4
@@ -89157,10 +89200,10 @@ l0:
 	}
 l1:
 	store32(mem, uint32(v4+i32(28)), uint32(v5))
-	m.fn897(v0, v1, v2, v3, v4+i32(8))
+	m.fn898(v0, v1, v2, v3, v4+i32(8))
 	m.___stack_pointer = v4 + i32(32)
 }
-func (m *Module) fn897(v0, v1, v2, v3, v4 int32) {
+func (m *Module) fn898(v0, v1, v2, v3, v4 int32) {
 	var v5, v6, v7, v8, v9, v10 int32
 	t0 := m.___stack_pointer
 	v5 = t0 - i32(880)
@@ -89506,7 +89549,7 @@ l0:
 	}
 l1:
 	store32(mem, uint32(v6+i32(28)), uint32(v2))
-	m.fn897(v0, v1, v4, v5, v6+i32(8))
+	m.fn898(v0, v1, v4, v5, v6+i32(8))
 	m.___stack_pointer = v6 + i32(32)
 }
 func (m *Module) _rlk_server_error(v0, v1, v2, v3 int32) {
@@ -89542,7 +89585,7 @@ func (m *Module) _rlk_server_error(v0, v1, v2, v3 int32) {
 	}
 l0:
 	store32(mem, uint32(v4+i32(28)), uint32(v5))
-	m.fn897(v0, v1, v2, v6, v4+i32(8))
+	m.fn898(v0, v1, v2, v6, v4+i32(8))
 	m.___stack_pointer = v4 + i32(32)
 }
 func (m *Module) _rlk_server_error_quote(v0, v1, v2 int32) {
@@ -90542,7 +90585,7 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		return
 	}
 }
-func (m *Module) fn920(v0, v1 int32) {
+func (m *Module) fn921(v0, v1 int32) {
 	var v2, v3, v4, v5 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(304)
@@ -90602,7 +90645,7 @@ func (m *Module) fn920(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(304)
 }
-func (m *Module) fn921(v0, v1 int32) {
+func (m *Module) fn922(v0, v1 int32) {
 	var v2, v3, v4 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(304)
@@ -90665,7 +90708,7 @@ func (m *Module) fn921(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(304)
 }
-func (m *Module) fn922(v0 int32) {
+func (m *Module) fn923(v0 int32) {
 	var v1, v2, v3, v4, v5 int32
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(288)
@@ -99334,7 +99377,7 @@ func (m *Module) Xclose() {
 	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+89588))
 	_ = m._redlock_client_close(t0, i32(179), i32(0))
 }
-func (m *Module) fn1023(v0, v1, v2, v3 int32) {
+func (m *Module) fn1024(v0, v1, v2, v3 int32) {
 	m._host_notify(i32(0), i32(6), v1, i32(0), i32(0))
 }
 func (m *Module) Xdrain(v0 int32) int32 {
@@ -99343,7 +99386,7 @@ func (m *Module) Xdrain(v0 int32) int32 {
 	t2 := m._rlk_error_of_status(i32(88560), t1)
 	return t2
 }
-func (m *Module) fn1025(v0, v1, v2, v3 int32) {
+func (m *Module) fn1026(v0, v1, v2, v3 int32) {
 	m._rlk_notify(v3, i32(8), v1, i32(0))
 }
 func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
@@ -99912,7 +99955,7 @@ l4:
 	m.___stack_pointer = v4 + i32(144)
 	return v5
 }
-func (m *Module) fn1039(v0, v1, v2, v3 int32) {
+func (m *Module) fn1040(v0, v1, v2, v3 int32) {
 	var v4 int32
 	t0 := m.___stack_pointer
 	v4 = t0 - i32(1040)
@@ -99953,7 +99996,7 @@ func (m *Module) fn1039(v0, v1, v2, v3 int32) {
 l1:
 	m.___stack_pointer = v4 + i32(1040)
 }
-func (m *Module) fn1040(v0, v1, v2, v3 int32) {
+func (m *Module) fn1041(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	{
 		{
@@ -99980,7 +100023,7 @@ func (m *Module) fn1040(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t4, i32(3), v1, v2)
 	}
 }
-func (m *Module) fn1041(v0, v1, v2, v3 int32) {
+func (m *Module) fn1042(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	{
 		{
@@ -100121,7 +100164,7 @@ l10:
 	m.___stack_pointer = v2 + i32(16)
 	return v3
 }
-func (m *Module) fn1043(v0, v1, v2, v3 int32) {
+func (m *Module) fn1044(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
 	store32(mem, uint64(uint32(v3))+16, uint32(t0+i32(-1)))
@@ -100157,7 +100200,7 @@ func (m *Module) fn1043(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t4, i32(0), v1, v2)
 	}
 }
-func (m *Module) fn1044(v0, v1, v2, v3 int32) {
+func (m *Module) fn1045(v0, v1, v2, v3 int32) {
 	var v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
@@ -100204,7 +100247,7 @@ func (m *Module) fn1044(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t6, i32(1), v1, v2)
 	}
 }
-func (m *Module) fn1045(v0, v1, v2, v3 int32) {
+func (m *Module) fn1046(v0, v1, v2, v3 int32) {
 	var v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
@@ -101389,7 +101432,7 @@ l0:
 func (m *Module) _rlk_resolver_close(v0 int32) {
 	m._uv_close(v0, i32(190))
 }
-func (m *Module) fn1104(v0 int32) {
+func (m *Module) fn1105(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -101817,7 +101860,7 @@ func (m *Module) _rlk_waiter_remove(v0 int32) {
 		m._rlk_timer_stop(t5+i32(376), i32(88400))
 	}
 }
-func (m *Module) fn1135(v0 int32, v1 int64) {
+func (m *Module) fn1136(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(112)
@@ -106566,7 +106609,7 @@ func (m *Module) _getenv(v0 int32) int32 {
 		return i32(0)
 	}
 }
-func fn1179(v0 int32) {
+func fn1180(v0 int32) {
 }
 func (m *Module) _fclose(v0 int32) int32 {
 	var v1, v2, v3, v4, v5 int32
@@ -106582,7 +106625,7 @@ func (m *Module) _fclose(v0 int32) int32 {
 		if t3&i32(1) != 0 {
 			goto l0
 		}
-		fn1179(v0)
+		fn1180(v0)
 		mem = m.memory
 		t4 := ___ofl_lock()
 		mem = m.memory
@@ -114220,7 +114263,7 @@ l118:
 									store64(mem, uint32(v12), math.Float64bits(v20))
 									goto l54
 								case 2:
-									m.fn1222()
+									m.fn1223()
 									mem = m.memory
 									panic("unreachable")
 								}
@@ -114756,7 +114799,7 @@ l3:
 	m.___stack_pointer = v3 + i32(304)
 	return v6
 }
-func (m *Module) fn1222() {
+func (m *Module) fn1223() {
 	_ = m._fputs(i32(74973), i32(88440))
 	_abort()
 	panic("unreachable")
@@ -117361,11 +117404,11 @@ l2:
 	m.___stack_pointer = v2 + i32(1056)
 	return v8
 }
-func fn1255(v0, v1 int32) int32 {
+func fn1256(v0, v1 int32) int32 {
 	return v0
 }
 func ___lctrans(v0, v1 int32) int32 {
-	t0 := fn1255(v0, v1)
+	t0 := fn1256(v0, v1)
 	return t0
 }
 func (m *Module) _strtod(v0, v1 int32) float64 {
