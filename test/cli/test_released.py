@@ -17,8 +17,9 @@ from typing import NamedTuple
 
 import pytest
 
+from groups import Cluster
 from processes import Program, read, until
-from servers import Server, renewed, running
+from servers import INCARNATION, Server, renewed, running
 
 MAX_TTL_S = 4
 # Logs when it begins and ends, with its fencing token.
@@ -263,6 +264,24 @@ def test_the_go_job_runs_only_if_the_released_command_does_not_hold_it(
     holder.end()
     assert Program(*command).wait().out == "The job runs.\n"
     assert Program(*release.command, "run", "-n", "nightly", "true").wait().code == 75
+
+
+# The first two releases do not support Clusters.
+@pytest.mark.parametrize("release", list(RELEASES)[2:], indirect=True)
+def test_the_sharded_sample_waits_for_the_other_version_in_a_cluster(
+    setup: Setup, settings: Callable[..., None]
+) -> None:
+    command = prepare("examples/shards.c", setup)
+    tag = "{locks1}"  # The one that the sample chooses for this name.
+    with Cluster() as cluster:
+        cluster.vote_at_once(tag + INCARNATION)
+        settings(f"nodes = {cluster.url()}", f"key-format = {tag}%s")
+        holder = hold(setup.rival, "account:1")
+        program = Program(*command, cluster.url(), "account:1")
+        wait_for_queue(program, "account:1")
+        assert not program.out
+        holder.end()
+        assert (program.wait().code, program.out) == (0, "working on account:1\n")
 
 
 def test_sellers_on_both_libraries_sell_each_item_once(
