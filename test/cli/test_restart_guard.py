@@ -39,6 +39,17 @@ def test_a_holder_outlives_the_loss_of_a_majority_and_no_other_gets_in(servers):
     until(lambda: gets_in("8s"))
 
 
+def test_an_admission_after_an_outage_of_all_servers_allows_two_holders(servers):
+    """This is why the README warns against it."""
+    tool = hold("-w 20s --ttl 60s --max-ttl 60s nightly")
+    for server in servers:
+        server.end()
+        server.start()
+    assert not gets_in("60s")
+    assert redlock("admit").code == 0
+    assert gets_in("60s") and lives(int(tool.out))
+
+
 def test_without_the_guard_there_are_two_holders(servers):
     tool = hold("-w 20s --ttl 60s --max-ttl 60s nightly")
     forget_on_a_majority(servers)
