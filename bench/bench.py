@@ -8,6 +8,7 @@ medians. Both are printed with their spread between the rounds.
 
 import argparse
 import contextlib
+import datetime
 import heapq
 import io
 import json
@@ -18,6 +19,7 @@ import random
 import re
 import shutil
 import sys
+from collections.abc import Callable
 from typing import Any
 
 import chart
@@ -25,6 +27,7 @@ import command_line
 import instructions
 import outage_timeline
 import output
+import results_page
 from compare_etcd import etcd
 from compare_groups import groups, shards
 from compare_libraries import busy, libraries
@@ -134,8 +137,9 @@ def measure_load(
 # ---- Tables --------------------------------------------------------------------------------------
 
 
-def describe(testbed: Testbed, what: str) -> None:
-    """Print the machine and the servers, so that readers can compare the figures with others."""
+def describe(testbed: Testbed, what: str) -> str:
+    """Print the machine and the servers, so that readers can compare the figures with others.
+    Returns the hardware and the software in one line."""
     info = pathlib.Path("/proc/cpuinfo").read_text()
     name = re.search(r"^model name\s*: (.*)$", info, re.MULTILINE)
     machine: dict[str, Any] = {
@@ -148,12 +152,13 @@ def describe(testbed: Testbed, what: str) -> None:
     }
     output.document.update(machine=machine, servers=testbed.nodes)
     products = dict.fromkeys(f"{node['product']} {node['version']}" for node in testbed.available)
-    print(
-        "Client: {processors} processors ({processor}), load {load:.1f}, Linux {kernel}, "
-        "{compiler}, hiredis {hiredis}, libuv {libuv}, TLS: {tls}".format(**machine),
-        f"Nodes:  {what} ({', '.join(products).strip() or 'version unknown'})",
-        sep="\n", end="\n\n", flush=True,
-    )  # fmt: skip
+    client = (
+        "{processors} processors ({processor}), load {load:.1f}, Linux {kernel}, {compiler}, "
+        "hiredis {hiredis}, libuv {libuv}, TLS: {tls}".format(**machine)
+    )
+    servers = ", ".join(products).strip() or "version unknown"
+    print(f"Client: {client}\nNodes:  {what} ({servers})\n", flush=True)
+    return f"{client}; {servers}"
 
 
 def summary(args: argparse.Namespace, testbed: Testbed) -> None:
@@ -172,6 +177,8 @@ def summary(args: argparse.Namespace, testbed: Testbed) -> None:
     heading, rows = without_empty_columns(["In flight", "Acquire", *COMPARED, "PING"], rows)
     print_table(heading, rows)
     length.print_caption()
+    if args.mode != "summary":  # The report refers to the manual for these terms.
+        return
     if "baseline" in heading:
         print("baseline: a minimal client that sends the same commands on bare sockets.")
     if "PING" in heading:
@@ -202,13 +209,13 @@ def load(args: argparse.Namespace, testbed: Testbed) -> None:
     length.print_caption()
 
 
-def picture_path(args: argparse.Namespace, name: str) -> pathlib.Path:
-    """Return where to write a chart. A quick run does not overwrite those of the manual."""
-    return (BUILD / "bench" if args.quick else ROOT / "docs/pictures") / name
+def manual_path(args: argparse.Namespace, name: str) -> pathlib.Path:
+    """Return where to write a file of the manual. A quick run does not overwrite those."""
+    return BUILD / "bench" / pathlib.Path(name).name if args.quick else ROOT / "docs" / name
 
 
 def latency(args: argparse.Namespace, testbed: Testbed) -> None:
-    """The table of load for servers with and without persistence, and the chart of the README."""
+    """The table of load for servers with and without persistence, and their chart."""
     length, levels = Length(args, 9, 1), args.in_flight or ["1", "64", "1024"]
     with local_testbed(durable=True) as durable:
         testbeds = {"appendfsync always": durable, "in memory": testbed}
@@ -227,7 +234,16 @@ def latency(args: argparse.Namespace, testbed: Testbed) -> None:
         for name in testbeds
     }
     title = f"Acquire latency on five local servers with {levels[0]} in flight"
-    chart.distribution(title, pairs, picture_path(args, "latency.svg"))
+    chart.distribution(title, pairs, manual_path(args, "pictures/latency.svg"))
+
+
+def fixed_rate(args: argparse.Namespace, testbed: Testbed) -> None:
+    changes = {"mode": "rate", "rate": 1000, "in_flight": [command_line.RATE_IN_FLIGHT]}
+    summary(argparse.Namespace(**vars(args) | changes), testbed)
+
+
+def compose(args: argparse.Namespace, testbed: Testbed) -> None:
+    summary(argparse.Namespace(**vars(args) | {"mode": "compose"}), testbed)
 
 
 def count_instructions(found: Rows) -> None:
@@ -396,18 +412,36 @@ def peers(args: argparse.Namespace, testbed: Testbed) -> None:
 
 
 def picture(args: argparse.Namespace, _testbed: Testbed) -> None:
-    outage_timeline.draw(2 if args.quick else 10, picture_path(args, "timeline.svg"))
+    outage_timeline.draw(2 if args.quick else 10, manual_path(args, "pictures/timeline.svg"))
+    print("![The slowest cycle in each 50 ms, while servers fail](pictures/timeline.svg)\n")
 
 
 # ---- The command line ----------------------------------------------------------------------------
 
-TABLES = {
-    each.__name__: each
-    for each in (
-        latency, tls, peers, etcd, busy, python, waiting, conditions, picture, minority, steps,
-        contend, saturation, growth,
-    )
-}  # fmt: skip
+# The sections of the report, with their titles.
+TABLES: dict[str, tuple[Callable[..., None], str]] = {
+    "latency": (latency, "Acquire latency"),
+    "rate": (fixed_rate, "At a fixed rate"),
+    "compose": (compose, "The compose cluster"),
+    "tls": (tls, "The cost of TLS"),
+    "conditions": (conditions, "Servers that fail or are far away"),
+    "picture": (picture, "Latency during an outage"),
+    "minority": (minority, "A slow or frozen minority"),
+    "steps": (steps, "Renewal and handover"),
+    "contend": (contend, "Many clients, one lock"),
+    "saturation": (saturation, "Saturated locks and semaphores"),
+    "growth": (growth, "Many locks in one client"),
+    "peers": (peers, "Other libraries"),
+    "etcd": (etcd, "etcd"),
+    "busy": (busy, "Go beside busy goroutines"),
+    "python": (python, "Python"),
+    "waiting": (waiting, "Many waiters in Python"),
+    "groups": (groups, "Sentinel and Cluster"),
+    "shards": (shards, "The work per shard"),
+    "failover": (failover, "The wait after a crash"),
+    "resharding": (resharding, "The wait after resharding"),
+    "traffic": (traffic, "Polling and broadcasts"),
+}
 MODES = {
     each.__name__: each for each in (summary, load, tls, steps, contend, growth, peers, python)
 }
@@ -417,9 +451,28 @@ GROUP_MODES = {each.__name__: each for each in (groups, shards, failover, traffi
 def open_testbed(args: argparse.Namespace) -> contextlib.AbstractContextManager[Testbed]:
     if args.nodes is not None:
         return contextlib.nullcontext(given_testbed(args.nodes))
-    if args.cluster:
+    if args.cluster or "compose" in args.tables:
         return contextlib.nullcontext(Testbed(CLUSTER, what="in the compose cluster"))
     return local_testbed()
+
+
+def report(args: argparse.Namespace, testbed: Testbed, machine: str) -> None:
+    page = manual_path(args, "benchmark-results.md")
+    titles = [title for _, title in TABLES.values()]
+    options = [word for word in sys.argv[1:] if word not in ("report", *args.tables)]
+    for name in args.tables or [each for each in TABLES if each != "compose"]:
+        print_tables, title = TABLES[name]
+        print(f"## {title}\n")
+        with contextlib.redirect_stdout(results_page.Recorder()) as printed:
+            if name in GROUP_MODES:
+                print_tables(args)
+            else:
+                print_tables(args, testbed)
+        if printed.getvalue():  # Otherwise, it could not be measured here.
+            command = " ".join(["./dev bench report", name, *options])
+            source = f"From `{command}` on {datetime.date.today()}: {machine}."
+            results_page.update(page, titles, title, f"{printed.getvalue()}\n\n{source}")
+            output.note(f"the tables are also written to {page}")
 
 
 def run(args: argparse.Namespace) -> None:
@@ -430,14 +483,11 @@ def run(args: argparse.Namespace) -> None:
         GROUP_MODES[args.mode](args)
         return
     with open_testbed(args) as testbed:
-        describe(testbed, f"{len(testbed.nodes)} {testbed.what}")
-        if args.mode != "report":
+        machine = describe(testbed, f"{len(testbed.nodes)} {testbed.what}")
+        if args.mode == "report":
+            report(args, testbed, machine)
+        else:
             MODES[args.mode](args, testbed)
-            return
-        for name in args.tables or TABLES:
-            print(f"## {name}\n")
-            TABLES[name](args, testbed)
-            sys.stdout.flush()
 
 
 def main() -> None:

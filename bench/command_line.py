@@ -133,6 +133,8 @@ def parse(modes: Collection[str], tables: Collection[str],
     args.nodes = nodes
     if args.tables and (args.mode != "report" or not set(args.tables) <= set(tables)):
         parser.error(f"only the report mode accepts table names: {', '.join(tables)}")
+    if "compose" in args.tables and len(args.tables) > 1:
+        parser.error("measure compose on its own, because its containers disturb other tables")
     if not set(args.condition or []) <= set(conditions):
         parser.error(f"the conditions are {', '.join(conditions)}")
     if args.cluster and nodes is not None:

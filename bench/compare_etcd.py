@@ -74,5 +74,5 @@ def etcd(args: argparse.Namespace, testbed: Testbed) -> None:
     print(f"Five Redis servers and five members of etcd {version}, which all sync every write:\n")
     print_rows(found)
     print("\nThe round trip applies to every link, including those between etcd's members.")
-    print("etcd gives stronger guarantees than Redlock: see docs/benchmarks.md.")
+    print("etcd gives stronger guarantees than Redlock: see docs/choosing-a-lock.md.")
     length.print_caption()

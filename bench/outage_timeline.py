@@ -1,4 +1,4 @@
-"""The picture of docs/benchmarks.md: one client acquires and releases a lock on five nodes, while
+"""The report's picture of an outage: one client acquires and releases a lock on five nodes, while
 one node is killed and another one is stopped for a while."""
 
 import pathlib
@@ -6,6 +6,7 @@ import threading
 import time
 
 from chart import INK, render
+from output import note
 from testbed import BENCH, Testbed, converse, have_peers, local_testbed, play_peer
 
 INTERVAL_MS = 50
@@ -65,4 +66,4 @@ def draw(seconds: int, path: pathlib.Path) -> None:
         style = f'lc rgb "{COLOURS[who]}" lw {2 if index else 3}'
         plots.append(f'$d{index} with lines {style} title "{who}"')
     render(script + "plot " + ", ".join(plots) + "\n", 440, path)
-    print(f"The picture is {path}.\n")
+    note(f"the picture is written to {path}")

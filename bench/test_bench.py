@@ -33,7 +33,7 @@ needs_tls = pytest.mark.skipif(not (project.has("tls") and shutil.which("openssl
 
 HERE = pathlib.Path(__file__).resolve().parent
 CYCLES = {"cycles": 60}
-PAGES = HERE.parent / "docs/benchmarks.md", HERE / "README.md"
+RESULTS = manual.text("docs/benchmark-results.md")
 # Every password here contains this.
 SECRET = "s3cret"
 UNITS = {"µs": 1, "ms": 1e3, "s": 1e6}
@@ -176,7 +176,7 @@ def check_ratios(text):
 
 def documented(said):
     """Returns the headings of the printed tables, and checks that the manual has them too."""
-    known = [table[0] for page in PAGES for table in tables(page.read_text(encoding="utf-8"))]
+    known = [table[0] for table in tables(RESULTS)]
     headings = [table[0] for table in tables(said.stdout)]
     # A quick run of growth has only the first columns.
     assert all(any(each[:len(mine)] == mine for each in known) for mine in headings), headings
@@ -184,7 +184,7 @@ def documented(said):
 
 
 def test_ratios_agree_with_the_figures_beside_them():
-    assert all(check_ratios(page.read_text(encoding="utf-8")) for page in PAGES)
+    assert check_ratios(RESULTS)
     assert check_ratios(bench("load", "--rounds", "3", "--seconds", "0.02").stdout) == 21
 
 
@@ -488,3 +488,24 @@ def test_the_report_has_the_tables_of_the_document():
     names = "peers conditions steps contend saturation growth".split()
     said = bench("report", "--quick", *names, *["latency"] * bool(shutil.which("gnuplot")))
     assert said.returncode == 0 and len(documented(said)) >= 8
+
+
+def test_the_report_replaces_only_the_sections_that_it_measures():
+    page = project.BUILD / "bench/benchmark-results.md"
+    page.write_text(RESULTS, encoding="utf-8")
+    said = bench("report", "rate", "--quick")
+    written = page.read_text(encoding="utf-8")
+    pairs = zip(RESULTS.split("\n## "), written.split("\n## "), strict=True)
+    (changed,) = (new for old, new in pairs if new != old)
+    assert list(tables(changed)) == list(tables(said.stdout)) != []
+    assert "`./dev bench report rate --quick`" in changed
+    assert manual.text("docs/benchmark-results.md") == RESULTS
+
+
+def test_the_figures_of_the_readme_are_those_of_the_report():
+    (shown,) = (each for each in tables(manual.text("README.md")) if "Acquire p50" in each[0])
+    durable, in_memory, *_ = tables(re.sub(r" ±\d+%", "", RESULTS))
+    for row, measured in zip(shown[1:], (durable, in_memory), strict=True):
+        _, p50, p99, *_ = measured
+        _, with_64, _ = (each for each in measured if each[1] == "cycles per second")
+        assert row[1:] == [p50[2], p50[3], p99[2], with_64[2]]
