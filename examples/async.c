@@ -1,4 +1,4 @@
-/* async.c - runs a job under a lock on a libuv loop. docs/async-api.md explains it.
+/* async.c - runs a job under a lock on a libuv loop. docs/tutorial.md builds it in steps.
  *
  *   cc async.c -o async $(pkg-config --cflags --libs redlock libuv)
  *   ./async redis://a redis://b redis://c
@@ -141,12 +141,11 @@ static void on_signal(uv_signal_t *handle, int signum)
 	}
 }
 
-static void init_handles(struct job *job, uv_loop_t *loop)
+static void watch_signals(struct job *job, uv_loop_t *loop)
 {
-	uv_timer_init(loop, &job->timer);
 	uv_signal_init(loop, &job->sigint);
 	uv_signal_init(loop, &job->sigterm);
-	job->timer.data = job->sigint.data = job->sigterm.data = job;
+	job->sigint.data = job->sigterm.data = job;
 	uv_signal_start(&job->sigint, on_signal, SIGINT);
 	uv_signal_start(&job->sigterm, on_signal, SIGTERM);
 }
@@ -163,7 +162,9 @@ int main(int argc, char **argv)
 		fprintf(stderr, "%s\n", error.text);
 		return 64;
 	}
-	init_handles(&job, loop);
+	uv_timer_init(loop, &job.timer);
+	job.timer.data = &job;
+	watch_signals(&job, loop);
 	start_job(&job);
 	uv_run(loop, UV_RUN_DEFAULT);
 	uv_loop_close(loop);

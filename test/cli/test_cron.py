@@ -1,4 +1,4 @@
-"""The cron job of README.md is in the crontab of three machines, and runs on one of them."""
+"""The cron job of the manual is in the crontab of three machines, and runs on one of them."""
 
 import concurrent.futures
 import pathlib
@@ -50,7 +50,7 @@ class Place:
 
     def cron(self):
         """Start the job as the cron of one machine does; only the places differ."""
-        (text,) = manual.blocks("README.md", "crontab")
+        (text,) = manual.blocks("docs/command.md", "crontab")
         text = text.replace("/usr/local/bin/redlock", str(COMMAND))
         text = text.replace("/usr/local/bin/report", str(self.job))
         text = SERVER.sub(lambda match: self.servers[int(match[1]) - 1].url, text)

@@ -2,5 +2,5 @@
 foreach name : run_command(list_tests, 'test_', '.py', check: true).stdout().split()
   test('docs ' + name, pytest, suite: 'docs', args: files('test_' + name + '.py'), env: pytest_env,
     depends: (have_cli ? [redlock_tool] : []) + nodejs_package,
-    priority: name == 'documents' ? 2 : 0, timeout: 120)
+    priority: name in ['documents', 'tutorial'] ? 2 : 0, timeout: 120)
 endforeach

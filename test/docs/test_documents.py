@@ -2,8 +2,8 @@
 there; C and C++ blocks, and the programs in the headers, compile; shell blocks parse. Those that
 are marked "sh run" run, and so do Python blocks without a file name and all JavaScript and Go
 blocks, with the tool in the path and five servers in REDLOCK_NODES. A block marked "console run"
-must print what it shows, apart from the numbers, and one marked "c from FILE" must be a part of
-that file.
+must print what it shows, apart from the numbers. test_tutorial.py covers the blocks that are marked
+"c above FUNCTION".
 """
 
 import pathlib
@@ -75,12 +75,6 @@ def blocks(language=None):
     return found
 
 
-def test_each_excerpt_is_a_part_of_its_file():
-    for page, rest, code in blocks():
-        if rest.startswith("from "):
-            assert code in manual.text(rest.removeprefix("from ")), f"{page}: not {rest}"
-
-
 def test_shell_blocks_parse():
     for page, _, code in blocks("sh"):
         done = subprocess.run(["sh", "-n"], input=code, text=True, check=False)
@@ -101,7 +95,7 @@ def programs_of_manual_pages(language):
 def test_c_and_cpp_blocks_compile(language):
     if not project.compiler(language):
         pytest.skip("there is no C++ compiler")
-    shown = [(page, code) for page, rest, code in blocks(language) if not rest.startswith("from ")]
+    shown = [(page, code) for page, rest, code in blocks(language) if not rest.startswith("above ")]
     flags = ["-Wall", "-Wextra", "-Werror", "-fsyntax-only", f"-I{ROOT}/include"]
     sources = []
     for number, (page, code) in enumerate([*shown, *programs_of_manual_pages(language)]):

@@ -66,7 +66,7 @@ def test_the_example_for_a_single_server_gets_its_lock(single_server):
 
 
 def test_the_example_for_a_managed_service_gets_its_lock(node_modules, single_server):
-    code = manual.block("docs/deployments.md", "javascript")
+    code = manual.block("docs/managed-services.md", "javascript")
     assert "One process at a time." in run("node", "--input-type=module", "-", input=code)
 
 
@@ -101,6 +101,4 @@ def test_the_experiment_of_the_readme_prints_what_it_shows(installed, place, fir
     too_early, rest = printed.split("\n", 1)
     assert TOO_EARLY.match(too_early) and len(too_early) < 320, "the message before the admission"
     assert "needed" not in too_early and "GUARD" not in too_early
-    # Ports and the validity vary, and "..." stands for the rest of a line.
-    pattern = re.sub(r"\d{4}", r"\\d+", re.escape(shown)).replace(r"\.\.\.", ".*")
-    assert re.fullmatch(pattern, rest), f"the README shows:\n{shown}"
+    assert manual.shows(shown, rest), f"the README shows:\n{shown}"

@@ -1,4 +1,4 @@
-"""The program of docs/async-api.md handles each way in which a job can stop early. The docs suite
+"""The program of docs/tutorial.md handles each way in which a job can stop early. The docs suite
 runs it to completion."""
 
 import signal

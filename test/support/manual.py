@@ -73,6 +73,13 @@ def console(code):
     return commands, "".join(line for line in lines if not line.startswith("$ "))
 
 
+def shows(shown, printed):
+    """Whether a console block shows this output. Ports and milliseconds vary, and "..." stands for
+    the rest of a line."""
+    pattern = re.sub(r"\d{3,}", r"\\d+", re.escape(shown)).replace(r"\.\.\.", ".*")
+    return re.fullmatch(pattern, printed) is not None
+
+
 def prose(page):
     """The text of a page, with empty lines in place of its code blocks."""
     return HEADING_OR_BLOCK.sub(

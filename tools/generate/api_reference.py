@@ -21,7 +21,7 @@ INTRODUCTION = """# C API reference
 
 This page describes every public function of libredlock, grouped by task. Each group begins with a
 table of its functions, followed by their full descriptions and the types that they use. If you are
-new to the library, read [the guide to the asynchronous API](async-api.md) first.
+new to the library, read [the tutorial](tutorial.md) first.
 
 `<redlock/redlock.h>` includes all C headers except `blocking.h`, `completions.h` and `semaphore.h`.
 

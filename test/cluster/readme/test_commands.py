@@ -74,8 +74,8 @@ def test_the_program_of_the_readme_takes_a_lock_with_the_installed_library():
     (ROOT / "lock.c").write_text(manual.block("README.md", "c lock.c"))
     (pc,) = DESTDIR.rglob("redlock.pc")
     pc.write_text(pc.read_text().replace("prefix=", f"prefix={DESTDIR}", 1))
-    commands = re.findall(r"(?m)^\$ (.*)", "".join(manual.blocks("README.md", "console run")))
-    output = sh("\n".join(commands), PKG_CONFIG_PATH=pc.parent, LD_LIBRARY_PATH=pc.parents[1])
+    commands, _ = manual.console(manual.block("README.md", "console run"))
+    output = sh(commands, PKG_CONFIG_PATH=pc.parent, LD_LIBRARY_PATH=pc.parents[1])
     assert len(re.findall("(?m)^acquired", output)) == 1
 
 

@@ -1,0 +1,45 @@
+"""Follows the tutorial: makes each change to its program, and runs each version."""
+
+import re
+import subprocess
+
+import manual
+
+
+def apply_diff(source, diff):
+    for hunk in re.split(r"(?m)^@@.*\n", diff)[1:]:
+        lines = hunk.splitlines(keepends=True)
+        old, new = ("".join(line[1:] for line in lines if line[0] != sign) for sign in "+-")
+        assert source.count(old) == 1, hunk
+        source = source.replace(old, new)
+    return source
+
+
+def versions():
+    """Yields each console block, with the program as it is at that point."""
+    for label, code, *_ in manual.parse("docs/tutorial.md"):
+        if label == "c async.c":
+            source = code
+        elif label.startswith("c above "):
+            start = re.search(rf"(?m)^\w.* {label.split()[-1]}\(", source).start()
+            source = f"{source[:start]}{code}\n{source[start:]}"
+        elif label == "diff":
+            source = apply_diff(source, code)
+        elif label == "console":
+            yield code, source
+
+
+def test_the_last_version_is_the_example():
+    *_, (_, source) = versions()
+    assert source == manual.text("examples/async.c").split(" */\n", 1)[1]
+
+
+def test_each_version_prints_what_the_tutorial_shows(urls, place):
+    for session, source in versions():
+        (place / "async.c").write_text(source, encoding="utf-8")
+        commands, shown = manual.console(session)
+        # Some versions fail on purpose. A compiler warning appears in the output.
+        done = subprocess.run(
+            ["sh", "-c", commands.replace("cc ", "cc -Wall -Wextra ")], stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT, text=True, timeout=60, check=False)
+        assert manual.shows(shown, done.stdout), done.stdout
