@@ -259,6 +259,25 @@ TEST(an_own_token_is_not_used_again_while_a_twin_owes_its_release)
 	ck_assert_int_eq(sim_extended(lock), REDLOCK_OK);
 }
 
+TEST(nor_is_it_used_again_when_a_new_node_has_taken_the_place_of_that_twin)
+{
+	struct sim_lock *lock;
+
+	scene_migration(PLAIN, GROUP);
+	ck_assert(sim_move(alice, GROUP, 0));
+	sim_run(1 * S);
+	sim_run(alice->nodes[1].leaves_us - sim_client_now(alice) - 1 * S);
+	lock = scene_holding(scene_ours(alice));
+	sim_cut(alice, 1, 10 * S);
+	sim_released(lock);
+	scene_until(alice->nodes[1].left);
+	ck_assert(sim_move(alice, PLAIN, GROUP));
+	for (unsigned i = 0; i < 10; i++) {
+		sim_run(200 * MS);
+		ck_assert_int_eq(sim_acquired(lock, 0), REDLOCK_ENOQUORUM);
+	}
+}
+
 TEST(no_request_fails_when_the_plain_url_leaves_a_busy_client)
 {
 	struct sim_lock *lock;
