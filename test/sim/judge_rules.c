@@ -98,6 +98,7 @@ static void check_release(const struct sim_client *client, const struct rlk_atte
 
 /* ---- Leases ---------------------------------------------------------------------------------- */
 
+/* The minimum validity applies to an acquire, and not to an adoption. */
 static void check_enough(const struct sim_lock *lock, uint64_t until_us)
 {
 	const struct sim_client *client = lock->client;
@@ -106,7 +107,7 @@ static void check_enough(const struct sim_lock *lock, uint64_t until_us)
 		rlk_us(config->ttl_ms) / 100 * client->cluster.config.min_validity_percent;
 
 	sim_fail_if(rlk_term_ms(config->ttl_ms, config->max_hold_ms) == config->ttl_ms &&
-			    lock->pending[RLK_ACQUIRED] > 0 &&
+			    lock->pending[RLK_ACQUIRED] > 0 && lock->rules.adoption == NULL &&
 			    sim_client_now(client) + least_us > until_us,
 		    "client %u won %s with too little left of it", client->index, lock->resource);
 }

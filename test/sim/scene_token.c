@@ -419,3 +419,21 @@ TEST(a_young_node_does_not_vote_for_an_adoption_by_answering_late)
 	ck_assert_int_eq(sim_heard(old, RLK_EXTENDED), REDLOCK_ENOQUORUM);
 	ck_assert(sim_held(next));
 }
+
+/* Alice leaves and adopts her lease before she has been notified of the acquire. */
+TEST(an_adoption_needs_no_minimum_validity)
+{
+	struct sim_lock *lock;
+
+	scene(3);
+	lock = scene_ours(alice);
+	ck_assert_int_eq(sim_acquire(lock, 0), 0);
+	scene_until(sim_held(lock));
+	ck_assert_uint_eq(lock->told[RLK_ACQUIRED], 0);
+	ck_assert_int_eq(sim_leave(lock), 0);
+	ck_assert_int_eq(sim_extend(lock), 0);
+	sim_client_pause(alice);
+	sim_run(9 * S);
+	sim_client_resume(alice);
+	ck_assert_int_eq(sim_heard(lock, RLK_EXTENDED), REDLOCK_OK);
+}
