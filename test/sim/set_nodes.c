@@ -41,7 +41,7 @@ static void set_address(struct sim_client *client, unsigned node, unsigned serve
 	client->route[node] = server;
 	client->links[node].reused_us = client->conns[node] > 0 ? sim->now_us : 0;
 	if (client->links[node].met.login_us != 0) {
-		client->links[node].former = client->links[node].met.server;
+		client->links[node].former = &sim->servers[client->links[node].met.server];
 	}
 	client->links[node].seen = (struct sim_seen){.number = 0};
 	client->links[node].met = (struct sim_acquaintance){0};

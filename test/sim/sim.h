@@ -124,9 +124,10 @@ struct sim_link {
 	struct sim_conn *conn;
 	struct sim_conn *ear;
 	struct rlk_timer patience;
-	uint64_t failed_us;   /* When the node last answered too late, or with an error. */
-	uint64_t reused_us;   /* When a new node got the place of one that had left; or 0. */
-	unsigned former;      /* The server that the node which had left last logged in to. */
+	uint64_t failed_us; /* When the node last answered too late, or with an error. */
+	uint64_t reused_us; /* When a new node got the place of one that had left; or 0. */
+	/* The server that the node which had left last logged in to; or NULL. */
+	const struct sim_server *former;
 	struct sim_seen seen; /* At the last log-in. */
 	struct sim_acquaintance met;
 };
