@@ -23,8 +23,8 @@
  * indefinitely. Therefore a lock gives up only if its own keys could no longer form a quorum when
  * the deciding look began. At that moment the rival's keys were a quorum, so the rival can give up
  * only later than this lock does, and the last machine never gives up. A lock whose connections
- * broke during an attempt cannot be sure about its own keys, so it gives up only for a rival that
- * has outlasted the longest TTL.
+ * broke during an attempt, or that could not leave the queues, cannot be sure about its own keys.
+ * It gives up only for a rival that has outlasted the longest TTL.
  *
  * docs/model/once_run.pml and once_skip.pml check the two answers. */
 #include "unless_held.h"
@@ -358,21 +358,23 @@ static void schedule_look(struct rlk_unless_held *check)
  * have run already, because a slow node may be needed to confirm the rival.
  *
  * A lock in doubt makes no attempt until the look ends. It therefore waits for a slow node only as
- * long as the doubt has lasted, so that a short doubt stays short and a long one hears all nodes.
- */
+ * long as the doubt has lasted: a short doubt stays short, and in a long one, every node has time
+ * to reply. */
 static void set_look_deadline(struct rlk_unless_held *check, const struct rlk_survey *survey)
 {
 	struct rlk_cluster *cluster = survey->cluster;
-	uint64_t now_us = rlk_now(cluster), wait_us = rlk_us(check->lock->config.ttl_ms) / 8;
-	uint64_t doubt_us = rlk_until(now_us, check->asked_us) + rlk_nodes_patience_us(cluster);
+	uint64_t now_us, doubt_us, wait_us = rlk_us(check->lock->config.ttl_ms) / 8;
 
+	if (check->timer.armed || check->may_have_run ||
+	    !rlk_lists_agree(&cluster->lists, rlk_holder_intact_nodes(survey))) {
+		return;
+	}
+	now_us = rlk_now(cluster);
+	doubt_us = rlk_until(now_us, check->asked_us) + rlk_nodes_patience_us(cluster);
 	if (check->doubtful != 0 && doubt_us < wait_us) {
 		wait_us = doubt_us;
 	}
-	if (!check->timer.armed && !check->may_have_run &&
-	    rlk_lists_agree(&cluster->lists, rlk_holder_intact_nodes(survey))) {
-		rlk_timer_set(&cluster->timers, &check->timer, rlk_later(now_us, wait_us));
-	}
+	rlk_timer_set(&cluster->timers, &check->timer, rlk_later(now_us, wait_us));
 }
 
 /* Returns true if a quorum rules out every lease, or shows the same other owner as @node. The look

@@ -424,3 +424,33 @@ TEST(a_signal_after_the_job_leaves_its_lease_in_place)
 	sim_run(1 * S);
 	ck_assert_int_eq(job->contenders[1].fate, SIM_SKIPS);
 }
+
+/* Bob cannot take his ticket back while the node is a replica, and stops trying after a TTL.
+ * Alice's release then reserves the key for that ticket, under a token that he has forgotten. */
+TEST(a_job_is_not_skipped_for_a_reservation_of_its_own)
+{
+	for (uint64_t outage_us = 1 * S; outage_us < 1500 * MS; outage_us += 50 * MS) {
+		struct sim_lock *lock;
+
+		scene_new(1);
+		sim->config.node_timeout_ms = 20;
+		sim->config.reconnect_min_ms = sim->config.reconnect_max_ms = 10;
+		sim->config.guard = false;
+		scene_enter();
+		scene_taken(0, 1, 400);
+		ck_assert_int_eq(sim_acquired(scene_lock(bob), 100), REDLOCK_ETIMEDOUT);
+		sim_run(10 * MS);
+		lock = scene_lock_ttl(bob, 400);
+		sim_unless_held(lock);
+		ck_assert_int_eq(sim_acquire(lock, 60000), 0);
+		scene_until(scene_tickets() == 1);
+		sim_demote(0);
+		sim_run(outage_us);
+		sim_promote(0, SIM_KEEPS_ALL);
+		sim_run(50 * MS);
+		ck_assert_uint_eq(scene_tickets(), 1);
+		sim_released(scene_holding(scene_lock(alice)));
+		sim_run(1 * S);
+		ck_assert_int_eq(lock->status[RLK_ACQUIRED], REDLOCK_ENOQUORUM);
+	}
+}

@@ -124,7 +124,6 @@ TEST(only_a_successful_job_is_remembered_after_its_machine_has_gone)
 	}
 }
 
-/* The replica has the record and Alice is dead, or it lacks the record and she restores it. */
 TEST(a_job_that_ends_within_a_round_trip_of_its_period_loses_nothing)
 {
 	struct sim_contender *machine;
@@ -138,6 +137,7 @@ TEST(a_job_that_ends_within_a_round_trip_of_its_period_loses_nothing)
 	ck_assert(!machine->recorded && !machine->lost);
 }
 
+/* The replica has the record and Alice is dead, or it lacks the record and she restores it. */
 TEST(a_job_is_not_repeated_after_a_failover)
 {
 	for (unsigned i = 0; i < 2 * SIM_GROUP_KINDS; i++) {
