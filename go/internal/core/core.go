@@ -22414,32 +22414,32 @@ func (m *Module) _rlk_debts_sweep(v0 int32, v1 int64) {
 						t3 := m._rlk_reuse_may_arrive(v0, v3)
 						mem = m.memory
 						if t3 != 0 {
-							t7 := int64(load64(mem, uint64(uint32(v0))+112))
-							if t7 != i64(-1) {
+							t12 := int64(load64(mem, uint64(uint32(v0))+112))
+							if t12 != i64(-1) {
 								goto l5
 							}
-							t8 := int64(load64(mem, uint64(uint32(v0))+120))
-							t9 := v0
-							v5 = t8
-							p10 := v5
+							t13 := int64(load64(mem, uint64(uint32(v0))+120))
+							t14 := v0
+							v5 = t13
+							p15 := v5
 							if v5 == 0 {
-								p10 = i64(20000)
+								p15 = i64(20000)
 							}
-							v5 = p10
+							v5 = p15
 							v6 = v5 << 1
-							p11 := i64(1000000)
+							p16 := i64(1000000)
 							if uint64(v6) < uint64(i64(1000000)) {
-								p11 = v6
+								p16 = v6
 							}
-							store64(mem, uint64(uint32(t9))+120, uint64(p11))
-							t12 := v0
+							store64(mem, uint64(uint32(t14))+120, uint64(p16))
+							t17 := v0
 							v5 = v1 + v5
-							p13 := v5
+							p18 := v5
 							if uint64(v5) < uint64(v1) {
-								p13 = i64(-1)
+								p18 = i64(-1)
 							}
-							v5 = p13
-							store64(mem, uint64(uint32(t12))+112, uint64(v5))
+							v5 = p18
+							store64(mem, uint64(uint32(t17))+112, uint64(v5))
 							m._rlk_node_wake_by(v0, v5)
 							mem = m.memory
 							goto l5
@@ -22462,52 +22462,61 @@ func (m *Module) _rlk_debts_sweep(v0 int32, v1 int64) {
 					if t6 != 0 {
 						goto l5
 					}
+					t7 := int32(mem[uint64(uint32(v3))+20])
+					t8 := int32(load32(mem, uint64(uint32(v0))+4))
+					t9 := int32(load32(mem, uint32(v3+(i32(0)-t8)*i32(40)+i32(-80))))
+					t10 := v3
+					var p11 int32
+					if t9 != i32(0) {
+						p11 = 1
+					}
+					mem[uint64(uint32(t10))+20] = byte(t7 | p11)
 					m._settle(v0, v3)
 					mem = m.memory
 					goto l5
 				}
 			l4:
-				t14 := int32(mem[uint64(uint32(v3))+18])
-				if t14 != 0 {
+				t19 := int32(mem[uint64(uint32(v3))+18])
+				if t19 != 0 {
 					goto l5
 				}
 				{
-					t15 := int32(load32(mem, uint64(uint32(v0))+4))
-					t16 := m._rlk_node_ask(v0, v3+(i32(0)-t15)*i32(40)+i32(-104), i32(4), i32(0), v1)
+					t20 := int32(load32(mem, uint64(uint32(v0))+4))
+					t21 := m._rlk_node_ask(v0, v3+(i32(0)-t20)*i32(40)+i32(-104), i32(4), i32(0), v1)
 					mem = m.memory
-					if t16 == 0 {
+					if t21 == 0 {
 						goto l6
 					}
-					t17 := int32(load32(mem, uint64(uint32(v0))+8))
-					if t17 != i32(2) {
+					t22 := int32(load32(mem, uint64(uint32(v0))+8))
+					if t22 != i32(2) {
 						goto l5
 					}
-					t18 := int64(load64(mem, uint64(uint32(v0))+112))
-					if t18 != i64(-1) {
+					t23 := int64(load64(mem, uint64(uint32(v0))+112))
+					if t23 != i64(-1) {
 						goto l5
 					}
-					t19 := int64(load64(mem, uint64(uint32(v0))+120))
-					t20 := v0
-					v5 = t19
-					p21 := v5
+					t24 := int64(load64(mem, uint64(uint32(v0))+120))
+					t25 := v0
+					v5 = t24
+					p26 := v5
 					if v5 == 0 {
-						p21 = i64(20000)
+						p26 = i64(20000)
 					}
-					v5 = p21
+					v5 = p26
 					v6 = v5 << 1
-					p22 := i64(1000000)
+					p27 := i64(1000000)
 					if uint64(v6) < uint64(i64(1000000)) {
-						p22 = v6
+						p27 = v6
 					}
-					store64(mem, uint64(uint32(t20))+120, uint64(p22))
-					t23 := v0
+					store64(mem, uint64(uint32(t25))+120, uint64(p27))
+					t28 := v0
 					v5 = v1 + v5
-					p24 := v5
+					p29 := v5
 					if uint64(v5) < uint64(v1) {
-						p24 = i64(-1)
+						p29 = i64(-1)
 					}
-					v5 = p24
-					store64(mem, uint64(uint32(t23))+112, uint64(v5))
+					v5 = p29
+					store64(mem, uint64(uint32(t28))+112, uint64(v5))
 					m._rlk_node_wake_by(v0, v5)
 					mem = m.memory
 					goto l5
@@ -57073,8 +57082,9 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 }
 func (m *Module) _on_survey_answer(v0, v1, v2 int32) {
 	var v3, v4 int32
-	var v5, v6, v7, v8 int64
-	var v9, v10, v11 int32
+	var v5 int64
+	var v6, v7 int32
+	var v8, v9 int64
 	mem := m.memory
 	{
 		v3 = v0 + i32(-24)
@@ -57101,84 +57111,81 @@ func (m *Module) _on_survey_answer(v0, v1, v2 int32) {
 			v4 = t8
 		}
 	l1:
-		t9 := int32(load32(mem, uint64(uint32(v0))+12))
-		v2 = t9
-		t10 := int32(load32(mem, uint64(uint32(v2))+4))
-		t11 := int32(load32(mem, uint32(v2)))
-		t12 := int32(load32(mem, uint32(t11)))
-		t13 := m.t0[uint(t12)].(func(int32) int64)(t10)
-		mem = m.memory
-		v5 = t13
-		t14 := int64(load64(mem, uint64(uint32(v4))+64))
-		v6 = t14
-		t15 := int32(load32(mem, uint64(uint32(v4))+32))
-		t16 := int64(load32(mem, uint32(t15+i32(84))))
-		v7 = t16
-		t17 := m._rlk_nodes_patience_us(v2)
-		mem = m.memory
-		v8 = t17
 		{
-			t18 := int32(mem[uint64(uint32(v4))+24])
-			if t18 != 0 {
+			t9 := int32(mem[uint64(uint32(v4))+24])
+			if t9 != 0 {
 				goto l2
 			}
-			t19 := int32(mem[uint64(uint32(v4))+80])
-			if t19 != 0 {
+			t10 := int32(mem[uint64(uint32(v4))+80])
+			if t10 != 0 {
 				goto l2
 			}
-			t20 := int32(load32(mem, uint64(uint32(v4))+56))
-			v9 = t20
-			t21 := m._rlk_holder_intact_nodes(v0)
+			t11 := int32(load32(mem, uint64(uint32(v4))+32))
+			t12 := int64(load32(mem, uint32(t11+i32(84))))
+			v5 = t12
+			t13 := int32(load32(mem, uint64(uint32(v0))+12))
+			v2 = t13
+			t14 := m._rlk_holder_intact_nodes(v0)
 			mem = m.memory
-			v10 = t21
-			t22 := int32(load32(mem, uint64(uint32(v2))+84))
-			v11 = v10 & t22
-			v11 = v11 - int32(uint32(v11)>>1)&i32(0x55555555)
-			v11 = int32(uint32(v11)>>2)&i32(0x33333333) + v11&i32(0x33333333)
-			t23 := int32(mem[uint32(v2+i32(92))])
-			if uint32(int32(uint32((int32(uint32(v11)>>4)+v11)&i32(252645135)*i32(16843009))>>24)) < uint32(t23) {
+			v6 = t14
+			t15 := int32(load32(mem, uint64(uint32(v2))+84))
+			v7 = v6 & t15
+			v7 = v7 - int32(uint32(v7)>>1)&i32(0x55555555)
+			v7 = int32(uint32(v7)>>2)&i32(0x33333333) + v7&i32(0x33333333)
+			t16 := int32(mem[uint32(v2+i32(92))])
+			if uint32(int32(uint32((int32(uint32(v7)>>4)+v7)&i32(252645135)*i32(16843009))>>24)) < uint32(t16) {
 				goto l2
 			}
 			{
-				t24 := int32(load32(mem, uint32(v2+i32(88))))
-				v11 = t24
-				if v11 == 0 {
+				t17 := int32(load32(mem, uint32(v2+i32(88))))
+				v7 = t17
+				if v7 == 0 {
 					goto l3
 				}
-				v11 = v11 & v10
-				v11 = v11 - int32(uint32(v11)>>1)&i32(0x55555555)
-				v11 = int32(uint32(v11)>>2)&i32(0x33333333) + v11&i32(0x33333333)
-				t25 := int32(mem[uint32(v2+i32(93))])
-				if uint32(int32(uint32((int32(uint32(v11)>>4)+v11)&i32(252645135)*i32(16843009))>>24)) < uint32(t25) {
+				v7 = v7 & v6
+				v7 = v7 - int32(uint32(v7)>>1)&i32(0x55555555)
+				v7 = int32(uint32(v7)>>2)&i32(0x33333333) + v7&i32(0x33333333)
+				t18 := int32(mem[uint32(v2+i32(93))])
+				if uint32(int32(uint32((int32(uint32(v7)>>4)+v7)&i32(252645135)*i32(16843009))>>24)) < uint32(t18) {
 					goto l2
 				}
 			}
 		l3:
-			t26 := v2 + i32(96)
-			t27 := v4
-			t28 := v5
-			v6 = v5 - v6
-			p29 := v6
-			if uint64(v6) > uint64(v5) {
-				p29 = i64(0)
+			t19 := int32(load32(mem, uint64(uint32(v2))+4))
+			t20 := int32(load32(mem, uint32(v2)))
+			t21 := int32(load32(mem, uint32(t20)))
+			t22 := m.t0[uint(t21)].(func(int32) int64)(t19)
+			mem = m.memory
+			t23 := v2 + i32(96)
+			t24 := v4
+			v8 = t22
+			t25 := int64(load64(mem, uint64(uint32(v4))+64))
+			t26 := v8
+			v9 = v8 - t25
+			p27 := v9
+			if uint64(v9) > uint64(v8) {
+				p27 = i64(0)
 			}
-			v8 = p29 + v8
-			t30 := v8
-			v6 = int64(uint64(v7*i64(1000)) >> 3)
-			p31 := v6
-			if uint64(v8) < uint64(v6) {
-				p31 = t30
+			t28 := m._rlk_nodes_patience_us(v2)
+			mem = m.memory
+			v9 = p27 + t28
+			t29 := v9
+			v5 = int64(uint64(v5*i64(1000)) >> 3)
+			p30 := v5
+			if uint64(v9) < uint64(v5) {
+				p30 = t29
 			}
-			p32 := v6
-			if v9 != 0 {
-				p32 = p31
+			t31 := int32(load32(mem, uint64(uint32(v4))+56))
+			p32 := v5
+			if t31 != 0 {
+				p32 = p30
 			}
-			v6 = t28 + p32
-			p33 := v6
-			if uint64(v6) < uint64(v5) {
+			v5 = t26 + p32
+			p33 := v5
+			if uint64(v5) < uint64(v8) {
 				p33 = i64(-1)
 			}
-			m._rlk_timer_set(t26, t27, p33)
+			m._rlk_timer_set(t23, t24, p33)
 			mem = m.memory
 		}
 	l2:
@@ -57187,8 +57194,8 @@ func (m *Module) _on_survey_answer(v0, v1, v2 int32) {
 		v2 = t35
 		{
 			{
-				v11 = v3 + i32(24)
-				t36 := m._rlk_holder_may_hold(v11, i32(0))
+				v7 = v3 + i32(24)
+				t36 := m._rlk_holder_may_hold(v7, i32(0))
 				mem = m.memory
 				if t36 != 0 {
 					goto l4
@@ -57229,17 +57236,17 @@ func (m *Module) _on_survey_answer(v0, v1, v2 int32) {
 			}
 			t43 := int32(load32(mem, uint64(uint32(v3))+36))
 			v3 = t43
-			t44 := m._rlk_holder_nodes(v11, v1)
+			t44 := m._rlk_holder_nodes(v7, v1)
 			mem = m.memory
 			p45 := i32(-1)
 			if v2 != 0 {
 				p45 = v2
 			}
-			t46 := m._rlk_holder_unknown(v11)
+			t46 := m._rlk_holder_unknown(v7)
 			mem = m.memory
-			v2 = t44 & p45 & (t46 ^ i32(-1))
+			v1 = t44 & p45 & (t46 ^ i32(-1))
 			t47 := int32(load32(mem, uint64(uint32(v3))+84))
-			v4 = v2 & t47
+			v4 = v1 & t47
 			v4 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
 			v4 = int32(uint32(v4)>>2)&i32(0x33333333) + v4&i32(0x33333333)
 			t48 := int32(mem[uint32(v3+i32(92))])
@@ -57251,7 +57258,7 @@ func (m *Module) _on_survey_answer(v0, v1, v2 int32) {
 			if v4 == 0 {
 				goto l5
 			}
-			v4 = v4 & v2
+			v4 = v4 & v1
 			v4 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
 			v4 = int32(uint32(v4)>>2)&i32(0x33333333) + v4&i32(0x33333333)
 			t50 := int32(mem[uint32(v3+i32(93))])
