@@ -28,7 +28,6 @@ def installed(place, monkeypatch):
     monkeypatch.setenv("TMPDIR", str(place))
     # A reader's Python package finds the library without this.
     monkeypatch.delenv("REDLOCK_LIBRARY")
-    (place / "examples").symlink_to(ROOT / "examples")
 
 
 @pytest.fixture

@@ -35,11 +35,13 @@ def test_the_last_version_is_the_example():
 
 
 def test_each_version_prints_what_the_tutorial_shows(urls, place):
-    for session, source in versions():
+    # The second version loses its lock, and the last one is terminated by timeout(1).
+    for status, (session, source) in zip((0, 1, 0, 124), versions(), strict=True):
         (place / "async.c").write_text(source, encoding="utf-8")
         commands, shown = manual.console(session)
-        # Some versions fail on purpose. A compiler warning appears in the output.
+        # A compiler warning appears in the output.
         done = subprocess.run(
-            ["sh", "-c", commands.replace("cc ", "cc -Wall -Wextra ")], stdout=subprocess.PIPE,
+            ["sh", "-ec", commands.replace("cc ", "cc -Wall -Wextra ")], stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT, text=True, timeout=60, check=False)
         assert manual.shows(shown, done.stdout), done.stdout
+        assert done.returncode == status, done.stdout

@@ -76,8 +76,8 @@ def console(code):
 def shows(shown, printed):
     """Whether a console block shows this output. Ports and milliseconds vary, and "..." stands for
     the rest of a line."""
-    pattern = re.sub(r"\d{3,}", r"\\d+", re.escape(shown)).replace(r"\.\.\.", ".*")
-    return re.fullmatch(pattern, printed) is not None
+    pattern = re.sub(r"\d{4,}|\d{3}(?=\\ ms)", r"\\d+", re.escape(shown))
+    return re.fullmatch(pattern.replace(r"\.\.\.", ".*"), printed) is not None
 
 
 def prose(page):
