@@ -16,6 +16,12 @@ nodejs_prepare()
 	fi
 }
 
+# The benchmarks and the interop suite use node-redis.
+install_node_redis()
+{
+	[ -e /usr/share/nodejs/redis ] || install_packages node-redis
+}
+
 # The benchmarks compare with etcd, whose client needs Go.
 unpack_etcd()
 {

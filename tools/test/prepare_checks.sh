@@ -33,7 +33,7 @@ have promtool || unpack_packages prometheus
 unpack_database
 if [ "$1" = nightly ]; then
 	install_programs valgrind=valgrind gnuplot=gnuplot-nox
-	[ -e /usr/share/nodejs/redis ] || install_packages node-redis
+	install_node_redis
 	unpack_etcd
 fi
 # With the bindings, the docs suite also checks the manual's JavaScript and Go.
