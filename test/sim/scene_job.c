@@ -438,6 +438,7 @@ TEST(a_job_is_not_skipped_for_a_reservation_of_its_own)
 		sim->config.guard = false;
 		scene_enter();
 		scene_taken(0, 1, 400);
+		/* This wait subscribes Bob, so that his next acquire joins the queue at once. */
 		ck_assert_int_eq(sim_acquired(scene_lock(bob), 100), REDLOCK_ETIMEDOUT);
 		sim_run(10 * MS);
 		lock = scene_lock_ttl(bob, 400);

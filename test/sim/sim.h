@@ -126,7 +126,7 @@ struct sim_link {
 	struct rlk_timer patience;
 	uint64_t failed_us; /* When the node last answered too late, or with an error. */
 	uint64_t reused_us; /* When a new node got the place of one that had left; or 0. */
-	/* The server that the node which had left last logged in to; or NULL. */
+	/* The server of the last login by an earlier node in this place, or NULL. */
 	const struct sim_server *former;
 	struct sim_seen seen; /* At the last log-in. */
 	struct sim_acquaintance met;
