@@ -139,8 +139,8 @@ if [ ! -e "$installed" ]; then
 	touch "$installed"
 fi
 
-# Run fewer schedules, because qemu is about ten times slower.
-meson_runner=(in_root "$cpus_root" env SIM_SCHEDULES=2000 meson)
+# Run fewer schedules and allow more time, because qemu is about ten times slower.
+meson_runner=(in_root "$cpus_root" env SIM_SCHEDULES=2000 CK_TIMEOUT_MULTIPLIER=10 meson)
 tally_open
 for cpu in "${cpus[@]}" musl; do
 	dir=$roots_home/$cpus_root/build-$cpu
