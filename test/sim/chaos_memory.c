@@ -133,6 +133,29 @@ static bool all_have_met(unsigned node)
 	return true;
 }
 
+/* A client takes a switch for a restart if the new server's data is no older than its own absence,
+ * plus the allowance for drift. Returns true if that can happen to a disconnected client before the
+ * former server's grants have expired. */
+static bool may_look_restarted(unsigned node)
+{
+	const struct sim_server *server = &sim->servers[node];
+	uint64_t age_us = rlk_until(sim_clock_read(&server->clock), server->data.born_us);
+	uint64_t end_us = sim->now_us + rlk_us(sim->config.max_ttl_ms);
+
+	age_us -= age_us >= RLK_ADMITTED_AGE_US ? RLK_ADMITTED_AGE_US : 0;
+	for (unsigned i = 0; i < chaos->client_count; i++) {
+		const struct sim_client *client = chaos->clients[i];
+		uint64_t left_us = client->links[node].met.left_us;
+		uint64_t away_us = sim_clock_at(&client->clock, end_us) -
+				   sim_clock_at(&client->clock, left_us);
+
+		if (left_us != 0 && age_us <= away_us + away_us * sim->config.drift_ppm / 1000000) {
+			return true;
+		}
+	}
+	return false;
+}
+
 /* A used server takes over. It first restarts as a server that is not durable, unless every client
  * can see the switch. */
 static void install_used(unsigned node, struct sim_dice *dice)
@@ -140,7 +163,7 @@ static void install_used(unsigned node, struct sim_dice *dice)
 	bool is_visible = chaos->switches && all_have_met(node);
 
 	sim_switch(node, dice_chance(dice, 50));
-	if (!is_visible && sim_assumes(SIM_STABLE_ADDRESSES)) {
+	if ((!is_visible || may_look_restarted(node)) && sim_assumes(SIM_STABLE_ADDRESSES)) {
 		sim_save(node);
 		sim_stop(node, SIM_FORGETS_SOME, false);
 		sim_start(node);

@@ -88,6 +88,7 @@ void sim_conn_detach(struct sim_conn *conn)
 {
 	conn->detached = true;
 	conn->closed_us = sim->now_us;
+	sim_guard_closed(conn);
 	sim_votes_closed(conn);
 	sim_queue_flush(&conn->to_client);
 	orphan(conn);

@@ -219,10 +219,20 @@ void sim_guard_logged_in(const struct sim_conn *conn, const struct rlk_enrolment
 		met->changed_us = sim->now_us;
 	}
 	met->login_us = conn->standing.login_us;
+	met->left_us = 0;
 	met->server = conn->server;
 	met->born_us = enrolment->born_us;
 	check_long_enough(conn);
 	if (sim_conn_by_group(conn) == conn) { /* Else it may have the guard of that connection. */
 		check_short_enough(conn, enrolment);
+	}
+}
+
+void sim_guard_closed(const struct sim_conn *conn)
+{
+	struct sim_acquaintance *met = &conn->client->links[conn->node].met;
+
+	if (!conn->ear && met->left_us == 0) {
+		met->left_us = sim->now_us;
 	}
 }

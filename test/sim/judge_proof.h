@@ -19,6 +19,7 @@ struct sim_standing {
 /* What a client found at its last login to an address. */
 struct sim_acquaintance {
 	uint64_t login_us; /* 0: there was none. */
+	uint64_t left_us;  /* When it let go of that connection; 0: it still has it. */
 	unsigned server;
 	bool is_detour; /* The last login, which may have found a replica, reached another address's
 			   server. */
@@ -32,6 +33,8 @@ void sim_guard_enrolled(struct sim_conn *conn, const struct rlk_enrolment *enrol
 void sim_guard_logged_in(const struct sim_conn *conn, const struct rlk_enrolment *enrolment);
 /* The core has got the result of a recheck. */
 void sim_guard_rechecked(struct sim_conn *conn);
+/* The client lets go of a connection. */
+void sim_guard_closed(const struct sim_conn *conn);
 /* Has an address of the client led to another address's server since then? */
 bool sim_was_astray(const struct sim_client *client, uint64_t since_us);
 
