@@ -696,13 +696,13 @@ REDLOCK_API int redlock_client_set_nodes(struct redlock_client *client, const ch
  * The algorithm is described in "Distributed Locks with Redis" at redis.io/docs. */
 
 /* The version of this header, as a string. */
-#define REDLOCK_VERSION "0.4.0"
+#define REDLOCK_VERSION "1.0.0"
 
 /* The major version number. */
-#define REDLOCK_VERSION_MAJOR 0
+#define REDLOCK_VERSION_MAJOR 1
 
 /* The minor version number. */
-#define REDLOCK_VERSION_MINOR 4
+#define REDLOCK_VERSION_MINOR 0
 
 /* The patch version number. */
 #define REDLOCK_VERSION_PATCH 0

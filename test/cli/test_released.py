@@ -10,6 +10,7 @@ import json
 import os
 import pathlib
 import shutil
+import socket
 import subprocess
 import time
 from collections.abc import Callable, Iterator
@@ -17,8 +18,9 @@ from typing import NamedTuple
 
 import pytest
 
+from free_ports import free_ports
 from groups import Cluster
-from processes import Program, read, until
+from processes import PATIENCE_S, Program, read, until
 from servers import INCARNATION, Server, renewed, running
 
 MAX_TTL_S = 4
@@ -282,6 +284,35 @@ def test_the_sharded_sample_waits_for_the_other_version_in_a_cluster(
         assert not program.out
         holder.end()
         assert (program.wait().code, program.out) == (0, "working on account:1\n")
+
+
+# The first three releases have neither this sample nor the next.
+@pytest.mark.parametrize("release", list(RELEASES)[3:], indirect=True)
+def test_the_transfer_waits_for_an_account_of_the_other_version(
+    setup: Setup, urls: list[str]
+) -> None:
+    holder = hold(setup.rival, "account:b")
+    program = Program(*prepare("examples/python/transfer.py", setup), "a", "b")
+    wait_for_queue(program, "account:b")
+    assert not program.out
+    holder.end()
+    assert (program.wait().code, program.out) == (0, "working on account:a account:b\n")
+
+
+@pytest.mark.parametrize("release", list(RELEASES)[3:], indirect=True)
+def test_a_request_to_the_server_waits_for_the_other_version(setup: Setup, urls: list[str]) -> None:
+    command, port = prepare("examples/server.c", setup), free_ports(1)
+    holder = hold(setup.rival, "account/alice")
+    server = Program(*command, str(port), *urls)
+    with socket.socket() as request:
+        until(lambda: request.connect_ex(("127.0.0.1", port)) == 0)
+        request.settimeout(PATIENCE_S)
+        request.sendall(b"alice 10\n")
+        wait_for_queue(server, "account/alice")
+        assert "begin" not in server.out
+        holder.end()
+        assert request.recv(64) == b"done\n"
+    assert server.end().code == 0
 
 
 def test_sellers_on_both_libraries_sell_each_item_once(
