@@ -55,9 +55,10 @@ test('broken invariants', executable('test_sim_invariants', 'test_invariants.c',
 # The test of shrinking compiles mutants, which is too slow for the suite sim.
 # In a cross build, Meson sets MESON_EXE_WRAPPER only if a built program is among the arguments.
 foreach name : run_command(list_tests, 'test_', '.py', check: true).stdout().split()
-  test('sim ' + name, find_program('env'),
+  suite = name == 'shrinking' ? 'soak' : 'sim'
+  test(suite + ' ' + name, find_program('env'),
     args: [pytest.full_path(), files('test_' + name + '.py'), '--ignore', test_sim_chaos],
-    suite: name == 'shrinking' ? 'soak' : 'sim',
+    suite: suite,
     env: pytest_env,
     depends: [test_sim_chaos, test_sim_scenes, redlock_lib.get_shared_lib()],
     timeout: 180)

@@ -6,8 +6,6 @@
 test_processes=${MESON_TESTTHREADS:-$((4 * $(nproc)))}
 # A script that tests in another system replaces this command.
 meson_runner=(meson)
-# Runs that overlap in one build directory need different logs.
-meson_log=testlog
 
 # tally_open [COMMAND] - call this before the first test. The command runs when the script exits.
 # shellcheck disable=SC2120
@@ -17,7 +15,7 @@ tally_open()
 	on_exit "rm -f $tally; ${1:-}"
 }
 
-# tally_add passed|failed|skipped NAME
+# tally_add WORD NAME - tools/test/tally.py lists the words.
 tally_add()
 {
 	printf '%s 1 %s\n' "$1" "$2" >>"$tally"
@@ -27,25 +25,38 @@ tally_add()
 # run_checks.sh sets REDLOCK_TALLY to get a copy.
 tally_close()
 {
-	[ -z "${REDLOCK_TALLY:-}" ] || cp "$tally" "$REDLOCK_TALLY"
-	tools/test/tally.py close "$tally"
+	tools/test/tally.py close "$tally" "${REDLOCK_TALLY:-/dev/null}"
 }
 
 # meson_tests DIR [--OPTION...] SUITE...|TEST... - the name of a test is its suite, a space and a topic.
+# A suite without tests is skipped: needed_targets.py has rejected it unless it is optional.
 meson_tests()
 {
-	local dir=$1 each arguments=() names=() logs
+	local dir=$1 each options=() suites=() names=() command selected log logs
 	for each in "${@:2}"; do
-		case $each in
-		-*) arguments+=("$each") ;;
-		*' '*) arguments+=(--suite "${each%% *}") names+=("$each") ;;
-		*) arguments+=(--suite "$each") ;;
-		esac
+		if [[ $each = -* ]]; then
+			options+=("$each")
+		elif [[ $each = *' '* ]]; then
+			suites+=(--suite "${each%% *}") names+=("$each")
+		elif grep -qs "\"redlock:$each\"" "$dir/meson-info/intro-tests.json"; then
+			suites+=(--suite "$each")
+		else
+			tally_add skipped "$each: this build has no tests in that suite"
+		fi
 	done
-	rm -f "$dir/meson-logs/$meson_log"*.json
-	REDLOCK_TALLY='' "${meson_runner[@]}" test -C "$dir" --no-rebuild --print-errorlogs \
-		--logbase "$meson_log" --num-processes "$test_processes" "${arguments[@]}" "${names[@]}" || true
+	[ ${#suites[@]} -gt 0 ] || return 0
+	command=("${meson_runner[@]}" test -C "$dir" --no-rebuild "${options[@]}" "${suites[@]}" "${names[@]}")
+	selected=$("${command[@]}" --list) || tally_add status "meson test --list exited with status $?"
+	while read -r each; do
+		tally_add expected "$each"
+	done <<<"$selected"
+
+	# Runs may overlap, so each has its own logs. They are kept for a day.
+	find "$dir/meson-logs" -name 'testlog-*' -mtime +0 -exec rm -f {} + 2>/dev/null || true
+	log=$(mktemp -u testlog-XXXXXX)
+	REDLOCK_TALLY='' "${command[@]}" --print-errorlogs --logbase "$log" \
+		--num-processes "$test_processes" || tally_add status "meson test exited with status $?"
 	# Meson adds the name of the test setup to the name of the log.
-	logs=("$dir/meson-logs/$meson_log"*.json)
+	logs=("$dir/meson-logs/$log"*.json)
 	tools/test/tally.py log "${logs[0]}" >>"$tally"
 }

@@ -8,11 +8,11 @@ set -euo pipefail
 
 name=$1 dir=$servers_dir/$1
 shift
-[ $# -gt 0 ] || set -- "${main_suites[@]}"
+[ $# -gt 0 ] || export REDLOCK_OPTIONAL_SUITES=${main_suites[*]}
 servers_fetch "$name"
 [[ $(servers_version "$name") = "$name".* ]] || die "the package for $name has another version"
 # Build first, so that Meson does not remember this server.
-build_suites "$@"
+build_suites "${@:-${main_suites[@]}}"
 
 export PATH=$dir/bin:$PATH REDLOCK_TEST_SERVER=$dir/bin/redis-server REDLOCK_TEST_CLUSTER_USER=redis
 # A separate project has its own volumes: an old server cannot read a newer one's data.

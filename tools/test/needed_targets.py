@@ -2,6 +2,8 @@
 """Print what has to be built for some suites or tests, as paths for ninja.
 
 usage: needed_targets.py BUILD_DIR SUITE...|TEST...
+
+A test or suite that the build lacks is an error, unless REDLOCK_OPTIONAL_SUITES lists that suite.
 """
 
 import json
@@ -19,14 +21,13 @@ def main() -> None:
     targets = json.loads((info / "intro-targets.json").read_text(encoding="utf-8"))
     tests = json.loads((info / "intro-tests.json").read_text(encoding="utf-8"))
     files = {target["id"]: target["filename"] for target in targets}
-    # Meson would silently ignore a test that does not exist.
-    if unknown := {name for name in names if " " in name} - {test["name"] for test in tests}:
-        sys.exit(f"error: this build has no test '{min(unknown)}'")
     # Meson prefixes the name of a suite with that of the project.
-    wanted = [
-        test for test in tests
-        if names & {test["name"], *(suite.split(":")[-1] for suite in test["suite"])}
-    ]
+    labels = [{test["name"], *(suite.split(":")[-1] for suite in test["suite"])} for test in tests]
+    # Meson would silently ignore a test or a suite that does not exist.
+    if unknown := names.difference(*labels, os.environ.get("REDLOCK_OPTIONAL_SUITES", "").split()):
+        kind = "test" if " " in min(unknown) else "tests in the suite"
+        sys.exit(f"error: this build has no {kind} '{min(unknown)}'")
+    wanted = [test for test, its_labels in zip(tests, labels) if names & its_labels]
     paths = {path for test in wanted for target in test["depends"] for path in files[target]}
     print("\n".join(sorted(os.path.relpath(path, build) for path in paths)))
 

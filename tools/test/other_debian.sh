@@ -12,6 +12,7 @@ say "building in Debian $1"
 [ -e "$dir/build.ninja" ] || log_on_failure in_root "$1" meson setup "$dir" --werror -Dtls=enabled \
 	-D{fuzz,bench,examples,docs}=disabled
 log_on_failure in_root "$1" ninja -C "$dir"
+tools/test/needed_targets.py "$dir" "${@:2}" >/dev/null # It rejects what this build lacks.
 meson_runner=(in_root "$1" meson)
 tally_open
 meson_tests "$dir" "${@:2}"

@@ -14,31 +14,37 @@ servers_apart()
 	unshare "${user[@]}" -n sh -c 'ip link set lo up && exec "$@"' sh "$@"
 }
 
-# servers_run NAME COMMAND... - meson's log of the run tells how it went, this only how long it took.
+# servers_run NAME SUITE... - with a tally and an output file of its own.
 servers_run()
 {
-	local name=$1 bin=$servers_dir/$1/bin start=$SECONDS
-	shift
-	REDLOCK_TEST_SERVER=$bin/redis-server PATH=$bin:$PATH "$@" >"$servers_dir/$name.out" 2>&1 || true
-	echo $((SECONDS - start)) >"$servers_dir/$name.seconds"
+	local name=$1 bin=$servers_dir/$1/bin start=$SECONDS tally=$work/$1.all
+	local meson_runner=("${apart[@]}" meson) test_processes=${MESON_TESTTHREADS:-$(nproc)}
+	{
+		REDLOCK_TEST_SERVER=$bin/redis-server PATH=$bin:$PATH meson_tests build "${@:2}"
+		REDLOCK_TALLY=$work/$name.tally tally_close || true
+	} >"$work/$name.out" 2>&1
+	echo $((SECONDS - start)) >"$work/$name.seconds"
 }
 
 # servers_count NAME WORD - so many are that in its part of the tally.
 servers_count()
 {
-	awk -v word="$2" '$1 == word { sum += $2 } END { print sum + 0 }' "$servers_dir/$1.tally"
+	awk -v word="$2" '$1 == word { sum += $2 } END { print sum + 0 }' "$work/$1.tally"
 }
 
 # servers_sum NAME TOLD - its part of the tally, under its name, and its row of the table.
 servers_sum()
 {
 	local name=$1 told=$2
-	tools/test/tally.py log "build/meson-logs/server-$name.json" >"$servers_dir/$name.tally"
-	sed -E "s|^([a-z]+ [0-9]+ )|\\1$told: |" "$servers_dir/$name.tally" >>"$tally"
-	[ "$(servers_count "$name" failed)" = 0 ] || cat "$servers_dir/$name.out"
+	if [ ! -s "$work/$name.tally" ]; then
+		tally_add failed "$told: no result"
+		return
+	fi
+	sed -E "s|^([a-z]+ [0-9]+ )|\\1$told: |" "$work/$name.tally" >>"$tally"
+	[ "$(servers_count "$name" failed)" = 0 ] || cat "$work/$name.out"
 	printf '%-14s %7s %7s %8s %6s s\n' "$told" "$(servers_count "$name" passed)" \
 		"$(servers_count "$name" failed)" "$(servers_count "$name" skipped)" \
-		"$(cat "$servers_dir/$name.seconds")" >>"$servers_dir/table"
+		"$(cat "$work/$name.seconds")" >>"$work/table"
 }
 
 read -ra names <<<"${1/all/$(servers_names | xargs)}"
@@ -47,7 +53,8 @@ for name in "${names[@]}"; do
 	servers_line "$name" >/dev/null
 done
 build_suites "$@"
-tally_open
+work=$(mktemp -d /tmp/redlock-servers-XXXXXX)
+tally_open "rm -rf $work"
 declare -A versions=()
 fetched=()
 for name in "${names[@]}"; do
@@ -63,19 +70,17 @@ for name in "${names[@]}"; do
 	fi
 done
 
-apart=
-servers_apart true 2>/dev/null && apart=servers_apart
+apart=()
+servers_apart true 2>/dev/null && apart=(servers_apart)
 say "running the suites $* on ${fetched[*]}${apart:+, all at once}"
 for name in "${fetched[@]}"; do
-	rm -f "build/meson-logs/server-$name.json"
-	servers_run "$name" $apart meson test -C build --no-rebuild --print-errorlogs \
-		--logbase "server-$name" "${@/#/--suite=}" &
-	[ -n "$apart" ] || wait $!
+	servers_run "$name" "$@" &
+	[ ${#apart[@]} -gt 0 ] || wait
 done
 wait
-printf '%-14s %7s %7s %8s %8s\n' server passed failed skipped time >"$servers_dir/table"
+printf '%-14s %7s %7s %8s %8s\n' server passed failed skipped time >"$work/table"
 for name in "${fetched[@]}"; do
 	servers_sum "$name" "${versions[$name]}"
 done
-cat "$servers_dir/table"
+cat "$work/table"
 tally_close

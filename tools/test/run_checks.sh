@@ -33,7 +33,8 @@ run_command()
 	local status=0 counted=$log_dir/command.tally log=$log_dir/command.log
 	say "$2"
 	: >"$counted"
-	REDLOCK_TALLY=$counted bash -euo pipefail -c "$2" 2>&1 | tee "$log" || status=$?
+	# After Ctrl-C, the command still needs its output while it cleans up.
+	REDLOCK_TALLY=$counted bash -euo pipefail -c "$2" 2>&1 | tee -i "$log" || status=$?
 	sed -E "s/^([a-z]+ [0-9]+) /\\1 $1: /" "$counted" >>"$tally"
 	if [ $status = 0 ]; then
 		[ -s "$counted" ] || tally_add passed "$1"

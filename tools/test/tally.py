@@ -1,8 +1,15 @@
 #!/usr/bin/env python3
 """Count what was tested, and close a test run.
 
-tally.py log FILE.json   meson's log of a run -> lines of the tally: "passed N NAME" ...
-tally.py close TALLY     say what was skipped and failed; the last line is the sum of it all
+tally.py log FILE.json       meson's log of a run -> lines of the tally
+tally.py close TALLY COPY    print what was skipped and failed, and then the totals; write the
+                             passed, failed and skipped lines to COPY
+
+Each line of a tally is "WORD COUNT NAME":
+  passed, failed, skipped   so many tests had that result
+  expected                  this Meson test was selected, and fails unless it has finished
+  finished                  this Meson test has a result
+  status                    Meson has failed, which counts as a failure if no test explains it
 
 Check and pytest count as many tests as they say they made; any other test counts as one. Behind the
 name of one that failed comes what it said about that, with a tab before each line.
@@ -24,6 +31,7 @@ GOOD = ("OK", "EXPECTEDFAIL")
 COMPLAINT = re.compile(r"\S+:\d+:[FE]:|(FAILED|ERROR) \S+::|not ok\b|NO  ")
 COMPLAINTS_MAX = 5
 COMPLAINT_LENGTH = 400
+MISSING_MAX = 5
 
 
 def first_line(text):
@@ -80,28 +88,42 @@ def judge(test):
 
 def log(path):
     try:
-        with open(path, encoding="utf-8") as lines:
-            tests = [json.loads(line) for line in lines]
+        with open(path, "rb") as lines:
+            # If Meson was killed, the last line may be incomplete.
+            tests = [json.loads(line) for line in lines if line.endswith(b"\n")]
     except OSError:
         tests = []
-    if not tests:
-        print(f"failed 1 no test was run ({path})")
     for test in tests:
-        for word, count, name in judge(test):
+        for word, count, name in [*judge(test), ("finished", 1, test["name"])]:
             if count > 0:
                 # One write for each line, because two runs may append to one tally.
                 print(f"{word} {count} {name}\n", end="", flush=True)
 
 
-def close(path):
+def hidden_failures(entries):
+    """The tally's entries for failures that are not in Meson's log."""
+    expected, finished, statuses, failures = (
+        Counter(name for word, _, name in entries if word == kind)
+        for kind in ("expected", "finished", "status", "failed")
+    )
+    if missing := list((expected - finished).elements()):
+        more = f" and {len(missing) - MISSING_MAX} more" if len(missing) > MISSING_MAX else ""
+        return [("failed", len(missing), f"no result: {', '.join(missing[:MISSING_MAX])}{more}")]
+    return [] if failures else [("failed", 1, status) for status in statuses]
+
+
+def close(path, copy_path):
     sums = {"passed": 0, "failed": 0, "skipped": 0}
     with open(path, encoding="utf-8") as lines:
-        # Failures come last, where they are seen.
-        for line in sorted(lines, key=lambda line: line.startswith("failed")):
-            word, count, name = line.rstrip("\n").split(" ", 2)
-            sums[word] += int(count)
-            if word != "passed":
-                print(f"{word}: {name}".replace("\t", "\n    "))
+        entries = [line.rstrip("\n").split(" ", 2) for line in lines]
+    results = [entry for entry in entries + hidden_failures(entries) if entry[0] in sums]
+    with open(copy_path, "w", encoding="utf-8") as copy:
+        copy.writelines(f"{word} {count} {name}\n" for word, count, name in results)
+    # Failures come last, where they are seen.
+    for word, count, name in sorted(results, key=lambda entry: entry[0] == "failed"):
+        sums[word] += int(count)
+        if word != "passed":
+            print(f"{word}: {name}".replace("\t", "\n    "))
     if not any(sums.values()):
         sums["failed"] = 1
         print("failed: nothing was tested")
@@ -111,9 +133,10 @@ def close(path):
 
 
 def main():
-    if len(sys.argv) != 3 or sys.argv[1] not in ("log", "close"):
+    verb, *paths = sys.argv[1:] or [""]
+    if (verb, len(paths)) not in (("log", 1), ("close", 2)):
         sys.exit(__doc__)
-    sys.exit(log(sys.argv[2]) if sys.argv[1] == "log" else close(sys.argv[2]))
+    sys.exit(log(*paths) if verb == "log" else close(*paths))
 
 
 main()
