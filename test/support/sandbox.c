@@ -107,6 +107,7 @@ int sandbox_run(Suite *suite)
 	SRunner *runner;
 	int failed;
 
+	(void)unsetenv("REDLOCK_NODES"); /* Tests must not use this machine's servers. */
 	begin();
 	runner = srunner_create(suite);
 	srunner_run_all(runner, CK_ENV);

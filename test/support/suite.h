@@ -54,6 +54,7 @@ static inline int suite_run(const char *name, SFun setup, SFun teardown)
 	SRunner *runner = srunner_create(suite_of(name, setup, teardown));
 	int failed;
 
+	(void)unsetenv("REDLOCK_NODES"); /* Tests must not use this machine's servers. */
 	srunner_run_all(runner, CK_ENV);
 	failed = srunner_ntests_failed(runner);
 	srunner_free(runner);

@@ -21,19 +21,24 @@ compose_obstacle()
 	fi
 }
 
-# The same where another program has one of the ports.
-compose_port_obstacle()
+# The same where a program has one of the ports. That may be the user's own server, so this asks the
+# kernel instead of connecting.
+compose_busy_port()
 {
-	local port
-	if [ -n "$(compose_containers)" ]; then
-		return
-	fi
+	# 127.0.0.1 in either byte order, or any address.
+	local port address='[0F]*(0100007F|7F000001|00000000)'
 	for port in {6401..6405}; do
-		if (: <"/dev/tcp/127.0.0.1/$port") 2>/dev/null; then
+		if grep -qsE " $address:$(printf %04X "$port") 0+:0000 0A " /proc/net/tcp{,6}; then
 			echo "another program listens on 127.0.0.1:$port"
 			return
 		fi
 	done
+}
+
+# The same, unless the cluster itself has the ports.
+compose_port_obstacle()
+{
+	[ -n "$(compose_containers)" ] || compose_busy_port
 }
 
 compose_needs_docker()
