@@ -1,11 +1,13 @@
 """A mutant patch changes the place that it was written for, or is rejected."""
 
+import pathlib
 import shutil
 import subprocess
 import sys
 
 import pytest
 
+import mutant_patches
 from mutant_patches import Mismatch, git, mutated, refresh
 from project import ROOT
 
@@ -46,6 +48,19 @@ def refreshed(patch, words):
 
 def test_every_patch_of_the_tree_matches_exactly_once():
     subprocess.run([sys.executable, ROOT / "test/support/mutant_patches.py", "check"], check=True)
+
+
+def test_a_patch_that_still_matches_is_refreshed_only_if_it_is_named(patch, monkeypatch):
+    directory = patch.parent / "test/sim/mutants"
+    directory.mkdir(parents=True)
+    patch = patch.rename(directory / patch.name)
+    before = patch.read_text()
+    pathlib.Path("code").write_text(lines("x a b c rule d e rule"))
+    monkeypatch.setattr(mutant_patches, "ROOT", pathlib.Path.cwd())
+    mutant_patches.main("refresh")
+    assert patch.read_text() == before
+    mutant_patches.main("refresh", "mutant")
+    assert "@@ -4,3 +4,3 @@" in patch.read_text()
 
 
 def test_changed_context_is_updated(patch):
