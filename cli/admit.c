@@ -115,6 +115,22 @@ static int inspect_nodes(const struct args *args, struct inspection *inspection)
 	return 0;
 }
 
+/* An admission does not help clients that have another key format, for example. Only an ordinary
+ * login reads their settings. It would start the restart guard on a new server, so this is only for
+ * servers that already vote. */
+static void warn_of_mismatch(struct args *args, struct inspection *inspection)
+{
+	args->vouches = false;
+	if (inspect_nodes(args, inspection) != 0) {
+		return;
+	}
+	for (const char *line = inspection->mismatch; *line != '\0';) {
+		size_t length = strcspn(line, "\n");
+		out_error(NULL, "warning: %.*s", (int)length, line);
+		line += length + (line[length] != '\0');
+	}
+}
+
 static bool has_node(const struct rlk_node_list *nodes, const char *url)
 {
 	for (size_t i = 0; i < nodes->count; i++) {
@@ -227,5 +243,11 @@ int verb_admit(struct args *args)
 		args->vouches = true;
 		code = inspect_nodes(args, &inspection);
 	}
-	return code != 0 ? code : report(args, &inspection);
+	if (code == 0) {
+		code = report(args, &inspection);
+	}
+	if (code == CODE_OK) {
+		warn_of_mismatch(args, &inspection);
+	}
+	return code;
 }

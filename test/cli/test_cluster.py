@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import re
 import shutil
 import signal
 import socket
@@ -9,6 +10,7 @@ import socket
 import json
 import pytest
 
+import manual
 from free_ports import free_ports
 from processes import Program, lives, read, redlock, shell, start, until
 
@@ -54,6 +56,24 @@ def test_start_prints_one_line_for_eval():
     result = shell(f'{line}; "$REDLOCK_TOOL" run -n a -- echo "$REDLOCK_NODES"').wait()
     urls = ",".join(f"redis://127.0.0.1:{PORT + node}" for node in range(3))
     assert (result.code, result.out, result.err) == (0, urls + "\n", "")
+
+
+def test_a_key_format_needs_the_admission_that_the_manual_shows(monkeypatch):
+    begin(3)
+    urls = [f"redis://127.0.0.1:{PORT + node}" for node in range(3)]
+    monkeypatch.setenv("REDLOCK_NODES", ",".join(urls))
+    take = "run -n --key-format lock:%s a true"
+    assert redlock(take).code == 69
+    # Without the key format, the admission does not help, and warns of that.
+    for option in "", "--json":
+        result = redlock(f"admit {option}")
+        assert result.code == 0 and "warning" not in result.out
+        assert re.match("redlock: warning: .* uses the key format 'lock:%s'", result.err)
+    assert redlock("admit -q").err == ""
+    assert redlock(take).code == 69
+    result = redlock(re.search("`redlock (admit .*?)`", manual.text("docs/testing.md"))[1])
+    assert (result.code, result.err) == (0, "")
+    assert redlock(take).code == 0
 
 
 @pytest.mark.skipif(not shutil.which("redis-check-rdb"), reason="there is no redis-check-rdb")
