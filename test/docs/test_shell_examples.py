@@ -9,10 +9,11 @@ import subprocess
 import pytest
 
 import manual
+import readme
 from servers import program
 
-# A page, a text that identifies its example, and what that example prints. Without such a text, all
-# examples of the page are run as one script.
+# A page, a text that identifies its example, and what that example prints exactly once. Without such
+# a text, all examples of the page are run as one script.
 EXAMPLES = [
     ("recipes.md", "--once 10s", [" runs the job"]),
     ("recipes.md", "unlock invoices", ["first run", "second run"]),
@@ -23,12 +24,6 @@ EXAMPLES = [
     ("recipes.md", "--shared", ["two read at a time", "now one writes"]),
     ("troubleshooting.md", "", ["report: held by ", "redlock, process ", "jobs:42: free"]),
 ]
-# A reader types more slowly than a server starts.
-AWAIT_SERVERS = """for port in 640{1..5}; do
-    until redis-cli -p $port ping >/dev/null 2>&1; do sleep 0.1; done
-done
-"""
-ADMIT = "redlock admit\n"
 TOO_EARLY = re.compile(r"lock .* restarted node, votes in \d+ s\. Next: .*'redlock admit'")
 
 
@@ -46,7 +41,7 @@ def test_a_shell_example_prints_what_its_page_describes(urls, page, containing, 
     found = manual.blocks(f"docs/{page}", "sh", containing=containing)
     printed = run("sh", "-euc", found[0] if containing else "".join(found))
     for text in wanted:
-        assert text in printed
+        assert printed.count(text) == 1
 
 
 @pytest.fixture
@@ -88,17 +83,22 @@ def run_with_servers(script):
             raise
 
 
+def follow_readme(labels, first_port):
+    blocks = [block for block in readme.BLOCKS if block.label in labels]
+    # Only the compiler's line of this block works without the compose cluster.
+    commands, _ = manual.console(manual.block("README.md", "console run"))
+    blocks.insert(1, blocks[0]._replace(label="sh", code=commands.splitlines(keepends=True)[0]))
+    print(run_with_servers(on_ports(readme.script(blocks), first_port)))
+
+
 def test_the_experiment_of_the_readme_prints_what_it_shows(installed, place, first_port):
-    """Also, a reader who forgets `redlock admit` gets a short message that names it."""
-    first_commands, _ = manual.console(manual.block("README.md", "console run"))
-    compile_it = first_commands.splitlines(keepends=True)[0]
-    commands, shown = manual.console(manual.block("README.md", "console servers"))
-    script = compile_it + commands.replace(ADMIT, f"{AWAIT_SERVERS}./lock\n{ADMIT}")
-    source = on_ports(manual.block("README.md", "c lock.c"), first_port)
-    (place / "lock.c").write_text(source, encoding="utf-8")
-    printed = run_with_servers(on_ports(script, first_port))
-    print(printed)
-    too_early, rest = printed.split("\n", 1)
-    assert TOO_EARLY.match(too_early) and len(too_early) < 320, "the message before the admission"
-    assert "needed" not in too_early and "GUARD" not in too_early
-    assert manual.shows(shown, rest), f"the README shows:\n{shown}"
+    follow_readme(["c lock.c", "console servers"], first_port)
+    readme.check("servers", place)
+
+
+def test_a_reader_who_forgets_to_admit_gets_a_short_message(installed, new_servers, first_port):
+    follow_readme(["c lock.c"], first_port)
+    new_servers(5, fresh=True)
+    message = run_with_servers("./lock")
+    assert TOO_EARLY.match(message) and len(message) <= 320
+    assert "needed" not in message and "GUARD" not in message

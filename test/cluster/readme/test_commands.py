@@ -11,6 +11,7 @@ import subprocess
 import pytest
 
 import manual
+import readme
 from processes import until
 from project import ROOT
 
@@ -20,14 +21,14 @@ CONTAINERS = "docker ps -aq --filter 'name=^/?libredlock-node[1-5]$'"
 VOLUMES = "docker volume ls -q --filter name=^libredlock_"
 BENCH = "./dev bench --cluster --quick --in-flight 1"
 DESTDIR = ROOT.parent / "root"
-INSTALL = f"meson install -C build --destdir '{DESTDIR}'"
+INSTALL = f"meson install --destdir '{DESTDIR}' -C"
 OUTAGE_CHECKS = 17
 
 pytestmark = pytest.mark.skipif(ROOT.name != "Another Name", reason="run ./dev nightly compose")
 
 
 def sh(script, **variables):
-    done = subprocess.run(["sh", "-ec", script], cwd=ROOT, env={**os.environ, **variables},
+    done = subprocess.run(["bash", "-ec", script], cwd=ROOT, env={**os.environ, **variables},
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     assert done.returncode == 0, done.stdout[-4000:]
     return done.stdout
@@ -57,8 +58,22 @@ def assert_compose_version():
 
 def test_the_readme_builds_exactly_what_is_installed():
     sh("\n".join(re.findall(r"(?m)^meson .*", manual.text("README.md"))))
-    assert not sh("find build -name '*.o' ! -path 'build/lib/*' ! -path 'build/cli/*'")
-    assert "no work to do" in sh(INSTALL)
+    assert not sh("cd build-install; find . -name '*.o' ! -path './lib/*' ! -path './cli/*'")
+    assert "no work to do" in sh(f"{INSTALL} build-install")
+
+
+def test_the_readme_works_in_one_shell_from_its_example_to_the_end():
+    """It uses the installed library. The machine has the packages that the README installs."""
+    (pc,) = DESTDIR.rglob("redlock.pc")
+    pc.write_text(pc.read_text().replace("prefix=", f"prefix={DESTDIR}", 1))
+    (command,) = DESTDIR.rglob("bin/redlock")
+    first = [block.label for block in readme.BLOCKS].index("c lock.c")
+    script = readme.script([each for each in readme.BLOCKS[first:] if "apt-get" not in each.code])
+    sh(script, PKG_CONFIG_PATH=pc.parent, LD_LIBRARY_PATH=pc.parents[1],
+       PATH=f"{command.parent}:{os.environ['PATH']}")
+    readme.check("run", ROOT)
+    readme.check("servers", ROOT)
+    assert not sh(CONTAINERS) and not sh(VOLUMES)
 
 
 def test_dev_manages_the_cluster_that_plain_compose_started():
@@ -68,15 +83,6 @@ def test_dev_manages_the_cluster_that_plain_compose_started():
     assert sh("./dev cluster status | grep -c node") == "5\n"
     sh("./dev cluster up")
     assert inspect("{{.Id}}") == containers
-
-
-def test_the_program_of_the_readme_takes_a_lock_with_the_installed_library():
-    (ROOT / "lock.c").write_text(manual.block("README.md", "c lock.c"))
-    (pc,) = DESTDIR.rglob("redlock.pc")
-    pc.write_text(pc.read_text().replace("prefix=", f"prefix={DESTDIR}", 1))
-    commands, _ = manual.console(manual.block("README.md", "console run"))
-    output = sh(commands, PKG_CONFIG_PATH=pc.parent, LD_LIBRARY_PATH=pc.parents[1])
-    assert len(re.findall("(?m)^acquired", output)) == 1
 
 
 def test_the_cluster_suite_prints_its_checks_and_restores_nodes_and_keys():
@@ -103,7 +109,7 @@ def test_neither_has_enabled_the_bindings():
 
 def test_after_dev_build_meson_install_builds_no_test():
     sh("./dev build")
-    assert "no work to do" in sh(INSTALL)
+    assert "no work to do" in sh(f"{INSTALL} build")
 
 
 def test_the_benchmark_removes_the_containers_that_it_started_but_keeps_earlier_data():
