@@ -7,6 +7,8 @@ project('redlock', 'c',
   default_options: ['c_std=gnu11', 'warning_level=2', 'buildtype=debugoptimized'])
 
 cc = meson.get_compiler('c')
+# For the library and the command, because a parent project's c_std can replace the default above.
+gnu11 = ['c_std=gnu11']
 
 # What belongs to this project rather than to its users. A parent project gets it only if it asks for
 # it, as in -Dredlock:cli=enabled.
@@ -42,7 +44,7 @@ endif
 # Their headers are not clean under -Wconversion: 'system' leaves them out of it.
 hiredis_dep = dependency('hiredis', version: '>= 0.14.1', include_type: 'system',
   static: get_option('private_hiredis'))
-uv_dep = dependency('libuv', version: '>= 1.43', include_type: 'system')
+uv_dep = dependency('libuv', version: '>= 1.42', include_type: 'system')
 threads_dep = dependency('threads')
 # Some 32-bit processors, ARMv6 among them, have no atomic operations on 64 bits: a library does them.
 atomic_dep = []

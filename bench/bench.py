@@ -360,7 +360,7 @@ def contend(args: argparse.Namespace, testbed: Testbed) -> None:
     length.record("contend", ("processes", "waiters", "client"), found)
     rows = []
     for place in places:
-        ours, polling = (found[*place, who] for who in ("contend", "polling"))
+        ours, polling = (found[(*place, who)] for who in ("contend", "polling"))
 
         def both(figure: str, form: Form) -> list[str]:
             return [cell(ours[figure], form), beside(polling[figure], ours[figure], form)]

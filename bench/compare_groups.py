@@ -45,7 +45,7 @@ def groups(args: argparse.Namespace) -> None:
             add(found, (kind, level, url), testbed.play("ours", in_flight=int(level), ms=ms))
     length.record("groups", ("group", "in_flight", "url"), found)
     rows = [
-        [*case, words, *compared(found[*case, "group"][key], found[*case, "plain"][key])]
+        [*case, words, *compared(found[(*case, "group")][key], found[(*case, "plain")][key])]
         for case in cases
         for words, key in FIGURES.items()
     ]

@@ -129,7 +129,7 @@ def resharding(args: argparse.Namespace) -> None:
                 add(found, case, figures)
     length.record("resharding", ("voters", "importing_shards", "clients"), found)
     rows = [
-        [*layout, *(cell(found[*layout, each]["wait_us"], micros) for each in running)]
+        [*layout, *(cell(found[(*layout, each)]["wait_us"], micros) for each in running)]
         for layout in layouts
     ]
     print_table(["Voters", "Importing shards", "wait with a holder", "wait with no client"], rows)

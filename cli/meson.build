@@ -21,10 +21,12 @@ cli_parts = static_library('cli_parts',
   'status/groups.c', 'status/holder.c', 'status/status.c', 'status/warnings.c',
   redlock_text_sources,
   c_args: cli_c_args,
+  override_options: gnu11,
   dependencies: [redlock_dep, uv_dep])
 
 redlock_tool = executable('redlock', 'main.c', help_pages,
   c_args: cli_c_args,
+  override_options: gnu11,
   link_with: cli_parts,
   dependencies: [redlock_dep, uv_dep],
   install_rpath: tool_rpath,

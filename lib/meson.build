@@ -79,6 +79,7 @@ redlock_how = {
   'include_directories': redlock_inc,
   'dependencies': redlock_deps,
   'c_args': redlock_c_args,
+  'override_options': gnu11,
   'gnu_symbol_visibility': 'hidden',
   'link_args': redlock_link_args,
   'link_depends': 'redlock.map',

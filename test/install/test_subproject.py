@@ -13,7 +13,9 @@ from project import ROOT
 
 PARENT = """project('parent', 'c')
 dependencies = [dependency('redlock', fallback: 'redlock'), dependency('libuv')]
-test('consumer', executable('consumer', 'consumer.c', dependencies: dependencies))
+# The consumer includes uv.h, which needs POSIX.
+test('consumer', executable('consumer', 'consumer.c', dependencies: dependencies,
+  c_args: '-D_POSIX_C_SOURCE=200809L'))
 """
 
 
@@ -29,6 +31,8 @@ def test_a_parent_project_gets_only_the_library(place, kind):
     (place / "meson.build").write_text(PARENT, encoding="utf-8")
     shutil.copy(ROOT / "test/install/consumer.c", place)
     options = ["--wrap-mode=forcefallback", f"-Ddefault_library={kind}", "--buildtype=plain"]
+    # Some versions of Meson pass the parent's standard on, and others need the second option.
+    options += ["-Dc_std=c11", "-Dredlock:c_std=c11"]
     subprocess.run(["meson", "setup", "build", *options], check=True)
     targets = sorted(target["type"] for target in introspect("targets"))
     assert targets == ["executable", f"{kind} library"]

@@ -17,7 +17,8 @@ from project import ROOT
 UTILITIES = "bash cat dirname env getconf grep ln mkdir mktemp rm sed tr".split()
 MANUAL_STEPS = [
     "brew install .*openssl", "pkg install .*openssl", "dnf install .*openssl-devel",
-    "meson setup build", "meson compile -C build", "meson install -C build",
+    "dnf, add --prefix=/usr", "meson setup build-install", "meson compile -C build-install",
+    "meson install -C build-install",
 ]
 
 
@@ -98,6 +99,23 @@ def test_it_builds_without_what_only_a_static_link_needs(installed, system):
     assert "meson setup build" in calls() and "ninja -C build" in calls()
 
 
+@pytest.mark.parametrize("verb", ["demo", "bench"])
+def test_the_demo_and_the_benchmark_need_no_tools_of_the_tests_or_the_manual(installed, verb):
+    for name in "scdoc pytest pgrep openssl patch".split():
+        os.remove(f"bin/{name}")
+    stand_in("pkg-config", 'case "$*" in *check*) exit 1 ;; esac')
+    stand_in("demo.sh", directory="tree/examples")
+    stand_in("bench.py", directory="tree/bench")
+    dev(verb)
+    assert f"\n{verb}." in calls()
+    dev("test", 1, [": scdoc check python3-pytest procps openssl patch$"])
+
+
+def test_the_benchmark_reports_an_old_python(installed):
+    stand_in("python3", 'case "$*" in *version_info*) exit 1 ;; --version) echo Python 3.9 ;; esac')
+    dev("bench", 1, ["need Python 3.10 or later, but python3 is Python 3.9$"])
+
+
 def test_the_demo_needs_linux(installed):
     stand_in("uname", "echo Darwin")
     dev("demo", 1, ["need Linux"])
@@ -112,16 +130,23 @@ def test_a_build_prints_one_line_and_enables_bindings_only_to_run_them(installed
     assert re.findall(r"bindings\S*", calls()) == (["bindings=enabled"] if "go" in task else [])
 
 
-def test_a_new_test_file_makes_meson_look_again(installed, place):
+@pytest.mark.parametrize("new", ["test file", "package"])
+def test_a_new_test_file_or_package_makes_meson_look_again(installed, place, new):
     (place / "bin/cmp").symlink_to(shutil.which("cmp"))
+    stand_in("bench.py", directory="tree/bench")
     stand_in("meson", "mkdir -p build/meson-info; : >build/build.ninja")
-    dev("test unit")
+    if new == "package":
+        os.remove("bin/pytest")
+    dev("bench")
     (place / "tree/build/meson-info/intro-buildoptions.json").write_text(
         " ".join(f'"name": "{name}", "value": "auto"' for name in ("tests", "bench", "examples")))
-    dev("test unit")
+    dev("bench")
     assert "--reconfigure" not in calls()
-    os.makedirs("tree/test/unit")
-    (place / "tree/test/unit/test_new.c").touch()
+    if new == "package":
+        stand_in("pytest")
+    else:
+        os.makedirs("tree/test/unit")
+        (place / "tree/test/unit/test_new.c").touch()
     dev("test unit")
     assert "--reconfigure" in calls()
 

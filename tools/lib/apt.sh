@@ -16,11 +16,12 @@ Install a C compiler and the dependencies:
   Homebrew  brew install meson ninja pkgconf hiredis libuv openssl@3 scdoc redis
   FreeBSD   pkg install meson ninja pkgconf hiredis libuv openssl scdoc redis
   dnf       dnf install gcc meson ninja-build pkgconf hiredis-devel libuv-devel openssl-devel scdoc redis
+            (on RHEL and its rebuilds, first enable CRB and EPEL)
 
-Then build and install without ./dev:
-  meson setup build -Dtls=enabled -Dtests=disabled -Dbench=disabled -Dexamples=disabled
-  meson compile -C build
-  sudo meson install -C build
+Then build and install without ./dev. With dnf, add --prefix=/usr to the first command:
+  meson setup build-install -Dtls=enabled -Dtests=disabled -Dbench=disabled -Dexamples=disabled
+  meson compile -C build-install
+  sudo meson install -C build-install
 
 The redlock command, the demo and the tests need Linux. See docs/installing.md."
 }
@@ -33,18 +34,16 @@ need_recent_bash()
 	fi
 }
 
-# The Debian and Ubuntu names of what a build needs and this machine has not got.
-missing_build_packages()
+# The Debian and Ubuntu names of what the demo and the benchmark need and this machine has not got.
+missing_program_packages()
 {
 	have cc || echo build-essential
 	have meson || echo meson
 	have ninja || echo ninja-build
-	# For the manual pages.
-	have scdoc || echo scdoc
 	have python3 || echo python3
 	if have pkg-config; then
 		pkg-config --exists 'hiredis >= 0.14.1' || echo libhiredis-dev
-		pkg-config --exists 'libuv >= 1.43' || echo libuv1-dev
+		pkg-config --exists 'libuv >= 1.42' || echo libuv1-dev
 		missing_tls_packages
 	else
 		echo pkgconf libhiredis-dev libuv1-dev libssl-dev
@@ -57,11 +56,23 @@ missing_server()
 	{ have redis-cli && { have redis-server || have redis-check-rdb; }; } || echo redis-tools
 }
 
+# The same for everything that is installed, which includes the manual pages.
+missing_build_packages()
+{
+	missing_program_packages
+	have scdoc || echo scdoc
+}
+
+missing_check()
+{
+	pkg-config --exists 'check >= 0.15' 2>/dev/null || echo check
+}
+
 # The same for a build and its tests.
 missing_packages()
 {
 	missing_build_packages
-	pkg-config --exists 'check >= 0.15' 2>/dev/null || echo check
+	missing_check
 	# Debian's name of it; pip has the other one.
 	have pytest-3 || have pytest || echo python3-pytest
 	# Tests look for processes by ps and pgrep.

@@ -2,16 +2,18 @@
 # Configures and compiles build directories.
 . tools/lib/apt.sh
 
-# Meson finds the tests by their file names, but does not notice when a file is added.
-test_files()
+# Meson finds the tests by their file names, but does not notice when a file is added, or when a package
+# that it has missed is installed.
+unnoticed_inputs()
 {
 	echo {test/*,test/live/tls,python/tests{,/*},nodejs/test,bench}/*.{c,cc,py,js}
+	missing_packages
 }
 
 # meson_setup DIR [OPTION...]
 meson_setup()
 {
-	log_on_failure meson setup "$@" && test_files >"$1/test-files"
+	log_on_failure meson setup "$@" && unnoticed_inputs >"$1/inputs"
 }
 
 # configure DIR [OPTION...] - the options apply only to a new directory. An existing one is configured
@@ -20,7 +22,7 @@ configure()
 {
 	if [ ! -e "$1/build.ninja" ]; then
 		meson_setup "$@"
-	elif [ /var/lib/dpkg/status -nt "$1/build.ninja" ] || ! test_files | cmp -s - "$1/test-files"; then
+	elif [ /var/lib/dpkg/status -nt "$1/build.ninja" ] || ! unnoticed_inputs | cmp -s - "$1/inputs"; then
 		meson_setup "$1" --reconfigure
 	fi
 }
@@ -78,10 +80,17 @@ compile_tests()
 	compile "$1" $targets
 }
 
-# build_targets TARGET... - for a task that needs only a few programs.
+# build_programs TARGET... - for a task that needs only a few programs.
+build_programs()
+{
+	install_missing missing_program_packages
+	configure_build
+	compile build "$@"
+}
+
+# build_targets TARGET... - the same for a task that also needs the tools of the tests.
 build_targets()
 {
 	install_missing
-	configure_build
-	compile build "$@"
+	build_programs "$@"
 }
