@@ -3,13 +3,13 @@
 import os
 
 from built import WALL_CLOCK
-from servers import write_clock
+from servers import preloading, write_clock
 
 
 def with_clock(ahead_s):
     """The environment of a server whose wall clock is wrong."""
     write_clock("clock", ahead_s)
-    return {"LD_PRELOAD": WALL_CLOCK, "CHAOS_CLOCK": os.path.abspath("clock")}
+    return {**preloading(WALL_CLOCK), "CHAOS_CLOCK": os.path.abspath("clock")}
 
 
 def freeze(servers):

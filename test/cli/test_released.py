@@ -9,6 +9,7 @@ import itertools
 import json
 import os
 import pathlib
+import shlex
 import shutil
 import socket
 import subprocess
@@ -110,7 +111,8 @@ def compile_sample(source: pathlib.Path, interface: Version) -> Command:
         env={**os.environ, "PKG_CONFIG_PATH": str(interface.build / "meson-uninstalled")},
         text=True,
     )
-    subprocess.run([*compiler, source, "-o", "sample", *flags.split(), "-pthread"], check=True)
+    command = [*compiler, source, "-o", "sample", *shlex.split(flags), "-pthread"]
+    subprocess.run(command, check=True)
     return ["stdbuf", "-oL", "./sample"]
 
 

@@ -7,7 +7,7 @@ import pytest
 
 from example_support import needs_pkg_config
 from processes import Program, shell
-from project import BUILD, ROOT
+from project import BUILD, ROOT, pkg_config_path
 
 SOURCES = sorted([*ROOT.glob("examples/*.c"), *ROOT.glob("examples/*.cpp")])
 
@@ -19,14 +19,14 @@ def build_command(source):
 
 @needs_pkg_config
 @pytest.mark.parametrize("source", SOURCES, ids=lambda source: source.name)
-def test_the_program_is_built_and_prints_its_usage(source, monkeypatch):
+def test_the_program_is_built_and_prints_its_usage(source, place, monkeypatch):
     if source.suffix == ".cpp" and not shutil.which("c++"):
         pytest.skip("needs c++")
     shutil.copy(source, ".")
     for name in "CFLAGS", "CXXFLAGS":
         monkeypatch.delenv(name, raising=False)
     # Use the build as if it were installed.
-    monkeypatch.setenv("PKG_CONFIG_PATH", f"{BUILD}/meson-uninstalled")
+    monkeypatch.setenv("PKG_CONFIG_PATH", pkg_config_path(place))
     assert shell(f"set -eu; {build_command(source)}").wait().code == 0
     monkeypatch.setenv("LD_LIBRARY_PATH", f"{BUILD}/lib")
     assert Program(f"./{source.stem}").wait().code == 64

@@ -11,7 +11,7 @@ import pytest
 
 from example_support import needs_pkg_config
 from processes import Program, redlock, until
-from project import BUILD, COMMAND, ROOT
+from project import BUILD, COMMAND, ROOT, pkg_config_path
 from servers import INCARNATION
 
 pytestmark = needs_pkg_config
@@ -102,7 +102,7 @@ func main() {
     lock.Unlock()
 }
 """
-FLAGS = f"$(PKG_CONFIG_PATH='{BUILD}/meson-uninstalled' pkg-config --cflags --libs redlock)"
+FLAGS = "$(PKG_CONFIG_PATH=. pkg-config --cflags --libs redlock)"
 BUILD_GO = f"""
 export GOTOOLCHAIN=local GOFLAGS=-mod=mod GOPROXY=off
 go mod init example.com/job
@@ -130,6 +130,7 @@ def programs(tmp_path_factory):
         if shutil.which(compiler):
             directory = tmp_path_factory.mktemp("program")
             (directory / name).write_text(source)
+            pkg_config_path(directory)
             subprocess.run(["sh", "-ec", script], cwd=directory, check=True)
             commands[compiler] = ["env", f"LD_LIBRARY_PATH={BUILD}/lib", f"{directory}/program"]
     return commands

@@ -10,7 +10,7 @@ import time
 import faults
 from client_processes import ClientProcesses
 from leftovers import provoke_partial_grants
-from servers import NODES, Proxy, slept_us, start, write_clock
+from servers import NODES, Proxy, preloading, slept_us, start, write_clock
 
 CLIENTS = 6
 # Seconds by which their wall clocks are wrong; they need them to propose fencing tokens alone.
@@ -81,7 +81,7 @@ class Runner:
         command += ["--overstay"] if options.plant == "overstay" and client == 0 else []
         through = self.proxy if client % 2 or "reset" in self.ground.missing else self.ground
         command += [through.url(node) for node in range(NODES)]
-        env = dict(os.environ, LD_PRELOAD=options.programs["clock"], CHAOS_CLOCK=clock)
+        env = dict(os.environ, **preloading(options.programs["clock"]), CHAOS_CLOCK=clock)
         env |= {"CHAOS_SLEPT_US": str(slept_us()), "REDLOCK_PACKAGE": f"{options.build}/nodejs"}
         env["REDLOCK_LIBRARY"] = f"{options.build}/lib/libredlock.so.0"
         self.clients.launch(name, command, env=env)

@@ -23,8 +23,10 @@ def pytest_configure():
         signal.signal(number, signal.default_int_handler)
     # Tests must not use this machine's servers or settings.
     os.environ.pop("REDLOCK_NODES", None)
+    # Meson provides the server in its own build directory, and ./dev provides programs in build/.
+    unpacked = (f"{build}/unpacked/usr/bin" for build in (project.BUILD, project.ROOT / "build"))
     os.environ.update(
-        PATH=f"{os.environ['PATH']}:{project.BUILD}/unpacked/usr/bin",
+        PATH=":".join([os.environ["PATH"], *unpacked]),
         REDLOCK_BUILD=str(project.BUILD),
         REDLOCK_CONFIG="/dev/null",
         REDLOCK_LIBRARY=str(project.LIBRARY),

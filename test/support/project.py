@@ -3,6 +3,7 @@
 import json
 import os
 import pathlib
+import re
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(os.environ.get("REDLOCK_BUILD", ROOT / "build")).resolve()
@@ -23,6 +24,18 @@ def has(feature):
 def compiler(language):
     """The command for "c" or "cpp" as a list, which is empty if there is no such compiler."""
     return settings()[language].split()
+
+
+def pkg_config_path(directory):
+    """Makes @directory a PKG_CONFIG_PATH for the build. It names the build and the sources by
+    links, because a shell's $(pkg-config ...) would split a path that has a space."""
+    (directory / ".prefix").symlink_to(BUILD)
+    (directory / ".srcdir").symlink_to(ROOT)
+    for package in BUILD.glob("meson-uninstalled/*.pc"):
+        text = package.read_text(encoding="utf-8")
+        text = re.sub("(?m)^(prefix|srcdir)=.*", rf"\1={directory}/.\1", text)
+        (directory / package.name).write_text(text, encoding="utf-8")
+    return str(directory)
 
 
 def settings():

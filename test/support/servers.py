@@ -392,7 +392,8 @@ class Servers:
         lines = [f"bind {host}", "dir data", "protected-mode no"]
         lines += DURABLE if self.durable else []
         if self.clock_library:
-            wrapper += ["env", f"LD_PRELOAD={self.clock_library}", f"CHAOS_CLOCK={room}/clock"]
+            variables = {**preloading(self.clock_library), "CHAOS_CLOCK": f"{room}/clock"}
+            wrapper += ["env", *map("=".join, variables.items())]
             lines += HURTABLE
         self.servers[node] = Server(room, *lines, port=port, wrapper=wrapper)
 
@@ -462,6 +463,13 @@ class Servers:
 
     def unpause(self, node):
         self.servers[node].thaw()
+
+
+def preloading(library):
+    """The variables that preload a library. LD_PRELOAD cannot have a path with a space."""
+    directory, name = os.path.split(library)
+    path = filter(None, [directory, os.environ.get("LD_LIBRARY_PATH")])
+    return {"LD_PRELOAD": name, "LD_LIBRARY_PATH": ":".join(path)}
 
 
 def write_clock(path, ahead_s):
