@@ -12,8 +12,8 @@ import manual
 import readme
 from servers import program
 
-# A page, a text that identifies its example, and what that example prints exactly once. Without such
-# a text, all examples of the page are run as one script.
+# A page, a text that identifies its example, and what that example prints exactly once. Without
+# such a text, all examples of the page are run as one script.
 EXAMPLES = [
     ("recipes.md", "--once 10s", [" runs the job"]),
     ("recipes.md", "unlock invoices", ["first run", "second run"]),

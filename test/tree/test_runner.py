@@ -15,7 +15,7 @@ import pytest
 from processes import PATIENCE_S, until
 from project import ROOT
 
-# Nothing is installed, and no container is started. As when it builds an image, borrowing changes $!.
+# These install nothing and start no container. Borrowing changes $!, as building an image does.
 STAND_INS = {
     "apt.sh": "install_missing() { :; }\nmissing_packages() { :; }\n",
     "compose.sh": """
