@@ -21,7 +21,7 @@ SLOW_SERVER = """#!/bin/sh
 shift
 cd "$6" && echo $$ >"$8"
 trap 'rm "$8"; sleep 0.5; kill $server; wait $server; exit' TERM
-$(command -v redis-server || command -v valkey-server) "$@" --pidfile '' &
+"$(command -v redis-server || command -v valkey-server)" "$@" --pidfile '' &
 server=$!
 wait
 """

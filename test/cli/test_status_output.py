@@ -26,7 +26,7 @@ def expect(shown, servers, code):
     assert lines(shown) <= lines(said)
     assert result.code == code
     _, ((command, _),) = crontab.read(MONITOR)
-    mail = shell(command.replace("/usr/bin/redlock", "$REDLOCK_TOOL")).wait().out
+    mail = shell(command.replace("/usr/bin/redlock", '"$REDLOCK_TOOL"')).wait().out
     assert ("nodes can vote" in mail) == (shown != WELL)
 
 

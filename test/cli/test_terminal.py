@@ -2,6 +2,7 @@
 shell with job control stands in between. What a command prints is written with quotes inside, so
 that the command line, which the shell repeats, is not taken for it."""
 
+import os
 import time
 
 import pytest
@@ -14,7 +15,8 @@ CTRL_C, CTRL_D, CTRL_Z = "\003", "\004", "\032"
 @pytest.fixture
 def user(nodes):
     terminal = Terminal("bash", "--noprofile", "--norc", "--noediting", "-i")
-    terminal.enter("export R=$REDLOCK_TOOL; PS1=; echo rea''dy", "ready")
+    os.symlink(os.environ["REDLOCK_TOOL"], "redlock")  # Its own path may have a space.
+    terminal.enter("export R=./redlock; PS1=; echo rea''dy", "ready")
     return terminal
 
 

@@ -160,9 +160,10 @@ def test_an_option_wins_over_the_environment(monkeypatch):
     assert "127.0.0.1:1 " in result.out and "127.0.0.1:3 " in result.out
 
 
-def test_a_cluster_that_cannot_start_says_why_with_json_too():
+def test_a_cluster_that_cannot_start_says_why_with_json_too(first_port):
     for line, said in [
-        ("--json start --dir none", "cannot find redis-server or valkey-server: install one"),
+        (f"--json start --dir none --port {first_port}",
+         "cannot find redis-server or valkey-server: install one"),
         ("--json start --dir /proc/nowhere", "choose another directory with --dir"),
         ("status --dir empty", "start them with 'redlock cluster start'"),
     ]:
