@@ -139,7 +139,7 @@ class Prometheus:
 def count_voters():
     """What the page lets cron do."""
     [script] = manual.blocks("docs/operations.md", "sh", containing=CRON_FILE)
-    script = script.replace("redlock status", "$REDLOCK_TOOL status")
+    script = script.replace("redlock status", '"$REDLOCK_TOOL" status')
     script = script.replace("/var/lib/prometheus/node-exporter/", "")
     subprocess.run(["sh", "-c", script], check=True)
 
