@@ -14,7 +14,7 @@ go 1.19
 
 require redlock v0.0.0
 
-replace redlock => {}
+replace redlock => "{}"
 """
 PROGRAM = """package main
 

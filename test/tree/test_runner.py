@@ -112,13 +112,14 @@ def test_a_suite_without_tests_is_an_error_only_if_the_user_has_named_it(start):
 
 @pytest.mark.parametrize("command", ["./dev test live cluster", "tools/test/run_checks.sh ci"])
 def test_after_ctrl_c_the_containers_are_removed_once_the_test_has_left_them_alone(start, command):
-    project({"live endless": WAIT, "cluster outages": "flock build/test/cluster sh outages"})
-    # Like the real test, it has a teardown that outlasts Meson.
+    project({"live endless": WAIT, "cluster outages": "flock build/test/cluster setsid sh outages"})
+    # Like the real test, it has a teardown that outlasts Meson, whichever signals Meson sends.
     pathlib.Path("outages").write_text(
-        "trap 'sleep 1; echo restarted >>containers; exit' TERM\n"
-        "exec >/dev/null 2>&1; touch stopped; until [ -e go ]; do sleep 0.1; done\n")
+        "exec >/dev/null 2>&1; touch stopped; while [ -e stopped ]; do sleep 0.1; done\n"
+        "sleep 1; echo restarted >>containers\n")
     run = start(*command.split())
     until(lambda: os.path.exists("started") and os.path.exists("stopped"))
     os.killpg(run.pid, signal.SIGINT)
+    os.remove("stopped")
     assert outcome(run)[0] == 130
     assert pathlib.Path("containers").read_text() == "restarted\nremoved\n"
