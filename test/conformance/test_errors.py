@@ -135,7 +135,7 @@ def test_a_missing_permission_is_named(start, urls, language):
     flags = [flag for flag in ("--permission", "--experimental-permission") if f" {flag}" in known]
     if not flags:
         pytest.skip("this Node.js has no permission model")
-    allowed = f"{flags[0]} --allow-fs-read={HERE}/* --allow-fs-read={BUILD}/*"
+    allowed = f'{flags[0]} "--allow-fs-read={HERE}/*" "--allow-fs-read={BUILD}/*"'
     with pytest.raises(Failure, match="/dev/null: .*--allow-fs-read"):
         start(NODE_OPTIONS=allowed, REDLOCK_NODES=urls[0]).open()
     if language == "nodejs-worker":
