@@ -17,7 +17,7 @@ follow()
 	source_tree "$root/opt" "$package_name"
 	services=$(clean_run "$root" sh -c "$list_services")
 	logged "$1" "following the README: $1" clean_run "$root" env -C "/opt/$package_name" \
-		bash -ec "${2//sudo /}"
+		PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin bash -ec "${2//sudo /}"
 	diff <(echo "$services") "$root/services" || die "the README enables a service"
 }
 
@@ -32,7 +32,7 @@ logged system "creating a minimal Debian" mmdebstrap --variant=minbase --skip=cl
 
 script=$(python3 -c "import manual; print(manual.block('README.md', 'sh', 'Install'))")
 follow install "$script
-/usr/local/bin/redlock --version
+redlock --version
 pkg-config --libs redlock libuv
 $list_services >/services"
 
