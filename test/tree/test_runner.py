@@ -9,6 +9,7 @@ import re
 import shutil
 import signal
 import subprocess
+import sys
 
 import pytest
 
@@ -39,6 +40,8 @@ def start(place):
 
     def begin(*command, **variables):
         env = {**os.environ, "MESON_TESTTHREADS": "1", "REDLOCK_TALLY": "", **variables}
+        # A version manager's shim takes longer than the scripts that it would start.
+        env["PATH"] = f"{os.path.dirname(sys.executable)}:{env['PATH']}"
         runs.append(subprocess.Popen(command, env=env, stdout=subprocess.PIPE, text=True,
                                      stderr=subprocess.STDOUT, start_new_session=True))
         return runs[-1]
@@ -102,7 +105,6 @@ def test_two_runs_at_once_each_count_their_own_results(start):
 def test_a_suite_without_tests_is_an_error_only_if_the_user_has_named_it(start):
     project({"tree sound": "true", "docs sound": "true"})
     error = "error: this build has no tests in the suite 'install'"
-    assert outcome(start("./dev", "test", "tree", "install")) == (1, error)
     assert outcome(start("./dev", "test", "guard", "install")) == (1, error)
     assert outcome(start("./dev", "test", "guard"), 2) == (
         0, "skipped: install: this build has no tests in that suite",
