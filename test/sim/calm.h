@@ -42,8 +42,16 @@ struct calm_worker {
 	uint64_t rests_since_us;
 };
 
+/* The event loop of a busy program. */
+struct calm_loop {
+	struct sim_client *client; /* NULL: the program is not busy. */
+	uint64_t stop_us;	   /* It does not run for this long, once. */
+	uint64_t turn_us;	   /* Or it works for this long in each turn. */
+};
+
 struct calm {
 	enum calm_outage outage;
+	uint32_t unhealthy; /* The nodes that the outage has affected. */
 	unsigned restarts;  /* So far. */
 	uint64_t outage_us; /* When a node last went away. */
 	uint64_t restart_pause_ms;
@@ -53,6 +61,7 @@ struct calm {
 	bool short_jobs;
 	unsigned worker_count, unfinished;
 	struct calm_worker workers[CALM_WORKERS_MAX];
+	struct calm_loop loops[CHAOS_CLIENTS_MAX];
 
 	/* The judge's notes: the generated tokens that programs have read. */
 	unsigned read_count;
@@ -69,6 +78,12 @@ struct sim_client *calm_draw_client(struct sim_dice *dice);
 /* calm_burst.c */
 void calm_play_race(struct sim_dice *dice);
 void calm_play_stream(struct sim_dice *dice);
+
+/* calm_busy.c: call this before the clients have connected. It may make some of them busy. */
+void calm_busy_start(void);
+bool calm_is_busy(const struct sim_client *client);
+/* Returns 0 unless its loop is always late. */
+uint64_t calm_turn_us(const struct sim_client *client);
 
 /* calm_turns.c: readers and writers take turns. Returns false if the options rule that out. */
 bool calm_play_turns(struct sim_dice *dice);

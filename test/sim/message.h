@@ -7,6 +7,7 @@
 
 enum sim_message_kind {
 	SIM_LOG_IN,
+	SIM_GREETED, /* The login needs another round trip. */
 	SIM_ASK,
 	SIM_ANSWER,
 	SIM_UP,

@@ -65,6 +65,7 @@ struct sim_conn {
 	struct sim_client *client;
 	unsigned node;		 /* As the client counts. */
 	unsigned server;	 /* Where it leads to. */
+	unsigned greetings;	 /* That were answered. */
 	bool ear;		 /* It is there to listen... */
 	bool subscribed;	 /* ...and the server knows. */
 	uint64_t noticed_us;	 /* The server sees its end then. */
@@ -124,6 +125,7 @@ struct sim_link {
 	struct sim_conn *conn;
 	struct sim_conn *ear;
 	struct rlk_timer patience;
+	bool timed_out; /* A login has. */
 	uint64_t failed_us; /* When the node last answered too late, or with an error. */
 	uint64_t reused_us; /* When a new node got the place of one that had left; or 0. */
 	/* The server of the last login by an earlier node in this place, or NULL. */
@@ -156,6 +158,7 @@ struct sim_client {
 	bool no_entropy;
 	struct sim_lock *locks; /* Those that are not gone. */
 	struct sim_dice dice;
+	unsigned greetings; /* The round trips of a login before its last one. */
 	unsigned conns[SIM_NODES_MAX]; /* How many there were to each node. */
 
 	/* connection.c */
