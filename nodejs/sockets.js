@@ -133,6 +133,7 @@ class Sockets {
   }
 
   #take(conn, chunk) {
+    conn.awaitsReply = false;
     conn.chunks.push(chunk);
     this.#serve(conn);
   }
@@ -175,8 +176,12 @@ class Sockets {
     const conn = this.#sockets[fd];
     if (conn.fault || conn.ended) return FAILED;
     conn.socket.write(Buffer.from(memory));
+    conn.awaitsReply = true;
     return 0;
   }
+
+  /** Returns whether any connection has received nothing since its last write. */
+  awaitReplies() { return this.#sockets.some((conn) => conn?.awaitsReply); }
 
   faultOf(fd) { return this.#sockets[fd].fault; }
 

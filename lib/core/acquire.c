@@ -89,7 +89,7 @@ struct rlk_step rlk_acquire_ask(struct rlk_lock *lock, enum rlk_op op)
 	if (lock->cluster->mismatched) {
 		return rlk_step(RLK_LOSE, REDLOCK_EMISMATCH); /* Fail without setting any key. */
 	}
-	if (lock->acquiring.retries || lock->acquiring.repeats != 0) {
+	if (op == RLK_OP_ACQUIRE && (lock->acquiring.retries || lock->acquiring.repeats != 0)) {
 		rlk_probe_choose(lock);
 	}
 	return ask(lock, ~lock->acquiring.unasked, op, lock->round.start_us);
@@ -146,6 +146,17 @@ static bool waits_for_all(struct rlk_lock *lock)
 
 /* ---- Check the validity, or release the keys ------------------------------------------------- */
 
+/* Returns true if the round has outlasted the node timeout while the client was not listening. Its
+ * lease is then shorter than programs expect, and is extended before it is reported. That is done
+ * only once, because the loop may always be that late. */
+static bool was_held_up(const struct rlk_lock *lock, uint64_t now_us)
+{
+	const struct rlk_cluster *cluster = lock->cluster;
+
+	return cluster->timers.excused_us > lock->round.start_us && !lock->round.tops_up &&
+	       now_us - lock->round.start_us > rlk_us(cluster->config.node_timeout_ms);
+}
+
 /* The validity counts from the start of the round. It is checked against a fresh reading of the
  * clock, taken after the deciding answer. */
 static struct rlk_step win(struct rlk_lock *lock)
@@ -157,6 +168,13 @@ static struct rlk_step win(struct rlk_lock *lock)
 
 	if (lock->cluster->mismatched) {
 		return rlk_step(RLK_LOSE, REDLOCK_EMISMATCH);
+	}
+	if (was_held_up(lock, now_us) && rlk_later(now_us, RLK_EARLY_US) < valid_us &&
+	    !is_too_late_to_inherit(lock, now_us)) {
+		lock->attempt->lists = lock->round.lists;
+		rlk_fence_won(lock);
+		lock->acquiring.inherited_until_us = valid_us;
+		return rlk_step(RLK_TOP_UP, 0);
 	}
 	if (lock->config.max_hold_ms != 0) {
 		uint64_t max_us = rlk_later(lock->round.start_us, rlk_us(lock->config.max_hold_ms));
@@ -227,11 +245,11 @@ struct rlk_step rlk_acquire_decide(struct rlk_lock *lock)
 
 struct rlk_step rlk_acquire_alarm(struct rlk_lock *lock, uint64_t now_us)
 {
-	uint64_t sent_us = rlk_nodes_flushed_us(lock->cluster, lock->round.start_us);
+	uint64_t sent_us = rlk_nodes_listening_us(lock->cluster, lock->round.start_us);
 	struct rlk_step step = {RLK_STAY, 0};
 
-	/* If the requests were flushed late, the nodes are not at fault. Give them the full time to
-	 * answer, and let win() check the validity. */
+	/* If the client has not been listening, the nodes are not at fault. Give them the full time
+	 * to answer, and let win() check the validity. */
 	if (sent_us != lock->round.start_us && lock->round.verdict == RLK_VOTING) {
 		lock->round.until_us = latest_us(lock, sent_us);
 		rlk_lock_wake_at(lock, RLK_NEVER);

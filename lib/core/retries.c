@@ -124,7 +124,7 @@ bool rlk_retries_break_tie(struct rlk_lock *lock)
 	const struct rlk_round *round = &lock->round;
 	uint64_t until_us;
 
-	if (lock->acquiring.confirm_until_us != 0 ||
+	if (lock->acquiring.confirm_until_us != 0 || round->tops_up ||
 	    !rlk_round_is_enough(round, (round->yes | round->no) & ~rlk_fence_out_of_reach(lock))) {
 		return false;
 	}
@@ -197,7 +197,9 @@ bool rlk_retries_await_releases(struct rlk_lock *lock, uint64_t now_us)
 				     node->first->asked_us <= lock->decided_us)
 			  << i;
 	}
+	/* A node does not count as slow because the client has not been listening. */
 	if (behind == 0 || (lock->acquiring.repeats < RLK_REPEATS_MAX &&
+			    cluster->timers.excused_us <= lock->decided_us &&
 			    now_us >= rlk_nodes_prompt_until_us(cluster, behind))) {
 		return false;
 	}

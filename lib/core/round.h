@@ -41,7 +41,8 @@ struct rlk_round {
 	uint32_t early;		 /* Nodes whose vote is early. */
 	struct rlk_lists lists;	 /* As they were when it began. */
 	enum rlk_verdict verdict : 8;
-	bool closed; /* The time is up. */
+	bool closed;  /* The time is up. */
+	bool tops_up; /* It extends a lease that was just won: see acquire.c. */
 };
 
 static inline void rlk_round_open(struct rlk_round *round, const struct rlk_lists *lists,

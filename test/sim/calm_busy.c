@@ -72,8 +72,8 @@ static void draw_habit(struct calm_loop *loop, struct sim_dice *dice)
 		break;
 	case IS_STOPPED:
 		loop->stop_us = stop_us;
-		sim_at(sim->now_us + dice_between(dice, 0, (greetings + 1) * calm.trip_us / 2), on_stop,
-		       loop);
+		sim_at(sim->now_us + dice_between(dice, 0, (greetings + 1) * calm.trip_us / 2),
+		       on_stop, loop);
 		break;
 	case TURNS_SLOWLY:
 		loop->turn_us = dice_between(dice, ttl_us / 100, ttl_us / 15);

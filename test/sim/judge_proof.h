@@ -74,6 +74,8 @@ void sim_votes_release(const struct sim_conn *conn, const struct rlk_command *co
 void sim_votes_closed(const struct sim_conn *conn);
 /* The lock claims a lease until that time on its client's clock. Sets its basis. */
 void sim_votes_prove(struct sim_lock *lock, uint64_t until_us);
+/* The lock sends an extension. If it is still acquiring, the lease that it extends is proved. */
+void sim_votes_extends(struct sim_lock *lock);
 void sim_votes_free(struct sim_client *client);
 /* Are these places a majority of each list? */
 bool sim_is_quorum(const struct rlk_lists *lists, uint32_t places);

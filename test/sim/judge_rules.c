@@ -249,15 +249,22 @@ static bool goes_on_with_other_lists(const struct rlk_lock *lock)
 	       rlk_lists_any_agrees(&lock->round.lists, lock->round.yes);
 }
 
-static void check_repair(const struct sim_client *client, unsigned node,
-			 const struct rlk_lock *owner, uint32_t ttl_ms)
+static struct sim_lock *lock_of(const struct sim_client *client, const struct rlk_lock *owner)
 {
-	const struct sim_lock *lock = client->locks;
-	uint64_t now_us = sim_client_now(client), left_us;
+	struct sim_lock *lock = client->locks;
 
 	while (lock->core != owner) {
 		lock = lock->next_live;
 	}
+	return lock;
+}
+
+static void check_repair(const struct sim_client *client, unsigned node,
+			 const struct rlk_lock *owner, uint32_t ttl_ms)
+{
+	const struct sim_lock *lock = lock_of(client, owner);
+	uint64_t now_us = sim_client_now(client), left_us;
+
 	if (lock->rules.record_until_us == 0) {
 		sim_fail_if(!goes_on_with_other_lists(owner) &&
 				    now_us >= atomic_load(&owner->valid_until_us),
@@ -285,6 +292,7 @@ void sim_rules_sent(const struct sim_client *client, unsigned node,
 	}
 	if (command->op == RLK_OP_EXTEND) {
 		sim_nodes_extended(client, node, attempt);
+		sim_votes_extends(lock_of(client, attempt->owner));
 	}
 	if (command->op != RLK_OP_ACQUIRE && command->op != RLK_OP_REPAIR) {
 		return;

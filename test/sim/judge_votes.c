@@ -10,6 +10,8 @@
  *   5. came after the server's guard, or continue a grant that still stood. Early votes may take
  *      their place if they come from the whole list.
  *
+ * A lease that is extended before it is reported must pass twice, as a new lease and as a renewal.
+ *
  * The core is asked only what it claims: the tokens of a lease, and its end. */
 #include <stdlib.h>
 #include <string.h>
@@ -36,6 +38,7 @@ struct grant {
 struct sim_ledger {
 	struct sim_ledger *next;
 	uint64_t name;
+	uint64_t won_until_us; /* The end of a lease that is extended before it is reported. */
 	size_t token_len;
 	char token[RLK_TOKEN_MAX];
 	uint64_t until_us, proved_us; /* The latest end of a grant, and of a lease. */
@@ -303,6 +306,25 @@ struct count {
 	uint32_t servers;
 };
 
+static struct sim_ledger *ledger_of(const struct sim_lock *lock)
+{
+	const struct rlk_attempt *attempt = lock->core->attempt;
+	struct sim_ledger *ledger =
+		find(lock->client, attempt->name, attempt->token, attempt->token_len);
+
+	sim_fail_if(ledger == NULL, "client %u holds %s without a grant", lock->client->index,
+		    lock->resource);
+	return ledger;
+}
+
+/* A lease that was topped up continues the one that sim_votes_extends() has proved. */
+static bool is_new(const struct sim_lock *lock)
+{
+	return lock->seen_until_us == 0 &&
+	       !(lock->core->round.tops_up &&
+		 sim_client_now(lock->client) < ledger_of(lock)->won_until_us);
+}
+
 /* A valid lease has no rival that a guard could hide, so its votes are judged as of now. */
 static uint64_t judged_us(const struct sim_lock *lock, const struct grant *grant)
 {
@@ -324,7 +346,7 @@ static enum step first_failure(const struct sim_lock *lock, const struct grant *
 	const struct rlk_attempt *attempt = lock->core->attempt;
 	const struct sim_server *server = grant->server;
 
-	if (lock->seen_until_us == 0 && attempt->fence != 0 &&
+	if (is_new(lock) && attempt->fence != 0 &&
 	    (grant->fence != attempt->fence || grant->fence <= standing->fence_floor)) {
 		return FENCED;
 	}
@@ -395,12 +417,10 @@ void sim_votes_prove(struct sim_lock *lock, uint64_t until_us)
 {
 	const struct rlk_attempt *attempt = lock->core->attempt;
 	const struct sim_client *client = lock->client;
-	struct sim_ledger *ledger = find(client, attempt->name, attempt->token, attempt->token_len);
+	struct sim_ledger *ledger = ledger_of(lock);
 	struct count count = {0};
 	enum step failure;
 
-	sim_fail_if(ledger == NULL, "client %u holds %s without a grant", client->index,
-		    lock->resource);
 	for (unsigned i = 0; i < SIM_NODES_MAX; i++) {
 		lock->voters[i] = ledger->grants[i].server;
 	}
@@ -416,7 +436,7 @@ void sim_votes_prove(struct sim_lock *lock, uint64_t until_us)
 		if (conn != NULL && conn->standing.login_us == grant->own.login_us) {
 			grant->own = conn->standing; /* It may have been admitted since. */
 		}
-		if (lock->seen_until_us == 0 && lock->core->config.token_len > 0) {
+		if (is_new(lock) && lock->core->config.token_len > 0) {
 			/* An adoption knows nothing of the grants of the lease before. */
 			grant->ordinary_until_us = grant->early_until_us = 0;
 		}
@@ -440,4 +460,19 @@ void sim_votes_prove(struct sim_lock *lock, uint64_t until_us)
 		    client->index, lock->resource);
 	ledger->proved_us = until_us;
 	lock->basis = ledger->basis;
+}
+
+void sim_votes_extends(struct sim_lock *lock)
+{
+	const struct rlk_lock *core = lock->core;
+	uint64_t until_us = core->acquiring.inherited_until_us;
+	uint64_t validity_us = sim_validity_us(lock->client, core->config.ttl_ms);
+	uint64_t most_us = rlk_us(core->config.max_hold_ms);
+	uint64_t cut_us = most_us != 0 ? rlk_until(validity_us, most_us) : 0;
+
+	if (core->state == RLK_ACQUIRING && until_us != ledger_of(lock)->won_until_us) {
+		ledger_of(lock)->won_until_us = 0;
+		sim_votes_prove(lock, until_us - cut_us);
+		ledger_of(lock)->won_until_us = until_us;
+	}
 }

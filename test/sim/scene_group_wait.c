@@ -153,6 +153,7 @@ TEST(a_blocked_loop_does_not_use_up_the_wait_for_a_confirmation)
 	lock = deferred_grant();
 	scene_block(alice, 4 * S);
 	ck_assert_int_eq(sim_heard(lock, RLK_ACQUIRED), REDLOCK_OK);
+	ck_assert(!alice->links[0].doubted);
 }
 
 TEST(a_deferred_grant_of_a_deposed_master_never_counts)

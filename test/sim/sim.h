@@ -125,7 +125,8 @@ struct sim_link {
 	struct sim_conn *conn;
 	struct sim_conn *ear;
 	struct rlk_timer patience;
-	bool timed_out; /* A login has. */
+	bool timed_out;	    /* A login has timed out. */
+	bool doubted;	    /* The core has asked to check whether the connection is dead. */
 	uint64_t failed_us; /* When the node last answered too late, or with an error. */
 	uint64_t reused_us; /* When a new node got the place of one that had left; or 0. */
 	/* The server of the last login by an earlier node in this place, or NULL. */
@@ -158,7 +159,7 @@ struct sim_client {
 	bool no_entropy;
 	struct sim_lock *locks; /* Those that are not gone. */
 	struct sim_dice dice;
-	unsigned greetings; /* The round trips of a login before its last one. */
+	unsigned greetings;	       /* The round trips of a login before its last one. */
 	unsigned conns[SIM_NODES_MAX]; /* How many there were to each node. */
 
 	/* connection.c */

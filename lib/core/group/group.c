@@ -35,8 +35,6 @@
 #define FAST_POLL_US 250000
 /* A failing witness is asked at doubling intervals, up to FAST_POLL_US << DOUBLINGS_MAX. */
 #define DOUBLINGS_MAX 2
-/* A timer that is later than this shows that the program has blocked the loop. */
-#define BLOCKED_US 50000
 #define WARN_AFTER_POLLS 10
 #define SENTINELS_MIN 3
 
@@ -376,11 +374,15 @@ static void give_up(struct rlk_node *node, uint64_t now_us)
 
 /* ---- The timer ------------------------------------------------------------------------------- */
 
-/* Time in which the loop was blocked must not count against the witnesses. However, a wait may have
- * begun only since then, because answers are read before timers run. */
-static void postpone_deadlines(struct rlk_group *group, uint64_t by_us, uint64_t now_us)
+/* Each tick ends a step of the timeouts of all witnesses and voters (timers.h). A voter's wait may
+ * have begun only during that step, because answers are read before timers run. */
+static void end_step(struct rlk_group *group, uint64_t now_us)
 {
+	struct rlk_cluster *cluster = group->cluster;
 	uint64_t latest_us = connect_deadline_us(group, now_us);
+	uint64_t begin_us = earlier(group->ticked_us, group->tick.at_us);
+	uint64_t by_us =
+		rlk_timers_excuse(&cluster->timers, begin_us, rlk_connect_step_us(cluster), now_us);
 	unsigned i;
 
 	for (i = 0; i < group->witnesses.count; i++) {
@@ -402,9 +404,8 @@ static uint64_t end_waits(struct rlk_group *group, const struct census *census, 
 	bool is_hopeless =
 		census->busy == 0 && (group->witnesses.disputed ||
 				      census->answering < rlk_witnesses_needed(&group->witnesses));
-	uint64_t soon_us =
-		earlier(FAST_POLL_US, rlk_us(group->cluster->config.connect_timeout_ms) / 4);
-	uint64_t at_us = census->busy > 0 ? now_us + soon_us : RLK_NEVER;
+	uint64_t soon_us = now_us + earlier(FAST_POLL_US, rlk_connect_step_us(group->cluster));
+	uint64_t at_us = census->busy > 0 ? soon_us : RLK_NEVER;
 	unsigned i;
 
 	for (i = 0; i < RLK_VOTERS_MAX; i++) {
@@ -417,7 +418,7 @@ static uint64_t end_waits(struct rlk_group *group, const struct census *census, 
 		    now_us >= node->term.confirm_by_us) {
 			give_up(node, now_us);
 		} else {
-			at_us = earlier(at_us, node->term.confirm_by_us);
+			at_us = earlier(earlier(at_us, soon_us), node->term.confirm_by_us);
 		}
 	}
 	return at_us;
@@ -454,9 +455,7 @@ static void on_tick(struct rlk_timer *timer, uint64_t now_us)
 		rlk_group_close(group);
 		return;
 	}
-	if (rlk_until(now_us, timer->at_us) > BLOCKED_US) {
-		postpone_deadlines(group, now_us - timer->at_us, now_us);
-	}
+	end_step(group, now_us);
 	rlk_strangers_review(&group->witnesses, now_us);
 	while ((unneeded = rlk_witnesses_review(&group->witnesses, now_us)) != NULL) {
 		drop(group, unneeded);
@@ -472,6 +471,7 @@ static void on_tick(struct rlk_timer *timer, uint64_t now_us)
 	warn_of_missing(group, &census);
 	warn_of_url(group);
 	at_us = end_waits(group, &census, now_us);
+	group->ticked_us = at_us != RLK_NEVER ? now_us : RLK_NEVER;
 	if (!timer->armed) { /* If it is armed, something has woken the group again. */
 		rlk_timer_set(&group->cluster->timers, timer,
 			      earlier(at_us, next_poll_us(group, now_us)));
@@ -489,7 +489,7 @@ void rlk_group_init(struct rlk_group *group, struct rlk_cluster *cluster,
 	group->tags_keys = tags_keys;
 	group->witnesses.size = ports->witness_size;
 	group->tick.fire = on_tick;
-	group->polled_us = RLK_NEVER;
+	group->polled_us = group->ticked_us = RLK_NEVER;
 }
 
 bool rlk_group_list(struct rlk_group *group, const struct rlk_address *addresses, unsigned count)

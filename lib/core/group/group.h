@@ -39,6 +39,7 @@ struct rlk_group {
 	struct rlk_node *voters[RLK_VOTERS_MAX];   /* Unused entries are NULL. */
 	struct rlk_master masters[RLK_VOTERS_MAX]; /* Each voter's last confirmed master. */
 	struct rlk_timer tick;
+	uint64_t ticked_us; /* The last tick, if a timeout has been running since; or RLK_NEVER. */
 	uint64_t polled_us; /* The start of the last poll, or RLK_NEVER. */
 	uint64_t idle_from_us;
 	bool doubts;		   /* A master has answered with an error since that poll. */
