@@ -24,7 +24,7 @@ func New(v0 Xhost, v1 Xwasi_snapshot_preview1) *Module {
 	m._wasi_snapshot_preview1 = v1
 	m.t0 = make([]any, 198)
 	m.memory = make([]byte, 0x80000)
-	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn135, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._prepare_node, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._describe, m._heard, m._on_node_alarm, m._on_tick, m._gone, m._done, m.fn354, fn437, m._on_alarm, m._heard_remaining, m._on_serve, m.fn509, m._on_answer, m._on_throttle_alarm, m.fn538, m.fn541, m.fn544, m.fn545, m.fn566, m._free_look, m._on_survey_done, m._on_survey_answer, m._done_with_report, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._on_event, m._on_freed, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._create_slot, m._park_seat, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_verdict, m._on_scanned, m._on_lookups_answered, m.fn666, m._on_vanished, m._rlk_witness_resolved, m._rlk_target_of, m._on_ready, m.fn672, m._rlk_link_heard_list, m._rlk_witness_ask, m._rlk_witness_hang_up, m._rlk_witness_forget, m._rlk_group_explain, m._rlk_group_warn, m._warn_of_url, m._on_nodes, m._on_written, m._on_role, m._on_read, m._on_retry, m._on_long_reply, m._on_reply, m._target_of, m.fn761, m.fn762, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_status, m._on_closed, m._on_ttl, m._on_type, m._on_found, m.fn820, m.fn826, m._on_pong, m.fn827, m.fn829, m._on_hello, m._on_auth, m._on_select, m._on_info, m._on_config, m._on_tag_shard, m.fn846, m._on_refreshed, m._on_incarnation, m._on_time, m._on_lives, m.fn885, m.fn882, m.fn883, m._check_and_finish, m._on_checked, m._on_enrolled, m._on_greeted, m._on_subscribed, m._on_patience, m.fn926, m.fn927, m.fn930, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn1028, m.fn1030, m._on_changed, m._on_peeked, m.fn1043, m.fn1044, m.fn1045, m.fn1047, m.fn1048, m.fn1049, m._strcmp, m.fn1108, m.fn1139, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
+	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn135, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._prepare_node, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._describe, m._heard, m._on_node_alarm, m._on_tick, m._gone, m._done, m.fn354, fn437, m._on_alarm, m._heard_remaining, m._on_serve, m.fn509, m._on_answer, m._on_throttle_alarm, m.fn538, m.fn541, m.fn544, m.fn545, m.fn564, m._free_look, m._on_survey_done, m._on_survey_answer, m._done_with_report, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._on_event, m._on_freed, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._create_slot, m._park_seat, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_verdict, m._on_scanned, m._on_lookups_answered, m.fn664, m._on_vanished, m._rlk_witness_resolved, m._rlk_target_of, m._on_ready, m.fn670, m._rlk_link_heard_list, m._rlk_witness_ask, m._rlk_witness_hang_up, m._rlk_witness_forget, m._rlk_group_explain, m._rlk_group_warn, m._warn_of_url, m._on_nodes, m._on_written, m._on_role, m._on_read, m._on_retry, m._on_long_reply, m._on_reply, m._target_of, m.fn759, m.fn760, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_status, m._on_closed, m._on_ttl, m._on_type, m._on_found, m.fn818, m.fn824, m._on_pong, m.fn825, m.fn827, m._on_hello, m._on_auth, m._on_select, m._on_info, m._on_config, m._on_tag_shard, m.fn844, m._on_refreshed, m._on_incarnation, m._on_time, m._on_lives, m.fn883, m.fn880, m.fn881, m._check_and_finish, m._on_checked, m._on_enrolled, m._on_greeted, m._on_subscribed, m._on_patience, m.fn924, m.fn925, m.fn928, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn1026, m.fn1028, m._on_changed, m._on_peeked, m.fn1041, m.fn1042, m.fn1043, m.fn1045, m.fn1046, m.fn1047, m._strcmp, m.fn1106, m.fn1137, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
 	table_init(m.t0, m.elements[0], i32(1), 0, len(m.elements[0]))
 	m.elements[0] = nil
 	memory_init(m.memory, data0, uint32(i32(1024)), 0, len(data0))
@@ -39920,7 +39920,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 	{
 		t1 := int32(mem[uint64(uint32(v1))+23])
 		if t1&i32(1) == 0 {
-			m.___assert_fail(i32(28421), i32(51906), i32(348), i32(36541))
+			m.___assert_fail(i32(28421), i32(51906), i32(359), i32(36541))
 			panic("unreachable")
 		}
 		{
@@ -39952,210 +39952,228 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 			v7 = t7
 			v8 = v0 + i32(392)
 			t8 := int64(load64(mem, uint32(v8)))
-			store64(mem, uint32(v8), uint64(t8+v5&i64(0xffffffff)))
+			t9 := v8
+			v5 = v5 & i64(0xffffffff)
+			store64(mem, uint32(t9), uint64(t8+v5))
 			v8 = v0 + i32(368)
-			t9 := int64(load64(mem, uint32(v8)))
-			store64(mem, uint32(v8), uint64(t9+int64(uint64(v7)>>2)&i64(1)))
-			t10 := v0
+			t10 := int64(load64(mem, uint32(v8)))
+			store64(mem, uint32(v8), uint64(t10+int64(uint64(v7)>>2)&i64(1)))
+			t11 := v0
 			v6 = v6 | i32(63)
-			p11 := i32(19)
+			p12 := i32(19)
 			if uint32(v6) < uint32(i32(0x2000000)) {
-				p11 = i32(26) - int32(bits.LeadingZeros32(uint32(v6)))
+				p12 = i32(26) - int32(bits.LeadingZeros32(uint32(v6)))
 			}
-			v6 = t10 + p11<<3 + i32(400)
-			t12 := int64(load64(mem, uint32(v6)))
-			store64(mem, uint32(v6), uint64(t12+i64(1)))
+			v6 = t11 + p12<<3 + i32(400)
+			t13 := int64(load64(mem, uint32(v6)))
+			store64(mem, uint32(v6), uint64(t13+i64(1)))
 			{
-				t13 := int32(load32(mem, uint64(uint32(v0))+120))
-				if uint32(t13) > uint32(i32(511)) {
+				t14 := int32(load32(mem, uint64(uint32(v0))+120))
+				v6 = t14
+				if uint32(v6) > uint32(i32(511)) {
 					goto l3
 				}
-				t14 := int32(mem[uint64(uint32(v1))+23])
-				if t14&i32(4) != 0 {
+				t15 := int32(mem[uint64(uint32(v1))+23])
+				if t15&i32(4) != 0 {
 					goto l3
 				}
-				m._rlk_throttle_speed_up(v0)
-				mem = m.memory
+				{
+					t16 := int32(load32(mem, uint32(v0)))
+					t17 := int64(load32(mem, uint32(t16+i32(16))))
+					if uint64(int64(uint64(t17*i64(1000))>>2)) > uint64(v5) {
+						goto l4
+					}
+					t18 := int32(load32(mem, uint64(uint32(v0))+124))
+					t19 := v0
+					v8 = t18 + i32(1)
+					store32(mem, uint64(uint32(t19))+124, uint32(v8))
+					if uint32(v8) < uint32(v6) {
+						goto l3
+					}
+				}
+			l4:
+				store32(mem, uint64(uint32(v0))+124, uint32(i32(0)))
+				store32(mem, uint64(uint32(v0))+120, uint32(v6+i32(1)))
 			}
 		l3:
 			{
-				t15 := int32(load32(mem, uint64(uint32(v0))+80))
-				v6 = t15
+				t20 := int32(load32(mem, uint64(uint32(v0))+80))
+				v6 = t20
 				if v6 != v1 {
-					goto l4
-				}
-				t16 := int32(load32(mem, uint32(v1)))
-				v6 = t16
-			}
-		l4:
-			{
-				t17 := int32(mem[uint64(uint32(v0))+13])
-				if t17 == 0 {
 					goto l5
 				}
-				mem[uint64(uint32(v0))+14] = byte(i32(0))
-				t18 := int32(load32(mem, uint32(v0)))
-				t19 := v0
-				v8 = t18
-				t20 := int64(load32(mem, uint32(v8+i32(16))))
-				v5 = t20*i64(2000) + v3 + i64(1000000)
-				p21 := v5
-				if uint64(v5) < uint64(v3) {
-					p21 = i64(-1)
-				}
-				store64(mem, uint64(uint32(t19))+32, uint64(p21))
-				{
-					if v6 == 0 {
-						goto l6
-					}
-					t22 := int32(mem[uint64(uint32(v6))+23])
-					if t22&i32(4) != 0 {
-						goto l5
-					}
-				}
-			l6:
-				mem[uint64(uint32(v0))+13] = byte(i32(0))
-				t23 := int32(load32(mem, uint64(uint32(v0))+4))
-				store32(mem, uint64(uint32(v4))+32, uint32(t23+i32(1)))
-				m._rlk_trace(v8, i32(41189), v4+i32(32))
-				mem = m.memory
-				if v3 == i64(-1) {
-					goto l5
-				}
-				t24 := int32(mem[uint64(uint32(v0))+228])
-				if t24&i32(255) == 0 {
-					goto l5
-				}
-				{
-					t25 := int32(mem[uint32(v0+i32(320))])
-					if t25 == 0 {
-						goto l7
-					}
-					t26 := int64(load64(mem, uint32(v0+i32(312))))
-					if uint64(t26) <= uint64(v3) {
-						goto l5
-					}
-				}
-			l7:
-				t27 := int32(load32(mem, uint32(v0)))
-				m._rlk_timer_set(t27+i32(96), v0+i32(296), v3)
-				mem = m.memory
+				t21 := int32(load32(mem, uint32(v1)))
+				v6 = t21
 			}
 		l5:
 			{
-				t28 := int32(mem[uint64(uint32(v1))+20])
-				v6 = t28
-				if uint32(v6) > uint32(i32(8)) {
-					goto l8
+				t22 := int32(mem[uint64(uint32(v0))+13])
+				if t22 == 0 {
+					goto l6
 				}
-				if i32_shl(i32(1), v6)&i32(269) == 0 {
-					goto l8
+				mem[uint64(uint32(v0))+14] = byte(i32(0))
+				t23 := int32(load32(mem, uint32(v0)))
+				t24 := v0
+				v8 = t23
+				t25 := int64(load32(mem, uint32(v8+i32(16))))
+				v5 = t25*i64(2000) + v3 + i64(1000000)
+				p26 := v5
+				if uint64(v5) < uint64(v3) {
+					p26 = i64(-1)
+				}
+				store64(mem, uint64(uint32(t24))+32, uint64(p26))
+				{
+					if v6 == 0 {
+						goto l7
+					}
+					t27 := int32(mem[uint64(uint32(v6))+23])
+					if t27&i32(4) != 0 {
+						goto l6
+					}
+				}
+			l7:
+				mem[uint64(uint32(v0))+13] = byte(i32(0))
+				t28 := int32(load32(mem, uint64(uint32(v0))+4))
+				store32(mem, uint64(uint32(v4))+32, uint32(t28+i32(1)))
+				m._rlk_trace(v8, i32(41189), v4+i32(32))
+				mem = m.memory
+				if v3 == i64(-1) {
+					goto l6
+				}
+				t29 := int32(mem[uint64(uint32(v0))+228])
+				if t29&i32(255) == 0 {
+					goto l6
 				}
 				{
-					t29 := int32(load32(mem, uint32(v2)))
-					if t29 != i32(6) {
-						goto l9
+					t30 := int32(mem[uint32(v0+i32(320))])
+					if t30 == 0 {
+						goto l8
 					}
-					t30 := int32(load32(mem, uint64(uint32(v2))+40))
-					store32(mem, uint64(uint32(v0))+1272, uint32(t30))
-					t31 := int64(load64(mem, uint64(uint32(v2))+44))
-					store64(mem, uint64(uint32(v4))+16, uint64(i64_rotl(t31, i64(32))))
+					t31 := int64(load64(mem, uint32(v0+i32(312))))
+					if uint64(t31) <= uint64(v3) {
+						goto l6
+					}
+				}
+			l8:
+				t32 := int32(load32(mem, uint32(v0)))
+				m._rlk_timer_set(t32+i32(96), v0+i32(296), v3)
+				mem = m.memory
+			}
+		l6:
+			{
+				t33 := int32(mem[uint64(uint32(v1))+20])
+				v6 = t33
+				if uint32(v6) > uint32(i32(8)) {
+					goto l9
+				}
+				if i32_shl(i32(1), v6)&i32(269) == 0 {
+					goto l9
+				}
+				{
+					t34 := int32(load32(mem, uint32(v2)))
+					if t34 != i32(6) {
+						goto l10
+					}
+					t35 := int32(load32(mem, uint64(uint32(v2))+40))
+					store32(mem, uint64(uint32(v0))+1272, uint32(t35))
+					t36 := int64(load64(mem, uint64(uint32(v2))+44))
+					store64(mem, uint64(uint32(v4))+16, uint64(i64_rotl(t36, i64(32))))
 					_ = m._snprintf(v0+i32(1276), i32(192), i32(34403), v4+i32(16))
 					mem = m.memory
-					goto l8
+					goto l9
 				}
-			l9:
+			l10:
 				mem[uint32(v0+i32(1276))] = byte(i32(0))
 			}
-		l8:
+		l9:
 			{
-				t33 := int32(load32(mem, uint32(v2)))
-				if t33 != i32(6) {
-					goto l10
-				}
-				v6 = v0 + i32(352)
-				t34 := int64(load64(mem, uint32(v6)))
-				store64(mem, uint32(v6), uint64(t34+i64(1)))
-				t35 := int32(mem[uint64(uint32(v0))+15])
-				if t35 != 0 {
+				t38 := int32(load32(mem, uint32(v2)))
+				if t38 != i32(6) {
 					goto l11
 				}
-				t36 := int32(load32(mem, uint64(uint32(v2))+40))
-				store32(mem, uint64(uint32(v0))+688, uint32(t36))
-				t37 := int64(load64(mem, uint64(uint32(v2))+44))
-				store64(mem, uint32(v4), uint64(i64_rotl(t37, i64(32))))
+				v6 = v0 + i32(352)
+				t39 := int64(load64(mem, uint32(v6)))
+				store64(mem, uint32(v6), uint64(t39+i64(1)))
+				t40 := int32(mem[uint64(uint32(v0))+15])
+				if t40 != 0 {
+					goto l12
+				}
+				t41 := int32(load32(mem, uint64(uint32(v2))+40))
+				store32(mem, uint64(uint32(v0))+688, uint32(t41))
+				t42 := int64(load64(mem, uint64(uint32(v2))+44))
+				store64(mem, uint32(v4), uint64(i64_rotl(t42, i64(32))))
 				_ = m._snprintf(v0+i32(692), i32(192), i32(34403), v4)
 				mem = m.memory
-				goto l11
+				goto l12
 			}
-		l10:
+		l11:
 			m._rlk_retry_reset(v0 + i32(200))
 			mem = m.memory
-		l11:
+		l12:
 			v8 = v0 + i32(80)
 			v6 = i32(0)
-		l12:
+		l13:
 			{
 				v9 = v6
 				v10 = v8
-				t39 := int32(load32(mem, uint32(v10)))
-				v6 = t39
+				t44 := int32(load32(mem, uint32(v10)))
+				v6 = t44
 				v8 = v6
 				if v6 != v1 {
-					goto l12
+					goto l13
 				}
 			}
-			t40 := int32(load32(mem, uint32(v1)))
-			store32(mem, uint32(v10), uint32(t40))
+			t45 := int32(load32(mem, uint32(v1)))
+			store32(mem, uint32(v10), uint32(t45))
 			{
-				t41 := int32(load32(mem, uint64(uint32(v0))+84))
-				if t41 != v1 {
-					goto l13
+				t46 := int32(load32(mem, uint64(uint32(v0))+84))
+				if t46 != v1 {
+					goto l14
 				}
 				store32(mem, uint64(uint32(v0))+84, uint32(v9))
 			}
-		l13:
-			{
-				t42 := int32(load32(mem, uint64(uint32(v0))+88))
-				if t42 != v1 {
-					goto l14
-				}
-				t43 := int32(load32(mem, uint32(v1)))
-				store32(mem, uint64(uint32(v0))+88, uint32(t43))
-			}
 		l14:
-			t44 := int32(load32(mem, uint64(uint32(v0))+116))
-			store32(mem, uint64(uint32(v0))+116, uint32(t44+i32(-1)))
-			t45 := int32(load32(mem, uint64(uint32(v1))+4))
-			v6 = t45
-			t46 := int32(load32(mem, uint32(v6)))
-			t47 := int32(load32(mem, uint64(uint32(t46))+4))
-			m.t0[uint(t47)].(func(int32, int32, int32, int32))(v6, v0, v1, v2)
+			{
+				t47 := int32(load32(mem, uint64(uint32(v0))+88))
+				if t47 != v1 {
+					goto l15
+				}
+				t48 := int32(load32(mem, uint32(v1)))
+				store32(mem, uint64(uint32(v0))+88, uint32(t48))
+			}
+		l15:
+			t49 := int32(load32(mem, uint64(uint32(v0))+116))
+			store32(mem, uint64(uint32(v0))+116, uint32(t49+i32(-1)))
+			t50 := int32(load32(mem, uint64(uint32(v1))+4))
+			v6 = t50
+			t51 := int32(load32(mem, uint32(v6)))
+			t52 := int32(load32(mem, uint64(uint32(t51))+4))
+			m.t0[uint(t52)].(func(int32, int32, int32, int32))(v6, v0, v1, v2)
 			mem = m.memory
-			t48 := int32(mem[uint64(uint32(v1))+22])
-			v8 = v1 + (i32(0)-t48)*i32(24)
+			t53 := int32(mem[uint64(uint32(v1))+22])
+			v8 = v1 + (i32(0)-t53)*i32(24)
 			v6 = v8 + i32(-7)
-			t49 := int32(mem[uint32(v6)])
-			t50 := v6
-			v6 = t49 + i32(-1)
-			mem[uint32(t50)] = byte(v6)
+			t54 := int32(mem[uint32(v6)])
+			t55 := v6
+			v6 = t54 + i32(-1)
+			mem[uint32(t55)] = byte(v6)
 			if v6&i32(255) != 0 {
 				goto l2
 			}
 			{
-				t51 := int32(load32(mem, uint64(uint32(v0))+112))
+				t56 := int32(load32(mem, uint64(uint32(v0))+112))
 				v6 = v8 + i32(-8)
-				if t51 != v6 {
-					goto l15
+				if t56 != v6 {
+					goto l16
 				}
 				store32(mem, uint64(uint32(v0))+112, uint32(i32(0)))
 			}
-		l15:
-			t52 := int32(load32(mem, uint32(v0)))
-			t53 := v6
-			v8 = t52
-			t54 := int32(load32(mem, uint64(uint32(v8))+144))
-			store32(mem, uint32(t53), uint32(t54))
+		l16:
+			t57 := int32(load32(mem, uint32(v0)))
+			t58 := v6
+			v8 = t57
+			t59 := int32(load32(mem, uint64(uint32(v8))+144))
+			store32(mem, uint32(t58), uint32(t59))
 			store32(mem, uint64(uint32(v8))+144, uint32(v6))
 		}
 	l2:
@@ -41687,10 +41705,8 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 						if t83 != 0 {
 							goto l16
 						}
-						mem[uint64(uint32(v0))+13] = byte(i32(1))
-						m._rlk_throttle_slow_down(v0)
-						mem = m.memory
-						mem[uint64(uint32(v0))+14] = byte(i32(0))
+						store64(mem, uint64(uint32(v0))+120, uint64(i64(8)))
+						store16(mem, uint64(uint32(v0))+13, uint16(i32(1)))
 						t84 := int32(load32(mem, uint32(v0)))
 						t85 := v0
 						v3 = t84
@@ -55876,40 +55892,6 @@ func (m *Module) _rlk_throttle_is_busy(v0 int32) int32 {
 l0:
 	return v1
 }
-func (m *Module) _rlk_throttle_slow_down(v0 int32) {
-	store64(m.memory, uint64(uint32(v0))+120, uint64(i64(8)))
-}
-func (m *Module) _rlk_throttle_speed_up(v0 int32) {
-	var v1, v2 int32
-	mem := m.memory
-	{
-		{
-			t0 := int32(load32(mem, uint32(v0)))
-			t1 := int64(load32(mem, uint32(t0+i32(16))))
-			t2 := int64(load32(mem, uint64(uint32(v0))+336))
-			if uint64(int64(uint64(t1*i64(1000))>>2)) <= uint64(t2) {
-				goto l0
-			}
-			t3 := int32(load32(mem, uint64(uint32(v0))+120))
-			v1 = t3
-			goto l1
-		}
-	l0:
-		t4 := int32(load32(mem, uint64(uint32(v0))+124))
-		t5 := v0
-		v2 = t4 + i32(1)
-		store32(mem, uint64(uint32(t5))+124, uint32(v2))
-		t6 := int32(load32(mem, uint64(uint32(v0))+120))
-		t7 := v2
-		v1 = t6
-		if uint32(t7) < uint32(v1) {
-			return
-		}
-	}
-l1:
-	store32(mem, uint64(uint32(v0))+124, uint32(i32(0)))
-	store32(mem, uint64(uint32(v0))+120, uint32(v1+i32(1)))
-}
 func (m *Module) _rlk_throttle_is_full(v0 int32) int32 {
 	var v1, v2, v3, v4, v5, v6 int32
 	var v7 int64
@@ -56844,7 +56826,7 @@ func (m *Module) _rlk_unless_held_init(v0, v1, v2 int32) {
 	store32(mem, uint64(uint32(v0))+40, uint32(v1))
 	store32(mem, uint64(uint32(v0))+32, uint32(i32(69)))
 }
-func (m *Module) fn566(v0 int32, v1 int64) {
+func (m *Module) fn564(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10, v11 int32
 	var v12 int64
 	mem := m.memory
@@ -58903,7 +58885,7 @@ l9:
 						}
 					l18:
 						v5 = i32(1)
-						t60 := m.fn581(v0+i32(240), v3)
+						t60 := m.fn579(v0+i32(240), v3)
 						mem = m.memory
 						if t60 != 0 {
 							goto l20
@@ -58948,7 +58930,7 @@ l9:
 					goto l24
 				l22:
 					v5 = i32(0)
-					t68 := m.fn581(v0+i32(240), v3)
+					t68 := m.fn579(v0+i32(240), v3)
 					mem = m.memory
 					if t68 != 0 {
 						goto l20
@@ -58988,7 +58970,7 @@ l9:
 			}
 		l25:
 			v5 = i32(3)
-			t75 := m.fn581(v0+i32(240), v3)
+			t75 := m.fn579(v0+i32(240), v3)
 			mem = m.memory
 			if t75 == 0 {
 				goto l20
@@ -59000,7 +58982,7 @@ l9:
 		mem[uint64(uint32(v0))+288] = byte(v5)
 	}
 }
-func (m *Module) fn581(v0, v1 int32) int32 {
+func (m *Module) fn579(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	t0 := int32(mem[uint32(v0+i32(45))])
@@ -59381,7 +59363,7 @@ func (m *Module) _rlk_votes_why_refused(v0 int32) int32 {
 			}
 		l14:
 			v1 = i32(-4)
-			t15 := m.fn581(v0+i32(240), v6)
+			t15 := m.fn579(v0+i32(240), v6)
 			if t15 != 0 {
 				goto l0
 			}
@@ -60099,7 +60081,7 @@ func (m *Module) _rlk_votes_note_why(v0, v1 int32) {
 			goto l2
 		}
 	l0:
-		t8 := m.fn581(v0+i32(240), v2|(v3|v4^i32(-1)))
+		t8 := m.fn579(v0+i32(240), v2|(v3|v4^i32(-1)))
 		mem = m.memory
 		if t8 == 0 {
 			goto l1
@@ -65970,7 +65952,7 @@ func (m *Module) _on_lookups_answered(v0 int32) {
 		}
 	}
 }
-func (m *Module) fn666(v0 int32, v1 int64) {
+func (m *Module) fn664(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(32)
@@ -66309,7 +66291,7 @@ func (m *Module) _on_ready(v0 int32) {
 		m._rlk_login_start(v0)
 	}
 }
-func (m *Module) fn672(v0, v1 int32) {
+func (m *Module) fn670(v0, v1 int32) {
 	m._rlk_link_close(v0)
 	mem := m.memory
 	{
@@ -76078,7 +76060,7 @@ l0:
 				if uint32(v3+i32(-5)) < uint32(i32(-3)) {
 					p15 = i32(2)
 				}
-				m.fn755(t16, t17, p15, v2+i32(4))
+				m.fn753(t16, t17, p15, v2+i32(4))
 				mem = m.memory
 				if v5 == v3 {
 					goto l2
@@ -76279,7 +76261,7 @@ l5:
 l10:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn755(v0, v1, v2, v3 int32) {
+func (m *Module) fn753(v0, v1, v2, v3 int32) {
 	var v4, v5, v6 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+4048))
@@ -76788,7 +76770,7 @@ func (m *Module) _target_of(v0, v1 int32) {
 l0:
 	store32(mem, uint32(v0+i32(44)), uint32(v2))
 }
-func (m *Module) fn761(v0 int32) {
+func (m *Module) fn759(v0 int32) {
 	var v1, v2 int32
 	var v3, v4 int64
 	var v5, v6, v7 int32
@@ -76985,7 +76967,7 @@ l2:
 			if v2 < i32(1) {
 				goto l14
 			}
-			m.fn755(v0, i32(0), v2, v1)
+			m.fn753(v0, i32(0), v2, v1)
 			mem = m.memory
 		}
 	l14:
@@ -77021,7 +77003,7 @@ l2:
 			if uint32(v2+i32(-5)) < uint32(i32(-3)) {
 				p60 = i32(2)
 			}
-			m.fn755(t61, t62, p60, v1+i32(228))
+			m.fn753(t61, t62, p60, v1+i32(228))
 			mem = m.memory
 			if v7 == v2 {
 				goto l3
@@ -77036,7 +77018,7 @@ l2:
 l3:
 	m.___stack_pointer = v1 + i32(240)
 }
-func (m *Module) fn762(v0, v1 int32) {
+func (m *Module) fn760(v0, v1 int32) {
 	var v2 int32
 	mem := m.memory
 	{
@@ -77464,7 +77446,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 		switch v4 + i32(-48) {
 		case 0, 12:
 			t61 := int32(load32(mem, uint64(uint32(v0))+4048))
-			m.fn765(v0, t61+i32(10748))
+			m.fn763(v0, t61+i32(10748))
 			mem = m.memory
 			goto l0
 		default:
@@ -77473,7 +77455,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 				goto l0
 			}
 			t63 := int32(load32(mem, uint64(uint32(v0))+4048))
-			m.fn765(v0, t63+i32(10748))
+			m.fn763(v0, t63+i32(10748))
 			mem = m.memory
 			m._rlk_credentials_drop(v0 + i32(6112))
 			mem = m.memory
@@ -77490,7 +77472,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(496)
 }
-func (m *Module) fn765(v0, v1 int32) {
+func (m *Module) fn763(v0, v1 int32) {
 	var v2, v3, v4, v5 int32
 	mem := m.memory
 	{
@@ -81075,9 +81057,9 @@ func (m *Module) _rlk_link_heard_list(v0, v1, v2 int32) {
 		return
 	}
 l0:
-	m.fn820(v0, v1, v2)
+	m.fn818(v0, v1, v2)
 }
-func (m *Module) fn820(v0, v1, v2 int32) {
+func (m *Module) fn818(v0, v1, v2 int32) {
 	var v3, v4 int32
 	var v5 int64
 	var v6, v7, v8, v9 int32
@@ -81954,7 +81936,7 @@ func (m *Module) _rlk_liveness_init(v0, v1 int32) {
 	store32(mem, uint64(uint32(v0))+280, uint32(v1))
 	store32(mem, uint32(v0+i32(272)), uint32(i32(147)))
 }
-func (m *Module) fn826(v0 int32, v1 int64) {
+func (m *Module) fn824(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6 int32
 	var v7 int64
 	t0 := m.___stack_pointer
@@ -82014,7 +81996,7 @@ func (m *Module) fn826(v0 int32, v1 int64) {
 l1:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn827(v0 int32) {
+func (m *Module) fn825(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	{
@@ -82082,7 +82064,7 @@ l2:
 	}
 	m._rlk_timer_set(t11, t12, p13)
 }
-func (m *Module) fn829(v0, v1 int32) {
+func (m *Module) fn827(v0, v1 int32) {
 	var v2 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint32(v0)))
@@ -84396,7 +84378,7 @@ func (m *Module) _rlk_mismatch_refresh(v0 int32) {
 l0:
 	m._rlk_timer_set(v1+i32(96), v0+i32(376), v2)
 }
-func (m *Module) fn846(v0 int32, v1 int64) {
+func (m *Module) fn844(v0 int32, v1 int64) {
 	var v2 int32
 	var v3, v4 int64
 	mem := m.memory
@@ -87896,7 +87878,7 @@ l0:
 	m.___stack_pointer = v1 + i32(16)
 	return v2
 }
-func (m *Module) fn882(v0, v1, v2 int32) {
+func (m *Module) fn880(v0, v1, v2 int32) {
 	var v3, v4 int32
 	var v5, v6 int64
 	t0 := m.___stack_pointer
@@ -87975,7 +87957,7 @@ func (m *Module) fn882(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(16)
 }
-func (m *Module) fn883(v0, v1, v2 int32) {
+func (m *Module) fn881(v0, v1, v2 int32) {
 	var v3, v4, v5 int32
 	var v6 int64
 	t0 := m.___stack_pointer
@@ -88026,7 +88008,7 @@ func (m *Module) fn883(v0, v1, v2 int32) {
 				{
 					t11 := int64(load64(mem, uint32(v0+i32(9784))))
 					if t11 != i64(0) {
-						t14 := m.fn884(v0, v3+i32(48))
+						t14 := m.fn882(v0, v3+i32(48))
 						mem = m.memory
 						v1 = t14
 						t15 := int64(load64(mem, uint64(uint32(v3))+48))
@@ -88133,7 +88115,7 @@ func (m *Module) fn883(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(256)
 }
-func (m *Module) fn884(v0, v1 int32) int32 {
+func (m *Module) fn882(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7, v8, v9 int32
 	var v10, v11 int64
 	mem := m.memory
@@ -88287,7 +88269,7 @@ l11:
 	store64(mem, uint32(v1), uint64(v10))
 	return i32(1)
 }
-func (m *Module) fn885(v0, v1, v2 int32) {
+func (m *Module) fn883(v0, v1, v2 int32) {
 	var v3 int32
 	var v4 int64
 	var v5 int32
@@ -88312,7 +88294,7 @@ func (m *Module) fn885(v0, v1, v2 int32) {
 				mem = m.memory
 				goto l0
 			case 1:
-				_ = m.fn884(v0, v3)
+				_ = m.fn882(v0, v3)
 				mem = m.memory
 				t4 := int64(load64(mem, uint32(v3)))
 				v4 = t4
@@ -89625,10 +89607,10 @@ l0:
 	}
 l1:
 	store32(mem, uint32(v4+i32(28)), uint32(v5))
-	m.fn903(v0, v1, v2, v3, v4+i32(8))
+	m.fn901(v0, v1, v2, v3, v4+i32(8))
 	m.___stack_pointer = v4 + i32(32)
 }
-func (m *Module) fn903(v0, v1, v2, v3, v4 int32) {
+func (m *Module) fn901(v0, v1, v2, v3, v4 int32) {
 	var v5, v6, v7, v8, v9, v10 int32
 	t0 := m.___stack_pointer
 	v5 = t0 - i32(880)
@@ -89974,7 +89956,7 @@ l0:
 	}
 l1:
 	store32(mem, uint32(v6+i32(28)), uint32(v2))
-	m.fn903(v0, v1, v4, v5, v6+i32(8))
+	m.fn901(v0, v1, v4, v5, v6+i32(8))
 	m.___stack_pointer = v6 + i32(32)
 }
 func (m *Module) _rlk_server_error(v0, v1, v2, v3 int32) {
@@ -90010,7 +89992,7 @@ func (m *Module) _rlk_server_error(v0, v1, v2, v3 int32) {
 	}
 l0:
 	store32(mem, uint32(v4+i32(28)), uint32(v5))
-	m.fn903(v0, v1, v2, v6, v4+i32(8))
+	m.fn901(v0, v1, v2, v6, v4+i32(8))
 	m.___stack_pointer = v4 + i32(32)
 }
 func (m *Module) _rlk_server_error_quote(v0, v1, v2 int32) {
@@ -90985,13 +90967,13 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		return
 	}
 }
-func (m *Module) fn926(v0, v1 int32) {
+func (m *Module) fn924(v0, v1 int32) {
 	m._rlk_target_of(v0, v1+i32(-7464))
 	mem := m.memory
 	t0 := int32(mem[uint64(uint32(v1))+330])
 	mem[uint64(uint32(v0))+20] = byte(t0)
 }
-func (m *Module) fn927(v0 int32) {
+func (m *Module) fn925(v0 int32) {
 	var v1, v2, v3, v4, v5 int32
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(288)
@@ -91358,7 +91340,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(16)
 }
-func (m *Module) fn930(v0, v1 int32) {
+func (m *Module) fn928(v0, v1 int32) {
 	var v2, v3 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(16)
@@ -99626,7 +99608,7 @@ func (m *Module) Xclose() {
 	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+89684))
 	_ = m._redlock_client_close(t0, i32(179), i32(0))
 }
-func (m *Module) fn1028(v0, v1, v2, v3 int32) {
+func (m *Module) fn1026(v0, v1, v2, v3 int32) {
 	m._host_notify(i32(0), i32(6), v1, i32(0), i32(0))
 }
 func (m *Module) Xdrain(v0 int32) int32 {
@@ -99635,7 +99617,7 @@ func (m *Module) Xdrain(v0 int32) int32 {
 	t2 := m._rlk_error_of_status(i32(88656), t1)
 	return t2
 }
-func (m *Module) fn1030(v0, v1, v2, v3 int32) {
+func (m *Module) fn1028(v0, v1, v2, v3 int32) {
 	m._rlk_notify(v3, i32(8), v1, i32(0))
 }
 func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
@@ -100173,7 +100155,7 @@ l4:
 	m.___stack_pointer = v4 + i32(144)
 	return v5
 }
-func (m *Module) fn1043(v0, v1, v2, v3 int32) {
+func (m *Module) fn1041(v0, v1, v2, v3 int32) {
 	var v4 int32
 	t0 := m.___stack_pointer
 	v4 = t0 - i32(1040)
@@ -100214,7 +100196,7 @@ func (m *Module) fn1043(v0, v1, v2, v3 int32) {
 l1:
 	m.___stack_pointer = v4 + i32(1040)
 }
-func (m *Module) fn1044(v0, v1, v2, v3 int32) {
+func (m *Module) fn1042(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	{
 		{
@@ -100241,7 +100223,7 @@ func (m *Module) fn1044(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t4, i32(3), v1, v2)
 	}
 }
-func (m *Module) fn1045(v0, v1, v2, v3 int32) {
+func (m *Module) fn1043(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	{
 		{
@@ -100382,7 +100364,7 @@ l10:
 	m.___stack_pointer = v2 + i32(16)
 	return v3
 }
-func (m *Module) fn1047(v0, v1, v2, v3 int32) {
+func (m *Module) fn1045(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
 	store32(mem, uint64(uint32(v3))+16, uint32(t0+i32(-1)))
@@ -100418,7 +100400,7 @@ func (m *Module) fn1047(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t4, i32(0), v1, v2)
 	}
 }
-func (m *Module) fn1048(v0, v1, v2, v3 int32) {
+func (m *Module) fn1046(v0, v1, v2, v3 int32) {
 	var v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
@@ -100465,7 +100447,7 @@ func (m *Module) fn1048(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t6, i32(1), v1, v2)
 	}
 }
-func (m *Module) fn1049(v0, v1, v2, v3 int32) {
+func (m *Module) fn1047(v0, v1, v2, v3 int32) {
 	var v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
@@ -101650,7 +101632,7 @@ l0:
 func (m *Module) _rlk_resolver_close(v0 int32) {
 	m._uv_close(v0, i32(190))
 }
-func (m *Module) fn1108(v0 int32) {
+func (m *Module) fn1106(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -102078,7 +102060,7 @@ func (m *Module) _rlk_waiter_remove(v0 int32) {
 		m._rlk_timer_stop(t5+i32(376), i32(88480))
 	}
 }
-func (m *Module) fn1139(v0 int32, v1 int64) {
+func (m *Module) fn1137(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(112)
@@ -106827,7 +106809,7 @@ func (m *Module) _getenv(v0 int32) int32 {
 		return i32(0)
 	}
 }
-func fn1183(v0 int32) {
+func fn1181(v0 int32) {
 }
 func (m *Module) _fclose(v0 int32) int32 {
 	var v1, v2, v3, v4, v5 int32
@@ -106843,7 +106825,7 @@ func (m *Module) _fclose(v0 int32) int32 {
 		if t3&i32(1) != 0 {
 			goto l0
 		}
-		fn1183(v0)
+		fn1181(v0)
 		mem = m.memory
 		t4 := ___ofl_lock()
 		mem = m.memory
@@ -114481,7 +114463,7 @@ l118:
 									store64(mem, uint32(v12), math.Float64bits(v20))
 									goto l54
 								case 2:
-									m.fn1226()
+									m.fn1224()
 									mem = m.memory
 									panic("unreachable")
 								}
@@ -115017,7 +114999,7 @@ l3:
 	m.___stack_pointer = v3 + i32(304)
 	return v6
 }
-func (m *Module) fn1226() {
+func (m *Module) fn1224() {
 	_ = m._fputs(i32(75028), i32(88528))
 	_abort()
 	panic("unreachable")
@@ -117622,11 +117604,11 @@ l2:
 	m.___stack_pointer = v2 + i32(1056)
 	return v8
 }
-func fn1259(v0, v1 int32) int32 {
+func fn1257(v0, v1 int32) int32 {
 	return v0
 }
 func ___lctrans(v0, v1 int32) int32 {
-	t0 := fn1259(v0, v1)
+	t0 := fn1257(v0, v1)
 	return t0
 }
 func (m *Module) _strtod(v0, v1 int32) float64 {
