@@ -146,17 +146,6 @@ static bool waits_for_all(struct rlk_lock *lock)
 
 /* ---- Check the validity, or release the keys ------------------------------------------------- */
 
-/* Returns true if the round has outlasted the node timeout while the client was not listening. Its
- * lease is then shorter than programs expect, and is extended before it is reported. That is done
- * only once, because the loop may always be that late. */
-static bool was_held_up(const struct rlk_lock *lock, uint64_t now_us)
-{
-	const struct rlk_cluster *cluster = lock->cluster;
-
-	return cluster->timers.excused_us > lock->round.start_us && !lock->round.tops_up &&
-	       now_us - lock->round.start_us > rlk_us(cluster->config.node_timeout_ms);
-}
-
 /* The validity counts from the start of the round. It is checked against a fresh reading of the
  * clock, taken after the deciding answer. */
 static struct rlk_step win(struct rlk_lock *lock)
@@ -169,7 +158,7 @@ static struct rlk_step win(struct rlk_lock *lock)
 	if (lock->cluster->mismatched) {
 		return rlk_step(RLK_LOSE, REDLOCK_EMISMATCH);
 	}
-	if (was_held_up(lock, now_us) && rlk_later(now_us, RLK_EARLY_US) < valid_us &&
+	if (rlk_votes_came_late(lock, now_us) && rlk_later(now_us, RLK_EARLY_US) < valid_us &&
 	    !is_too_late_to_inherit(lock, now_us)) {
 		lock->attempt->lists = lock->round.lists;
 		rlk_fence_won(lock);

@@ -73,15 +73,14 @@ struct rlk_acquiring {
 	uint64_t queued_since_us;  /* Place in the queues of the nodes; 0: it never waited there. */
 	uint64_t confirm_until_us; /* Until then a refusal of a node that may yet notify us is not
 				    * final; 0: over. */
-	uint64_t
-		inherited_until_us; /* The end of a lease that is handed over or topped up; or 0. */
-	struct rlk_attempt *query;  /* Asks how long the other lease lasts. */
-	uint32_t may_notify;	    /* Nodes that refused, and may notify us yet. */
-	uint32_t notified;	    /* Nodes that have notified us. */
-	uint32_t refusers;	    /* Nodes that have refused since unless_held.c last looked. */
-	uint32_t refused;	    /* Nodes that had another key when they were last asked. */
-	uint32_t unasked;	    /* Nodes that this round asks only after the probe: probe.c. */
-	uint8_t probes;		    /* Consecutive rounds that have asked only the probe node. */
+	uint64_t inherited_until_us; /* The end of a lease that is handed over or topped up. */
+	struct rlk_attempt *query;   /* Asks how long the other lease lasts. */
+	uint32_t may_notify;	     /* Nodes that refused, and may notify us yet. */
+	uint32_t notified;	     /* Nodes that have notified us. */
+	uint32_t refusers;	     /* Nodes that have refused since unless_held.c last looked. */
+	uint32_t refused;	     /* Nodes that had another key when they were last asked. */
+	uint32_t unasked;	     /* Nodes that this round asks only after the probe: probe.c. */
+	uint8_t probes;		     /* Consecutive rounds that have asked only the probe node. */
 	uint8_t false_notifications; /* Notifications that came to nothing. */
 	uint8_t fence_retries;	     /* Attempts repeated at once for another fencing token. */
 	bool retries;		     /* The first attempt is over, with its repeats. */

@@ -42,7 +42,7 @@ struct rlk_round {
 	struct rlk_lists lists;	 /* As they were when it began. */
 	enum rlk_verdict verdict : 8;
 	bool closed;  /* The time is up. */
-	bool tops_up; /* It extends a lease that was just won: see acquire.c. */
+	bool tops_up; /* It extends a lease that was just won: see rlk_votes_came_late(). */
 };
 
 static inline void rlk_round_open(struct rlk_round *round, const struct rlk_lists *lists,
