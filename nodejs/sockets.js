@@ -133,7 +133,7 @@ class Sockets {
   }
 
   #take(conn, chunk) {
-    conn.awaitsReply = false;
+    conn.reply = 'read';
     conn.chunks.push(chunk);
     this.#serve(conn);
   }
@@ -176,12 +176,16 @@ class Sockets {
     const conn = this.#sockets[fd];
     if (conn.fault || conn.ended) return FAILED;
     conn.socket.write(Buffer.from(memory));
-    conn.awaitsReply = true;
+    if (conn.reply === 'read') conn.reply = 'due';
     return 0;
   }
 
-  /** Returns whether any connection has received nothing since its last write. */
-  awaitReplies() { return this.#sockets.some((conn) => conn?.awaitsReply); }
+  /** Returns whether a reply may be unread. A connection counts only once until it replies, because its server may hang. */
+  expectReplies() {
+    const due = this.#sockets.filter((conn) => conn?.reply === 'due');
+    for (const conn of due) conn.reply = 'overdue';
+    return due.length > 0;
+  }
 
   faultOf(fd) { return this.#sockets[fd].fault; }
 
