@@ -2,11 +2,13 @@
 learns in time that a majority is gone."""
 
 import re
+import signal
+import time
 from collections.abc import Callable
 
 import pytest
 
-from processes import until
+from processes import stat, until
 from program import Client, Failure, fails
 from releases import await_release
 from servers import Server, count, renewed
@@ -147,6 +149,27 @@ def test_a_restarted_majority_grants_nothing_while_a_forgotten_lease_lasts(conne
         server.restart()
     other.acquire("job")
     assert not lock.held
+
+
+def test_a_process_that_is_stopped_during_its_login_gets_a_whole_lease_and_no_outage(
+    program, connect, servers
+):
+    for server in servers[1:]:
+        server.freeze()  # This holds the login until the process is stopped.
+    client = connect(node_timeout=1000, connect_timeout=1000, on_quorum=True)
+    attempt = client.start_acquire("job", ttl=10000, wait=0)
+    until(lambda: count(servers, "job") == 1)
+    program.process.send_signal(signal.SIGSTOP)
+    until(lambda: stat(program.process.pid)[0] == "T")
+    for server in servers[1:]:
+        server.thaw()
+    time.sleep(1.1)
+    resumed = time.monotonic()
+    program.process.send_signal(signal.SIGCONT)
+    # The lease has at least 98% of its TTL, less the drift allowance, and began after the stop.
+    assert attempt.result().validity + (time.monotonic() - resumed) * 1000 > 9690
+    assert not client.event("quorum").codes and len(client.events("quorum")) == 1
+    assert not program.warnings("no answer")
 
 
 @pytest.mark.not_in(c="the library has no log; on_waiting reports why a lock waits")
