@@ -1,6 +1,7 @@
 /* test_stalled_loop.c - the loop stands still at a bad moment. */
 #include "rig.h"
 
+#include <poll.h>
 #include <unistd.h>
 
 #define TTL_MS 3000
@@ -249,4 +250,46 @@ RIG_TEST(a_loop_in_another_loop_is_to_run_at_once_after_a_call, rig_3)
 	ck_assert_int_eq(uv_backend_timeout(&rig.loop), 0);
 	rig.client = rig_client();
 	ck_assert_int_eq(uv_backend_timeout(&rig.loop), 0);
+}
+
+/* Lowers *@sleep_ms as uv_backend_timeout() does before libuv 1.44. Later versions also return 0
+ * while a uv_poll_start() has not reached the kernel. */
+static void shorten_sleep(uv_handle_t *handle, void *sleep_ms)
+{
+	uint64_t *ms = sleep_ms;
+
+	if (handle->type == UV_IDLE && uv_is_active(handle)) {
+		*ms = 0;
+	} else if (handle->type == UV_TIMER && uv_is_active(handle)) {
+		uint64_t due_ms = uv_timer_get_due_in((uv_timer_t *)handle);
+
+		*ms = due_ms < *ms ? due_ms : *ms;
+	}
+}
+
+/* There is only one node, so that no other connection wakes the program by chance. */
+RIG_TEST(a_loop_in_another_loop_is_woken_by_each_reply_with_any_libuv, NULL)
+{
+	struct outcome outcome = {0};
+	struct redlock_lock *lock;
+
+	rig_open(1, NULL);
+	rig.options.node_timeout_ms = rig.options.connect_timeout_ms = 60000;
+	rig.client = rig_client();
+	lock = rig_lock(NAME);
+	ck_assert_int_eq(redlock_acquire(lock, 0, outcome_take, &outcome), REDLOCK_OK);
+	for (loop_turn(&rig.loop); !outcome.done; loop_turn(&rig.loop)) {
+		struct pollfd backend = {.fd = uv_backend_fd(&rig.loop), .events = POLLIN};
+		uint64_t sleep_ms = UINT64_MAX;
+
+		uv_walk(&rig.loop, shorten_sleep, &sleep_ms);
+		/* The steps of the timeouts are longer than this, and must not be needed. */
+		if (sleep_ms < 1000) {
+			(void)poll(&backend, 1, (int)sleep_ms);
+		} else {
+			ck_assert_msg(poll(&backend, 1, LOOP_DEADLINE_MS) == 1, "it was not woken");
+		}
+	}
+	ck_assert_int_eq(outcome.status, REDLOCK_OK);
+	rig_give_back(lock);
 }
