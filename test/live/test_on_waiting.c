@@ -175,16 +175,8 @@ static void rig_3_hung(void)
 	server_stop(&rig.servers.at[1]);
 }
 
-RIG_TESTS(a_waiter_hears_of_nodes_that_hang_when_their_time_is_up, rig_3_hung, 0, 3)
+static void expect_to_hear_of_silence(void)
 {
-	struct waiter waiter;
-
-	start_hearing(&waiter, rig.client);
-	/* The loop is busy when the nodes time out, and again when their new connections do. */
-	for (int stalls = 0; stalls < _i; stalls++) {
-		loop_run_ms(&rig.loop, 100);
-		uv_sleep(rig.options.node_timeout_ms);
-	}
 	hear_again();
 	/* The report may be about a later round, which found the silent connection closed. */
 	if (heard.nodes[0].vote == REDLOCK_VOTE_UNREACHABLE) {
@@ -192,9 +184,65 @@ RIG_TESTS(a_waiter_hears_of_nodes_that_hang_when_their_time_is_up, rig_3_hung, 0
 	} else {
 		expect_to_hear("no answer in time", REDLOCK_VOTE_TIMED_OUT);
 	}
+}
+
+RIG_TEST(a_waiter_hears_of_nodes_that_hang_when_their_time_is_up, rig_3_hung)
+{
+	struct waiter waiter;
+
+	start_hearing(&waiter, rig.client);
+	expect_to_hear_of_silence();
 	rig_go_on(2);
 	expect_won(&waiter);
 	finish(&waiter);
+}
+
+/* A stall uses up only one of the four steps of the node timeout, however long it is. */
+RIG_TEST(a_waiter_whose_loop_stalls_hears_of_nodes_that_hang_after_it_has_listened, rig_3_hung)
+{
+	uint32_t timeout_ms = rig.options.node_timeout_ms;
+	struct waiter waiter;
+
+	start_hearing(&waiter, rig.client);
+	loop_turn(&rig.loop);
+	uv_sleep(timeout_ms);
+	expect_to_hear_of_silence();
+	ck_assert_uint_ge(heard.report.waited_ms, timeout_ms + timeout_ms / 2);
+	/* The next report is overdue after this stall, which must not hide what is known. */
+	uv_sleep(1000);
+	expect_to_hear_of_silence();
+	rig_go_on(2);
+	expect_won(&waiter);
+	finish(&waiter);
+}
+
+static void stall(uv_async_t *work)
+{
+	uv_sleep(rig.options.node_timeout_ms + 100);
+	uv_close((uv_handle_t *)work, NULL);
+}
+
+/* The first report is due when the stall ends, but the login (0) or the first round (1) still has
+ * replies to read. */
+RIG_TESTS(a_waiter_whose_loop_stalls_hears_nothing_against_healthy_nodes, rig_3_alone, 0, 2)
+{
+	static uv_async_t work;
+	struct waiter waiter;
+
+	for (size_t i = 0; i < 3; i++) {
+		proxy_delay(rig_proxy(i), PROXY_TO_CLIENT, 10);
+	}
+	stranger_everywhere();
+	rig.options.node_timeout_ms = rig.options.connect_timeout_ms = 1000;
+	rig.client = _i == 0 ? rig_client() : rig_connected_client();
+	start_hearing(&waiter, rig.client);
+	ck_assert_int_eq(uv_async_init(&rig.loop, &work, stall), 0);
+	ck_assert_int_eq(uv_async_send(&work), 0);
+	hear_again();
+	ck_assert_msg(heard.status == REDLOCK_EHELD, "%s: %s", redlock_status_name(heard.status),
+		      heard.errors[0]);
+	ck_assert_uint_eq(outcome_votes(&heard, REDLOCK_VOTE_TIMED_OUT), 0);
+	give_up(&waiter);
 }
 
 static void rig_1_guarded(void)
