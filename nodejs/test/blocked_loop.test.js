@@ -3,7 +3,7 @@
 
 const assert = require('node:assert/strict');
 const { before, describe, it } = require('node:test');
-const { block, clientOf, serversOf, sleep, startServers, until } = require('./support.js');
+const { block, clientOf, count, serversOf, sleep, startServers, until } = require('./support.js');
 
 let servers;
 before(async () => { servers = await startServers(3); });
@@ -130,6 +130,25 @@ describe('a program that is busy', () => {
       assert.match(await client.metrics(), /renewals_total.*"failed"} 0$/m);
     });
   }
+
+  it('past the at-risk time reads the reply to its renewal before its timers run', async (t) => {
+    const own = await serversOf(t, 3);
+    const [witness, ...majority] = own;
+    const client = clientOf(t, own, { nodeTimeout: 20000 });
+    const lock = await client.acquire('unread', { ttl: 4500, atRisk: 2000, renew: true });
+    const { signal } = lock;
+    await until(async () => await count(own, 'unread') === 3);
+    for (const server of majority) server.freeze();
+    await witness.ask('PERSIST', 'unread');
+    await until(async () => await witness.ask('PTTL', 'unread') > 0); // The renewal has been sent.
+    await sleep(20);
+    // After this phase of the event loop, Node.js runs its timers before it reads any socket.
+    await new Promise(setImmediate);
+    for (const server of majority) server.thaw();
+    block(lock.validity - 1900);
+    await until(() => lock.validity > 2000 || signal.aborted);
+    assert.equal(signal.reason, undefined);
+  });
 
   it('in slices learns in time that its servers hang', async (t) => {
     const own = await serversOf(t, 3);
