@@ -39,3 +39,11 @@ foreach name : run_command(list_tests, 'test_', '.py', check: true).stdout().spl
       depends: [chaos_programs, nodejs_package, get_variable('redlock_tool', [])])
   endif
 endforeach
+
+foreach name : run_command(list_tests, 'test_', '.c', check: true).stdout().split()
+  test('soak ' + name,
+    executable('test_soak_' + name, 'test_' + name + '.c',
+      dependencies: live_support_dep,
+      override_options: unoptimized),
+    suite: 'soak', is_parallel: false, timeout: 120)
+endforeach

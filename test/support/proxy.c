@@ -37,6 +37,8 @@ struct proxy {
 	bool over;
 	bool hold[2], refuses;
 	unsigned delay_ms[2], jitter_ms;
+	uint64_t bytes_per_s;	/* The server's capacity, or 0 if it is unlimited. */
+	uint64_t busy_until_us; /* When it will have worked off its backlog. */
 	struct pair pairs[PAIRS_MAX];
 };
 
@@ -112,6 +114,20 @@ static void pair_begin(struct proxy *proxy, int client)
 	*pair = (struct pair){.used = true, .fd = {client, server}};
 }
 
+/* Add @len bytes to the server's backlog, and return how long they have to wait. */
+static unsigned join_backlog(struct proxy *proxy, size_t len)
+{
+	uint64_t now_us = flow_now_us();
+
+	if (proxy->busy_until_us < now_us) {
+		proxy->busy_until_us = now_us;
+	}
+	if (proxy->bytes_per_s != 0) {
+		proxy->busy_until_us += len * UINT64_C(1000000) / proxy->bytes_per_s;
+	}
+	return (unsigned)((proxy->busy_until_us - now_us) / 1000);
+}
+
 static void take_in(struct proxy *proxy, struct pair *pair, int way)
 {
 	struct flow *flow = &pair->flow[way];
@@ -124,6 +140,9 @@ static void take_in(struct proxy *proxy, struct pair *pair, int way)
 			unsigned more_ms =
 				proxy->jitter_ms ? (unsigned)random() % proxy->jitter_ms : 0;
 
+			if (way == PROXY_TO_SERVER) {
+				more_ms += join_backlog(proxy, (size_t)got);
+			}
 			flow_push(flow, bytes, (size_t)got, proxy->delay_ms[way] + more_ms);
 		} else if (got < 0 && (errno == EAGAIN || errno == EINTR)) {
 			return;
@@ -313,6 +332,20 @@ void proxy_delay(struct proxy *proxy, enum proxy_way way, unsigned ms)
 {
 	enter(proxy);
 	proxy->delay_ms[way] = ms;
+	leave(proxy);
+}
+
+void proxy_limit(struct proxy *proxy, size_t bytes_per_s)
+{
+	enter(proxy);
+	proxy->bytes_per_s = bytes_per_s;
+	leave(proxy);
+}
+
+void proxy_stall(struct proxy *proxy, unsigned ms)
+{
+	enter(proxy);
+	proxy->busy_until_us = flow_now_us() + (join_backlog(proxy, 0) + ms) * UINT64_C(1000);
 	leave(proxy);
 }
 

@@ -21,6 +21,11 @@ unsigned proxy_port(const struct proxy *proxy);
 
 /* Bytes that come in from now on are passed on @ms later. */
 void proxy_delay(struct proxy *proxy, enum proxy_way way, unsigned ms);
+/* Make the server seem small: it gets at most @bytes_per_s from all connections together, in order
+ * of arrival. Replies are not limited. */
+void proxy_limit(struct proxy *proxy, size_t bytes_per_s);
+/* Pass nothing new to the server for @ms. The limit then applies to the backlog, too. */
+void proxy_stall(struct proxy *proxy, unsigned ms);
 /* Hang up on clients that connect from now on; or serve them, with up to @jitter_ms more delay each
  * way. */
 void proxy_welcome(struct proxy *proxy, bool refuses, unsigned jitter_ms);
