@@ -24,6 +24,8 @@ static unsigned start_burst(void)
 /* The nodes from 0 up to @to answer too late, once. */
 static void stall(unsigned to)
 {
+	sim_survey(alice, JOB);
+	sim_run(1 * S);
 	scene_pause(0, to);
 	sim_survey(alice, JOB);
 	sim_run(800 * MS);
@@ -46,23 +48,43 @@ TEST(a_stall_of_a_minority_does_not_slow_a_burst)
 
 TEST(after_a_stall_a_burst_starts_slowly_and_doubles_with_each_round_trip)
 {
-	uint64_t begun_us;
+	static const uint64_t trips_us[] = {2 * MS, 250 * MS};
 
-	scene(3);
-	stall(3);
-	begun_us = sim->now_us;
-	ck_assert_uint_eq(start_burst(), 8);
-	scene_until(alice->nodes[0].pace >= 128);
-	ck_assert_uint_le(sim->now_us - begun_us, 6 * 2 * MS);
+	for (size_t i = 0; i < COUNT(trips_us); i++) {
+		uint64_t begun_us;
+
+		scene(3);
+		scene_slow_answers(trips_us[i] - 1 * MS, 0);
+		stall(3);
+		begun_us = sim->now_us;
+		ck_assert_uint_eq(start_burst(), 8);
+		scene_until(alice->nodes[0].pace >= 128);
+		ck_assert_uint_le(sim->now_us - begun_us, 6 * trips_us[i]);
+	}
 }
 
 TEST(slow_answers_after_a_stall_raise_the_pace_only_slowly)
 {
+	uint64_t before;
+
 	scene(3);
 	stall(3);
+	before = alice->nodes[0].counts.asked;
 	scene_slow_answers(200 * MS, 0);
 	start_burst();
 	scene_until(alice->nodes[0].pace == 10);
-	ck_assert_uint_eq(alice->nodes[0].counts.asked - alice->nodes[0].in_flight, 2 + 8 + 9);
+	ck_assert_uint_eq(alice->nodes[0].counts.asked - alice->nodes[0].in_flight, before + 8 + 9);
+	scene_slow_answers(1 * MS, 0);
+}
+
+/* Not one each millisecond, and yet some: other requests must not starve them. */
+TEST(a_reduced_pace_that_is_used_up_lets_ten_locks_a_second_pass)
+{
+	scene(3);
+	stall(3);
+	scene_slow_answers(400 * MS, 0);
+	start_burst();
+	sim_run(350 * MS);
+	ck_assert_uint_eq(alice->nodes[0].in_flight, 8 + 4);
 	scene_slow_answers(1 * MS, 0);
 }
