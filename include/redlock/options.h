@@ -333,7 +333,8 @@ struct redlock_options {
 	 * parts per million. Default: 10000 (1%). */
 	uint32_t drift_ppm;
 	/* The time within which a node must answer for its vote to count. It starts when the loop
-	 * writes the command, whereas the validity of a lease is counted from the call. While a new
+	 * writes the command, whereas the validity of a lease is counted from the call. Like
+	 * connect_timeout_ms, it runs longer if the program keeps the loop busy. While a new
 	 * client is making its first connections, connect_timeout_ms applies instead until a
 	 * majority of the nodes is connected. Default: 0, which selects one twentieth of the
 	 * client's ttl_ms, but at least 50 and at most 500. */
