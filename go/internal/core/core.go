@@ -24,7 +24,7 @@ func New(v0 Xhost, v1 Xwasi_snapshot_preview1) *Module {
 	m._wasi_snapshot_preview1 = v1
 	m.t0 = make([]any, 198)
 	m.memory = make([]byte, 0x80000)
-	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn135, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._prepare_node, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._describe, m._heard, m._on_node_alarm, m._on_tick, m._gone, m._done, m.fn354, fn437, m._on_alarm, m._heard_remaining, m._on_serve, m.fn509, m._on_answer, m._on_throttle_alarm, m.fn538, m.fn541, m.fn544, m.fn545, m.fn564, m._free_look, m._on_survey_done, m._on_survey_answer, m._done_with_report, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._on_event, m._on_freed, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._create_slot, m._park_seat, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_verdict, m._on_scanned, m._on_lookups_answered, m.fn664, m._on_vanished, m._rlk_witness_resolved, m._rlk_target_of, m._on_ready, m.fn670, m._rlk_link_heard_list, m._rlk_witness_ask, m._rlk_witness_hang_up, m._rlk_witness_forget, m._rlk_group_explain, m._rlk_group_warn, m._warn_of_url, m._on_nodes, m._on_written, m._on_role, m._on_read, m._on_retry, m._on_long_reply, m._on_reply, m._target_of, m.fn759, m.fn760, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_status, m._on_closed, m._on_ttl, m._on_type, m._on_found, m.fn818, m.fn824, m._on_pong, m.fn825, m.fn827, m._on_hello, m._on_auth, m._on_select, m._on_info, m._on_config, m._on_tag_shard, m.fn844, m._on_refreshed, m._on_incarnation, m._on_time, m._on_lives, m.fn883, m.fn880, m.fn881, m._check_and_finish, m._on_checked, m._on_enrolled, m._on_greeted, m._on_subscribed, m._on_patience, m.fn924, m.fn925, m.fn928, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn1026, m.fn1028, m._on_changed, m._on_peeked, m.fn1041, m.fn1042, m.fn1043, m.fn1045, m.fn1046, m.fn1047, m._strcmp, m.fn1106, m.fn1137, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
+	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn135, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._prepare_node, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._describe, m._heard, m._on_node_alarm, m._on_tick, m._gone, m._done, m.fn354, fn437, m._on_alarm, m._heard_remaining, m._on_serve, m.fn509, m._on_answer, m._on_throttle_alarm, m.fn538, m.fn541, m.fn544, m.fn545, m.fn565, m._free_look, m._on_survey_done, m._on_survey_answer, m._done_with_report, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._on_event, m._on_freed, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._create_slot, m._park_seat, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_verdict, m._on_scanned, m._on_lookups_answered, m.fn666, m._on_vanished, m._rlk_witness_resolved, m._rlk_target_of, m._on_ready, m.fn672, m._rlk_link_heard_list, m._rlk_witness_ask, m._rlk_witness_hang_up, m._rlk_witness_forget, m._rlk_group_explain, m._rlk_group_warn, m._warn_of_url, m._on_nodes, m._on_written, m._on_role, m._on_read, m._on_retry, m._on_long_reply, m._on_reply, m._target_of, m.fn761, m.fn762, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_status, m._on_closed, m._on_ttl, m._on_type, m._on_found, m.fn820, m.fn826, m._on_pong, m.fn827, m.fn829, m._on_hello, m._on_auth, m._on_select, m._on_info, m._on_config, m._on_tag_shard, m.fn846, m._on_refreshed, m._on_incarnation, m._on_time, m._on_lives, m.fn885, m.fn882, m.fn883, m._check_and_finish, m._on_checked, m._on_enrolled, m._on_greeted, m._on_subscribed, m._on_patience, m.fn926, m.fn927, m.fn930, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn1028, m.fn1030, m._on_changed, m._on_peeked, m.fn1043, m.fn1044, m.fn1045, m.fn1047, m.fn1048, m.fn1049, m._strcmp, m.fn1108, m.fn1139, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
 	table_init(m.t0, m.elements[0], i32(1), 0, len(m.elements[0]))
 	m.elements[0] = nil
 	memory_init(m.memory, data0, uint32(i32(1024)), 0, len(data0))
@@ -7283,7 +7283,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 			v9 = p3
 			t4 := int32(load32(mem, uint64(uint32(v9))+8))
 			t5 := int32(load32(mem, uint32(v9)))
-			t6 := m.t0[uint(t5)].(func(int32, int32, int32) int32)(i32(1), i32(78744), t4)
+			t6 := m.t0[uint(t5)].(func(int32, int32, int32) int32)(i32(1), i32(78752), t4)
 			mem = m.memory
 			v4 = t6
 			if v4 != 0 {
@@ -7301,7 +7301,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 		store32(mem, uint32(v4+i32(128)), uint32(t9))
 		v10 = v4 + i32(132)
 		memory_copy(mem, uint32(v10), uint32(v8+i32(16)), uint32(i32(136)))
-		mem[uint64(uint32(v4))+73781] = byte(v5)
+		mem[uint64(uint32(v4))+73789] = byte(v5)
 		store32(mem, uint32(v4), uint32(v1))
 		v11 = v4 + i32(4)
 		m._rlk_process_note(v11)
@@ -7397,7 +7397,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 			}
 		l4:
 			t37 := int64(load64(mem, uint64(uint32(v8))+160))
-			m._rlk_mark_write(v4+i32(73792), t37)
+			m._rlk_mark_write(v4+i32(73800), t37)
 			mem = m.memory
 			t38 := int32(load32(mem, uint64(uint32(v2))+4))
 			t39 := v4
@@ -7407,12 +7407,12 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 				p40 = v9
 			}
 			v9 = p40
-			store32(mem, uint64(uint32(t39))+73732, uint32(v9))
+			store32(mem, uint64(uint32(t39))+73740, uint32(v9))
 			t41 := m._rlk_calloc(v4, v9*i32(12832))
 			mem = m.memory
 			t42 := v4
 			v3 = t41
-			store32(mem, uint64(uint32(t42))+73728, uint32(v3))
+			store32(mem, uint64(uint32(t42))+73736, uint32(v3))
 			{
 				{
 					if v3 == 0 {
@@ -7431,7 +7431,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 						memory_copy(mem, uint32(v3+v1), uint32(v9), uint32(i32(6928)))
 						v1 = v1 + i32(12832)
 						v9 = v9 + i32(6928)
-						t44 := int32(load32(mem, uint64(uint32(v4))+73728))
+						t44 := int32(load32(mem, uint64(uint32(v4))+73736))
 						v3 = t44
 						if v3 != 0 {
 							goto l7
@@ -7494,7 +7494,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 			}
 			t61 := int32(load32(mem, uint64(uint32(v2))+4))
 			t62 := int64(load64(mem, uint64(uint32(v8))+168))
-			m._rlk_cluster_init(t60, p59, v4, v8+i32(176), v4+i32(872), t61, t62|i64(1))
+			m._rlk_cluster_init(t60, p59, v4, v8+i32(176), v4+i32(880), t61, t62|i64(1))
 			mem = m.memory
 			{
 				t63 := m._rlk_credentials_files_open(v4, v2, v7)
@@ -7531,7 +7531,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 			v16 = t71
 			t72 := int32(load32(mem, uint64(uint32(v4))+224))
 			v17 = t72
-			t73 := int32(load32(mem, uint64(uint32(v4))+73728))
+			t73 := int32(load32(mem, uint64(uint32(v4))+73736))
 			v18 = t73
 			t74 := int32(load32(mem, uint32(v4)))
 			v19 = t74
@@ -7549,49 +7549,49 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 				v9 = p77
 			}
 		l11:
-			v21 = v4 + i32(58216)
-			store64(mem, uint64(uint32(v4))+58228, uint64(i64(0)))
-			store32(mem, uint64(uint32(v4))+58224, uint32(v1))
-			store32(mem, uint64(uint32(v4))+58220, uint32(v11))
-			store32(mem, uint64(uint32(v4))+58216, uint32(v19))
-			store32(mem, uint64(uint32(v4))+58264, uint32(v1))
-			store32(mem, uint64(uint32(v4))+58260, uint32(v1))
-			store32(mem, uint64(uint32(v4))+58256, uint32(v3))
-			store32(mem, uint64(uint32(v4))+58252, uint32(i32(0)))
-			store32(mem, uint64(uint32(v4))+58248, uint32(i32(24)))
-			store64(mem, uint32(v4+i32(58236)), uint64(i64(0)))
-			store32(mem, uint32(v4+i32(58244)), uint32(i32(0)))
+			v21 = v4 + i32(58224)
+			store64(mem, uint64(uint32(v4))+58236, uint64(i64(0)))
+			store32(mem, uint64(uint32(v4))+58232, uint32(v1))
+			store32(mem, uint64(uint32(v4))+58228, uint32(v11))
+			store32(mem, uint64(uint32(v4))+58224, uint32(v19))
+			store32(mem, uint64(uint32(v4))+58272, uint32(v1))
+			store32(mem, uint64(uint32(v4))+58268, uint32(v1))
+			store32(mem, uint64(uint32(v4))+58264, uint32(v3))
+			store32(mem, uint64(uint32(v4))+58260, uint32(i32(0)))
+			store32(mem, uint64(uint32(v4))+58256, uint32(i32(24)))
+			store64(mem, uint32(v4+i32(58244)), uint64(i64(0)))
+			store32(mem, uint32(v4+i32(58252)), uint32(i32(0)))
 			t78 := int32(mem[uint64(uint32(v4))+232])
 			v3 = t78
-			memory_zero(mem, uint32(v4+i32(58268)), uint32(i32(260)))
-			store64(mem, uint64(uint32(v4))+58532, uint64(i64(0)))
-			store32(mem, uint64(uint32(v4))+58528, uint32(v18))
-			store64(mem, uint32(v4+i32(58540)), uint64(i64(0)))
-			store32(mem, uint32(v4+i32(58548)), uint32(i32(0)))
-			store32(mem, uint64(uint32(v4))+58584, uint32(v10))
-			store32(mem, uint64(uint32(v4))+58580, uint32(v14))
-			store32(mem, uint64(uint32(v4))+58576, uint32(v5))
-			store32(mem, uint64(uint32(v4))+58572, uint32(v15))
-			store32(mem, uint64(uint32(v4))+58568, uint32(v13))
-			store32(mem, uint64(uint32(v4))+58564, uint32(v1))
-			store32(mem, uint64(uint32(v4))+58556, uint32(v16))
-			store32(mem, uint64(uint32(v4))+58552, uint32(v17))
-			store32(mem, uint64(uint32(v4))+58560, uint32(v4))
-			memory_zero(mem, uint32(v4+i32(58588)), uint32(i32(9972)))
-			mem[uint64(uint32(v4))+68566] = byte(v9)
-			mem[uint64(uint32(v4))+68565] = byte(v12)
-			mem[uint64(uint32(v4))+68564] = byte(i32(0))
-			store32(mem, uint64(uint32(v4))+68560, uint32(v7))
-			memory_zero(mem, uint32(v4+i32(68567)), uint32(i32(5145)))
-			store64(mem, uint64(uint32(v4))+73714, uint64(i64(0)))
-			mem[uint64(uint32(v4))+73713] = byte(v3)
+			memory_zero(mem, uint32(v4+i32(58276)), uint32(i32(260)))
+			store64(mem, uint64(uint32(v4))+58540, uint64(i64(0)))
+			store32(mem, uint64(uint32(v4))+58536, uint32(v18))
+			store64(mem, uint32(v4+i32(58548)), uint64(i64(0)))
+			store32(mem, uint32(v4+i32(58556)), uint32(i32(0)))
+			store32(mem, uint64(uint32(v4))+58592, uint32(v10))
+			store32(mem, uint64(uint32(v4))+58588, uint32(v14))
+			store32(mem, uint64(uint32(v4))+58584, uint32(v5))
+			store32(mem, uint64(uint32(v4))+58580, uint32(v15))
+			store32(mem, uint64(uint32(v4))+58576, uint32(v13))
+			store32(mem, uint64(uint32(v4))+58572, uint32(v1))
+			store32(mem, uint64(uint32(v4))+58564, uint32(v16))
+			store32(mem, uint64(uint32(v4))+58560, uint32(v17))
+			store32(mem, uint64(uint32(v4))+58568, uint32(v4))
+			memory_zero(mem, uint32(v4+i32(58596)), uint32(i32(9972)))
+			mem[uint64(uint32(v4))+68574] = byte(v9)
+			mem[uint64(uint32(v4))+68573] = byte(v12)
+			mem[uint64(uint32(v4))+68572] = byte(i32(0))
+			store32(mem, uint64(uint32(v4))+68568, uint32(v7))
+			memory_zero(mem, uint32(v4+i32(68575)), uint32(i32(5145)))
+			store64(mem, uint64(uint32(v4))+73722, uint64(i64(0)))
+			mem[uint64(uint32(v4))+73721] = byte(v3)
 			t79 := v4
 			var p80 int32
 			if v20 == i32(3) {
 				p80 = 1
 			}
-			mem[uint64(uint32(t79))+73712] = byte(p80)
-			store64(mem, uint32(v4+i32(73720)), uint64(i64(0)))
+			mem[uint64(uint32(t79))+73720] = byte(p80)
+			store64(mem, uint32(v4+i32(73728)), uint64(i64(0)))
 			{
 				{
 					t81 := int32(load32(mem, uint64(uint32(v2))+4))
@@ -7624,7 +7624,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 				v9 = p83
 			}
 		l15:
-			mem[uint64(uint32(v4))+739] = byte(v9)
+			mem[uint64(uint32(v4))+747] = byte(v9)
 			m._rlk_nodes_open(v4, v2)
 			mem = m.memory
 			{
@@ -7664,12 +7664,12 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 				goto l18
 			}
 			store32(mem, uint32(v8), uint32(v8+i32(176)))
-			m._rlk_warn(v4+i32(58216), i32(6), i64(0), i32(75173), i32(36432), v8)
+			m._rlk_warn(v4+i32(58224), i32(6), i64(0), i32(75173), i32(36432), v8)
 			mem = m.memory
 		}
 	l18:
 		v9 = i32(0)
-		store32(mem, uint64(uint32(v4))+68560, uint32(i32(0)))
+		store32(mem, uint64(uint32(v4))+68568, uint32(i32(0)))
 		t90 := int32(load32(mem, uint32(v4)))
 		v7 = v4 + i32(16)
 		_ = m._uv_prepare_init(t90, v7)
@@ -7684,7 +7684,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 		t96 := int32(load32(mem, uint32(v4)))
 		_ = m._uv_idle_init(t96, v4+i32(88))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+78692, uint32(i32(4)))
+		store32(mem, uint64(uint32(v4))+78700, uint32(i32(4)))
 		store64(mem, uint64(uint32(v4))+104, uint64(i64(-1)))
 		store32(mem, uint64(uint32(v4))+56, uint32(v4))
 		store32(mem, uint64(uint32(v4))+88, uint32(v4))
@@ -7717,9 +7717,9 @@ func (m *Module) _on_prepare(v0 int32) {
 	mem = m.memory
 	v2 = t1
 	mem[uint32(v1)] = byte(i32(0))
-	mem[uint32(v0+i32(58236))] = byte(i32(0))
+	mem[uint32(v0+i32(58244))] = byte(i32(0))
 	{
-		t2 := int32(mem[uint32(v0+i32(78689))])
+		t2 := int32(mem[uint32(v0+i32(78697))])
 		if t2 != 0 {
 			return
 		}
@@ -7747,12 +7747,12 @@ func (m *Module) _on_check(v0 int32) {
 	mem[uint32(v0+i32(112))] = byte(i32(1))
 	mem[uint32(v0+i32(114))] = byte(i32(0))
 	{
-		t1 := int32(load32(mem, uint32(v0+i32(68572))))
+		t1 := int32(load32(mem, uint32(v0+i32(68580))))
 		v1 = t1
 		if v1 == 0 {
 			goto l0
 		}
-		v2 = v0 + i32(58216)
+		v2 = v0 + i32(58224)
 	l3:
 		{
 			{
@@ -7775,7 +7775,7 @@ func (m *Module) _on_check(v0 int32) {
 				if t4 != t5 {
 					goto l0
 				}
-				t6 := int32(load32(mem, uint64(uint32(v0))+68572))
+				t6 := int32(load32(mem, uint64(uint32(v0))+68580))
 				v1 = t6
 			}
 		l2:
@@ -7785,7 +7785,7 @@ func (m *Module) _on_check(v0 int32) {
 			mem = m.memory
 			m._rlk_warnings_pop(v2)
 			mem = m.memory
-			t9 := int32(load32(mem, uint64(uint32(v0))+68572))
+			t9 := int32(load32(mem, uint64(uint32(v0))+68580))
 			v1 = t9
 			if v1 != 0 {
 				goto l3
@@ -7833,7 +7833,7 @@ l0:
 			}
 			m._rlk_nodes_flush(v3, v4)
 			mem = m.memory
-			m._rlk_ios_flush(v0 + i32(58216))
+			m._rlk_ios_flush(v0 + i32(58224))
 			mem = m.memory
 		}
 	l8:
@@ -7843,7 +7843,7 @@ l0:
 		mem = m.memory
 		v1 = t17
 		mem[uint64(uint32(v0))+112] = byte(i32(0))
-		t18 := int32(mem[uint32(v0+i32(78689))])
+		t18 := int32(mem[uint32(v0+i32(78697))])
 		if t18 != 0 {
 			return
 		}
@@ -7852,7 +7852,7 @@ l0:
 			if v1 != 0 {
 				goto l9
 			}
-			t19 := int32(mem[uint32(v0+i32(58236))])
+			t19 := int32(mem[uint32(v0+i32(58244))])
 			var p20 int32
 			if t19 != i32(0) {
 				p20 = 1
@@ -7866,7 +7866,7 @@ l0:
 }
 func (m *Module) _redlock_client_node_count(v0 int32) int32 {
 	if v0 != 0 {
-		t0 := int32(load32(m.memory, uint64(uint32(v0))+73768))
+		t0 := int32(load32(m.memory, uint64(uint32(v0))+73776))
 		return t0
 	}
 	return i32(0)
@@ -7877,7 +7877,7 @@ func (m *Module) _turn(v0 int32) int32 {
 	v2 = i32(0)
 	mem := m.memory
 	{
-		t0 := int32(mem[uint64(uint32(v0))+78616])
+		t0 := int32(mem[uint64(uint32(v0))+78624])
 		if t0 == 0 {
 			goto l0
 		}
@@ -7903,12 +7903,12 @@ l1:
 	v5 = i32(0)
 	v6 = i32(0)
 	{
-		t5 := int32(load32(mem, uint32(v0+i32(68572))))
+		t5 := int32(load32(mem, uint32(v0+i32(68580))))
 		v7 = t5
 		if v7 == 0 {
 			goto l2
 		}
-		v8 = v0 + i32(58216)
+		v8 = v0 + i32(58224)
 		v9 = i32(0)
 	l6:
 		{
@@ -7932,7 +7932,7 @@ l1:
 				if t8 != t9 {
 					goto l5
 				}
-				t10 := int32(load32(mem, uint64(uint32(v0))+68572))
+				t10 := int32(load32(mem, uint64(uint32(v0))+68580))
 				v7 = t10
 			}
 		l4:
@@ -7943,7 +7943,7 @@ l1:
 			m._rlk_warnings_pop(v8)
 			mem = m.memory
 			v9 = i32(1)
-			t13 := int32(load32(mem, uint64(uint32(v0))+68572))
+			t13 := int32(load32(mem, uint64(uint32(v0))+68580))
 			v7 = t13
 			if v7 != 0 {
 				goto l6
@@ -7954,7 +7954,7 @@ l1:
 	}
 l2:
 	{
-		t14 := int32(load32(mem, uint64(uint32(v0))+78680))
+		t14 := int32(load32(mem, uint64(uint32(v0))+78688))
 		if t14 == 0 {
 			goto l7
 		}
@@ -8001,13 +8001,13 @@ l7:
 			mem = m.memory
 		}
 	l12:
-		m._rlk_ios_flush(v0 + i32(58216))
+		m._rlk_ios_flush(v0 + i32(58224))
 		mem = m.memory
-		t22 := int32(mem[uint64(uint32(v0))+78688])
+		t22 := int32(mem[uint64(uint32(v0))+78696])
 		if t22 == 0 {
 			goto l11
 		}
-		t23 := int32(mem[uint32(v0+i32(78689))])
+		t23 := int32(mem[uint32(v0+i32(78697))])
 		if t23 != 0 {
 			goto l11
 		}
@@ -8018,12 +8018,12 @@ l11:
 }
 func (m *Module) _rlk_client_destroy(v0 int32) {
 	var v1, v2, v3, v4 int32
-	v1 = v0 + i32(58216)
+	v1 = v0 + i32(58224)
 	m._rlk_groups_close(v1)
 	m._rlk_cluster_fini(v0 + i32(280))
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(v0))+73728))
+		t0 := int32(load32(mem, uint64(uint32(v0))+73736))
 		v2 = t0
 		if v2 == 0 {
 			goto l0
@@ -8033,14 +8033,14 @@ func (m *Module) _rlk_client_destroy(v0 int32) {
 	l1:
 		{
 			v3 = v3 + i32(1)
-			t1 := int32(load32(mem, uint64(uint32(v0))+73732))
+			t1 := int32(load32(mem, uint64(uint32(v0))+73740))
 			if uint32(v3) >= uint32(t1) {
 				goto l0
 			}
 			m._rlk_url_wipe(v2 + v4)
 			mem = m.memory
 			v4 = v4 + i32(12832)
-			t2 := int32(load32(mem, uint64(uint32(v0))+73728))
+			t2 := int32(load32(mem, uint64(uint32(v0))+73736))
 			v2 = t2
 			if v2 != 0 {
 				goto l1
@@ -8048,18 +8048,18 @@ func (m *Module) _rlk_client_destroy(v0 int32) {
 		}
 	}
 l0:
-	m._rlk_wire_free(v0 + i32(58264))
+	m._rlk_wire_free(v0 + i32(58272))
 	mem = m.memory
-	_rlk_tls_close(v0 + i32(58336))
+	_rlk_tls_close(v0 + i32(58344))
 	mem = m.memory
 	m._rlk_mismatch_free(v1)
 	mem = m.memory
 	m._rlk_warnings_close(v1)
 	mem = m.memory
-	t3 := int32(load32(mem, uint32(v0+i32(58544))))
+	t3 := int32(load32(mem, uint32(v0+i32(58552))))
 	m._rlk_free(v0, t3)
 	mem = m.memory
-	t4 := int32(load32(mem, uint64(uint32(v0))+73728))
+	t4 := int32(load32(mem, uint64(uint32(v0))+73736))
 	m._rlk_free(v0, t4)
 	mem = m.memory
 	t5 := int32(load32(mem, uint64(uint32(v0))+268))
@@ -8071,7 +8071,7 @@ l0:
 	t7 := int32(load32(mem, uint64(uint32(v0))+276))
 	m._rlk_free(v0, t7)
 	mem = m.memory
-	t8 := int32(load32(mem, uint64(uint32(v0))+73772))
+	t8 := int32(load32(mem, uint64(uint32(v0))+73780))
 	m._rlk_free(v0, t8)
 	_rlk_process_forget(v0 + i32(4))
 	m._rlk_free(v0, v0)
@@ -8079,11 +8079,11 @@ l0:
 func (m *Module) _rlk_client_gone(v0 int32) {
 	mem := m.memory
 	{
-		t0 := int32(mem[uint32(v0+i32(78690))])
+		t0 := int32(mem[uint32(v0+i32(78698))])
 		if t0 == 0 {
 			return
 		}
-		t1 := int32(load32(mem, uint64(uint32(v0))+73784))
+		t1 := int32(load32(mem, uint64(uint32(v0))+73792))
 		if t1 != 0 {
 			return
 		}
@@ -8098,36 +8098,36 @@ func (m *Module) _rlk_client_io_closed(v0 int32) {
 		if t0 == 0 {
 			return
 		}
-		v0 = v0 + i32(-58216)
-		t1 := int32(load32(mem, uint32(v0+i32(78692))))
+		v0 = v0 + i32(-58224)
+		t1 := int32(load32(mem, uint64(uint32(v0))+78700))
 		if t1 != 0 {
 			return
 		}
-		t2 := int32(load32(mem, uint64(uint32(v0))+58232))
+		t2 := int32(load32(mem, uint64(uint32(v0))+58240))
 		if t2 != 0 {
 			return
 		}
-		t3 := int32(mem[uint32(v0+i32(78690))])
+		t3 := int32(mem[uint32(v0+i32(78698))])
 		if t3 != 0 {
 			return
 		}
-		t4 := int32(mem[uint64(uint32(v0))+78688])
+		t4 := int32(mem[uint64(uint32(v0))+78696])
 		if t4 == 0 {
 			return
 		}
 		{
-			t5 := int32(load32(mem, uint64(uint32(v0))+78736))
+			t5 := int32(load32(mem, uint64(uint32(v0))+78744))
 			v1 = t5
 			if v1 == 0 {
 				goto l1
 			}
-			t6 := int32(load32(mem, uint32(v0+i32(78740))))
+			t6 := int32(load32(mem, uint64(uint32(v0))+78748))
 			m.t0[uint(v1)].(func(int32, int32, int32, int32))(v0, i32(0), i32(0), t6)
 			mem = m.memory
 		}
 	l1:
-		mem[uint64(uint32(v0))+78690] = byte(i32(1))
-		t7 := int32(load32(mem, uint64(uint32(v0))+73784))
+		mem[uint64(uint32(v0))+78698] = byte(i32(1))
+		t7 := int32(load32(mem, uint64(uint32(v0))+73792))
 		if t7 != 0 {
 			return
 		}
@@ -8136,7 +8136,7 @@ func (m *Module) _rlk_client_io_closed(v0 int32) {
 }
 func (m *Module) _rlk_client_close_when_ready(v0 int32) {
 	{
-		t0 := int32(m.memory[uint32(v0+i32(78720))])
+		t0 := int32(m.memory[uint32(v0+i32(78728))])
 		if t0 == 0 {
 			goto l0
 		}
@@ -8150,10 +8150,10 @@ l0:
 	if t2 != 0 {
 		return
 	}
-	m.memory[uint32(v0+i32(78689))] = byte(i32(1))
-	m._rlk_timer_stop(v0+i32(376), v0+i32(78696))
+	m.memory[uint32(v0+i32(78697))] = byte(i32(1))
+	m._rlk_timer_stop(v0+i32(376), v0+i32(78704))
 	m._rlk_cluster_stop(v0 + i32(280))
-	m._rlk_links_close(v0 + i32(58216))
+	m._rlk_links_close(v0 + i32(58224))
 	m._uv_close(v0+i32(16), i32(27))
 	m._uv_close(v0+i32(36), i32(27))
 	m._uv_close(v0+i32(56), i32(27))
@@ -8164,7 +8164,7 @@ func (m *Module) _on_handle_closed(v0 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint32(v0)))
 	v1 = t0
-	v0 = v1 + i32(78692)
+	v0 = v1 + i32(78700)
 	t1 := int32(load32(mem, uint32(v0)))
 	t2 := v0
 	v0 = t1 + i32(-1)
@@ -8173,31 +8173,31 @@ func (m *Module) _on_handle_closed(v0 int32) {
 		if v0 != 0 {
 			return
 		}
-		t3 := int32(load32(mem, uint32(v1+i32(58232))))
+		t3 := int32(load32(mem, uint32(v1+i32(58240))))
 		if t3 != 0 {
 			return
 		}
-		t4 := int32(mem[uint32(v1+i32(78690))])
+		t4 := int32(mem[uint32(v1+i32(78698))])
 		if t4 != 0 {
 			return
 		}
-		t5 := int32(mem[uint64(uint32(v1))+78688])
+		t5 := int32(mem[uint64(uint32(v1))+78696])
 		if t5 == 0 {
 			return
 		}
 		{
-			t6 := int32(load32(mem, uint32(v1+i32(78736))))
+			t6 := int32(load32(mem, uint32(v1+i32(78744))))
 			v0 = t6
 			if v0 == 0 {
 				goto l1
 			}
-			t7 := int32(load32(mem, uint32(v1+i32(78740))))
+			t7 := int32(load32(mem, uint32(v1+i32(78748))))
 			m.t0[uint(v0)].(func(int32, int32, int32, int32))(v1, i32(0), i32(0), t7)
 			mem = m.memory
 		}
 	l1:
-		mem[uint64(uint32(v1))+78690] = byte(i32(1))
-		t8 := int32(load32(mem, uint64(uint32(v1))+73784))
+		mem[uint64(uint32(v1))+78698] = byte(i32(1))
+		t8 := int32(load32(mem, uint64(uint32(v1))+73792))
 		if t8 != 0 {
 			return
 		}
@@ -8207,19 +8207,19 @@ func (m *Module) _on_handle_closed(v0 int32) {
 func (m *Module) _rlk_client_disown(v0 int32) {
 	var v1, v2, v3, v4 int32
 	{
-		t0 := int32(m.memory[uint32(v0+i32(78691))])
+		t0 := int32(m.memory[uint32(v0+i32(78699))])
 		if t0 != 0 {
 			return
 		}
-		t1 := int32(m.memory[uint32(v0+i32(78689))])
+		t1 := int32(m.memory[uint32(v0+i32(78697))])
 		if t1 != 0 {
 			return
 		}
 		v1 = v0 + i32(280)
-		m.memory[uint64(uint32(v0))+78691] = byte(i32(1))
-		v2 = v0 + i32(58216)
+		m.memory[uint64(uint32(v0))+78699] = byte(i32(1))
+		v2 = v0 + i32(58224)
 		_rlk_links_forked(v2)
-		m.memory[uint32(v0+i32(737))] = byte(i32(1))
+		m.memory[uint32(v0+i32(745))] = byte(i32(1))
 		{
 			t2 := int32(load32(m.memory, uint32(v0+i32(624))))
 			v3 = t2
@@ -8269,8 +8269,8 @@ func (m *Module) _rlk_client_disown(v0 int32) {
 	l5:
 		_ = m._rlk_drain_check(v0)
 		_ = m._rlk_set_nodes_check(v0)
-		m.memory[uint64(uint32(v0))+78689] = byte(i32(1))
-		m._rlk_timer_stop(v3, v0+i32(78696))
+		m.memory[uint64(uint32(v0))+78697] = byte(i32(1))
+		m._rlk_timer_stop(v3, v0+i32(78704))
 		m._rlk_cluster_stop(v1)
 		m._rlk_links_close(v2)
 		m._uv_close(v0+i32(16), i32(27))
@@ -8286,7 +8286,7 @@ func (m *Module) _redlock_client_close(v0, v1, v2 int32) int32 {
 		mem := m.memory
 		{
 			{
-				t0 := int32(mem[uint32(v0+i32(78690))])
+				t0 := int32(mem[uint32(v0+i32(78698))])
 				if t0 != 0 {
 					m.___assert_fail(i32(74405), i32(51869), i32(186), i32(44354))
 					mem = m.memory
@@ -8314,37 +8314,37 @@ func (m *Module) _redlock_client_close(v0, v1, v2 int32) int32 {
 					}
 				}
 			l3:
-				mem[uint64(uint32(v0))+78688] = byte(i32(1))
+				mem[uint64(uint32(v0))+78696] = byte(i32(1))
 				v1 = i32(-13)
-				t5 := int32(mem[uint32(v0+i32(78689))])
+				t5 := int32(mem[uint32(v0+i32(78697))])
 				if t5 == 0 {
 					goto l5
 				}
-				t6 := int32(load32(mem, uint32(v0+i32(78692))))
+				t6 := int32(load32(mem, uint32(v0+i32(78700))))
 				if t6 != 0 {
 					goto l5
 				}
-				t7 := int32(load32(mem, uint32(v0+i32(58232))))
+				t7 := int32(load32(mem, uint32(v0+i32(58240))))
 				if t7 != 0 {
 					goto l5
 				}
-				t8 := int32(mem[uint64(uint32(v0))+78690])
+				t8 := int32(mem[uint64(uint32(v0))+78698])
 				if t8 != 0 {
 					goto l5
 				}
 				{
-					t9 := int32(load32(mem, uint32(v0+i32(78736))))
+					t9 := int32(load32(mem, uint32(v0+i32(78744))))
 					v2 = t9
 					if v2 == 0 {
 						goto l6
 					}
-					t10 := int32(load32(mem, uint32(v0+i32(78740))))
+					t10 := int32(load32(mem, uint32(v0+i32(78748))))
 					m.t0[uint(v2)].(func(int32, int32, int32, int32))(v0, i32(0), i32(0), t10)
 					mem = m.memory
 				}
 			l6:
-				mem[uint64(uint32(v0))+78690] = byte(i32(1))
-				t11 := int32(load32(mem, uint64(uint32(v0))+73784))
+				mem[uint64(uint32(v0))+78698] = byte(i32(1))
+				t11 := int32(load32(mem, uint64(uint32(v0))+73792))
 				if t11 != 0 {
 					goto l5
 				}
@@ -8366,19 +8366,19 @@ func (m *Module) _redlock_client_close(v0, v1, v2 int32) int32 {
 		l7:
 			m._rlk_client_wake(v0)
 			mem = m.memory
-			store32(mem, uint32(v0+i32(78740)), uint32(v2))
-			store32(mem, uint32(v0+i32(78736)), uint32(v1))
-			mem[uint64(uint32(v0))+78688] = byte(i32(1))
+			store32(mem, uint32(v0+i32(78748)), uint32(v2))
+			store32(mem, uint32(v0+i32(78744)), uint32(v1))
+			mem[uint64(uint32(v0))+78696] = byte(i32(1))
 			v1 = v0 + i32(280)
 			m._rlk_cluster_close(v1)
 			mem = m.memory
 			m._rlk_surveys_close(v1)
 			mem = m.memory
-			store32(mem, uint32(v0+i32(78728)), uint32(i32(28)))
+			store32(mem, uint32(v0+i32(78736)), uint32(i32(28)))
 			t14 := m._rlk_clock_us()
 			mem = m.memory
 			t15 := v0 + i32(376)
-			t16 := v0 + i32(78696)
+			t16 := v0 + i32(78704)
 			v4 = t14
 			t17 := int64(load32(mem, uint32(v0+i32(296))))
 			v5 = v4 + t17*i64(1000)
@@ -8399,15 +8399,15 @@ func (m *Module) _on_grace(v0 int32, v1 int64) {
 	mem := m.memory
 	{
 		t0 := int64(load64(mem, uint64(uint32(v0))+16))
-		t1 := int64(load32(mem, uint32(v0+i32(-78400))))
-		t2 := v0 + i32(-78416)
+		t1 := int64(load32(mem, uint32(v0+i32(-78408))))
+		t2 := v0 + i32(-78424)
 		v2 = t1 * i64(1000)
 		t3 := m._rlk_nodes_flushed_us(t2, t0-v2)
 		v2 = t3 + v2
 		if uint64(v2) <= uint64(v1) {
 			return
 		}
-		m._rlk_timer_set(v0+i32(-78696)+i32(376), v0, v2)
+		m._rlk_timer_set(v0+i32(-78704)+i32(376), v0, v2)
 	}
 }
 func (m *Module) _rlk_credentials_files_open(v0, v1, v2 int32) int32 {
@@ -8447,7 +8447,7 @@ func (m *Module) _assign(v0, v1, v2, v3, v4 int32) int32 {
 		if v8 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(v0))+73728))
+		t3 := int32(load32(mem, uint64(uint32(v0))+73736))
 		v9 = t3 + i32(6936)
 		v7 = i32(0)
 	l2:
@@ -8897,7 +8897,7 @@ l0:
 			v9 = i32(6936)
 		l38:
 			{
-				t82 := int32(load32(mem, uint64(uint32(v0))+73728))
+				t82 := int32(load32(mem, uint64(uint32(v0))+73736))
 				v6 = t82 + v9
 				t83 := int32(load32(mem, uint32(v6)))
 				v15 = t83
@@ -8926,7 +8926,7 @@ l0:
 				goto l39
 			}
 			v14 = v9 & i32(1)
-			t87 := int32(load32(mem, uint64(uint32(v0))+73728))
+			t87 := int32(load32(mem, uint64(uint32(v0))+73736))
 			v6 = t87
 			v8 = i32(0)
 			if v9 == i32(1) {
@@ -8991,10 +8991,10 @@ l0:
 			store32(mem, uint64(uint32(v6+v8*i32(12832)))+6936, uint32(v9))
 		}
 	l39:
-		t96 := int32(load32(mem, uint64(uint32(v0))+73772))
+		t96 := int32(load32(mem, uint64(uint32(v0))+73780))
 		m._rlk_free(v0, t96)
 		mem = m.memory
-		store32(mem, uint64(uint32(v0))+73772, uint32(v11))
+		store32(mem, uint64(uint32(v0))+73780, uint32(v11))
 		v6 = i32(0)
 		v9 = i32(0)
 		{
@@ -9022,7 +9022,7 @@ l0:
 			v9 = p99
 		}
 	l46:
-		mem[uint32(v0+i32(73776))] = byte(v9)
+		mem[uint32(v0+i32(73784))] = byte(v9)
 	}
 l4:
 	m.___stack_pointer = v5 + i32(704)
@@ -9034,7 +9034,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 	v5 = t0 - i32(16)
 	m.___stack_pointer = v5
 	mem := m.memory
-	t1 := int32(mem[uint32(v0+i32(73776))])
+	t1 := int32(mem[uint32(v0+i32(73784))])
 	v6 = t1
 	{
 		{
@@ -9075,7 +9075,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 						if v9 == 0 {
 							goto l4
 						}
-						t5 := int32(load32(mem, uint64(uint32(v0))+73728))
+						t5 := int32(load32(mem, uint64(uint32(v0))+73736))
 						v10 = t5
 						v11 = i32(0)
 					l9:
@@ -9130,7 +9130,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 						}
 					}
 				l4:
-					t16 := int32(load32(mem, uint64(uint32(v0))+73772))
+					t16 := int32(load32(mem, uint64(uint32(v0))+73780))
 					if t16 != 0 {
 						goto l0
 					}
@@ -9156,7 +9156,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 		}
 	l2:
 		{
-			t20 := int32(load32(mem, uint64(uint32(v0))+73772))
+			t20 := int32(load32(mem, uint64(uint32(v0))+73780))
 			if t20 == 0 {
 				goto l11
 			}
@@ -9214,9 +9214,9 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 				goto l15
 			}
 			v3 = v8 & i32(-4)
-			t27 := int32(load32(mem, uint64(uint32(v0))+73728))
+			t27 := int32(load32(mem, uint64(uint32(v0))+73736))
 			v7 = t27
-			t28 := int32(load32(mem, uint64(uint32(v0))+73772))
+			t28 := int32(load32(mem, uint64(uint32(v0))+73780))
 			v13 = t28
 			v11 = i32(0)
 			v8 = v2
@@ -9243,9 +9243,9 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 			goto l10
 		}
 		v8 = v2 + v11<<2
-		t34 := int32(load32(mem, uint64(uint32(v0))+73728))
+		t34 := int32(load32(mem, uint64(uint32(v0))+73736))
 		v7 = t34
-		t35 := int32(load32(mem, uint64(uint32(v0))+73772))
+		t35 := int32(load32(mem, uint64(uint32(v0))+73780))
 		v13 = t35
 	l17:
 		{
@@ -9265,7 +9265,7 @@ l10:
 func (m *Module) _rlk_drain_check(v0 int32) int32 {
 	var v1, v2, v3, v4, v5, v6 int32
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(v0))+78680))
+	t0 := int32(load32(mem, uint64(uint32(v0))+78688))
 	v1 = t0
 	{
 		t1 := m._rlk_client_refusal(v0)
@@ -9282,7 +9282,7 @@ func (m *Module) _rlk_drain_check(v0 int32) int32 {
 		}
 	}
 l0:
-	store32(mem, uint64(uint32(v0))+78680, uint32(i32(0)))
+	store32(mem, uint64(uint32(v0))+78688, uint32(i32(0)))
 	v3 = i32(1)
 	if v1 == 0 {
 		goto l1
@@ -9344,11 +9344,11 @@ func (m *Module) _rlk_drain_strerror(v0, v1 int32) int32 {
 		if v1 != i32(-10) {
 			goto l0
 		}
-		t0 := int32(mem[uint32(v0+i32(736))])
+		t0 := int32(mem[uint32(v0+i32(744))])
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := int32(mem[uint64(uint32(v0))+78688])
+		t1 := int32(mem[uint64(uint32(v0))+78696])
 		if t1 != 0 {
 			goto l0
 		}
@@ -9390,9 +9390,9 @@ func (m *Module) _redlock_client_drain(v0, v1, v2 int32) int32 {
 		store32(mem, uint64(uint32(v4))+4, uint32(i32(29)))
 		v3 = i32(0)
 		store32(mem, uint32(v4), uint32(i32(0)))
-		t2 := int32(load32(mem, uint64(uint32(v0))+78680))
+		t2 := int32(load32(mem, uint64(uint32(v0))+78688))
 		store32(mem, uint32(v4), uint32(t2))
-		store32(mem, uint64(uint32(v0))+78680, uint32(v4))
+		store32(mem, uint64(uint32(v0))+78688, uint32(v4))
 		m._rlk_cluster_drain(v0 + i32(280))
 		m._rlk_client_wake(v0)
 	}
@@ -9554,7 +9554,7 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 			}
 			p5 := i32(0)
 			if v5+i32(4224) == v7 {
-				p5 = v5 + i32(-74336)
+				p5 = v5 + i32(-74344)
 			}
 			v4 = p5
 			t6 := int32(load32(mem, uint32(v0)))
@@ -9572,13 +9572,13 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 				t8 := int32(load32(mem, uint64(uint32(v1))+80))
 				p9 := i32(0)
 				if v7+i32(4224) == t8 {
-					p9 = v7 + i32(-74336)
+					p9 = v7 + i32(-74344)
 				}
 				v7 = p9
 				if v7 == 0 {
 					goto l3
 				}
-				t10 := int32(load32(mem, uint32(v7+i32(78608))))
+				t10 := int32(load32(mem, uint32(v7+i32(78616))))
 				v6 = t10
 				goto l2
 			}
@@ -9613,7 +9613,7 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 			}
 			v8 = i32(0)
 			v5 = i32(24)
-			v7 = i32(75360)
+			v7 = i32(75368)
 		l9:
 			{
 				t13 := int32(load32(mem, uint64(uint32(v1))+8))
@@ -9626,7 +9626,7 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 				v3 = v10 + i32(-24)
 				{
 					{
-						v11 = v9 + i32(-74336)
+						v11 = v9 + i32(-74344)
 						if v11 == 0 {
 							goto l7
 						}
@@ -9720,7 +9720,7 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 								mem = m.memory
 								v5 = t27
 								if v5 != 0 {
-									t47 := int32(load32(mem, uint32(v4+i32(78600))))
+									t47 := int32(load32(mem, uint32(v4+i32(78608))))
 									store32(mem, uint64(uint32(v2))+20, uint32(t47))
 									t48 := int32(uint32(v5) / uint32(i32(1000)))
 									store32(mem, uint64(uint32(v2))+16, uint32(t48))
@@ -9753,7 +9753,7 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 								}
 								{
 									t41 := int32(load32(mem, uint32(v4+i32(364))))
-									t42 := int32(load32(mem, uint32(v4+i32(78604))))
+									t42 := int32(load32(mem, uint32(v4+i32(78612))))
 									v1 = t42 ^ i32(-1)
 									v5 = t41 & v1
 									v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
@@ -10135,13 +10135,13 @@ func (m *Module) _rlk_explain(v0, v1, v2, v3, v4, v5 int32) int32 {
 			t3 := int32(load32(mem, uint64(uint32(v5))+80))
 			p4 := i32(0)
 			if v8+i32(4224) == t3 {
-				p4 = v8 + i32(-74336)
+				p4 = v8 + i32(-74344)
 			}
 			v8 = p4
 			if v8 == 0 {
 				goto l1
 			}
-			t5 := int32(load32(mem, uint32(v8+i32(78608))))
+			t5 := int32(load32(mem, uint32(v8+i32(78616))))
 			v7 = t5
 			goto l0
 		}
@@ -10291,7 +10291,7 @@ l0:
 			v11 = t24
 			v12 = i32(0)
 			v2 = i32(24)
-			v13 = i32(75360)
+			v13 = i32(75368)
 			v3 = i32(1)
 			t25 := int32(load32(mem, uint64(uint32(v5))+80))
 			v14 = t25
@@ -10310,7 +10310,7 @@ l0:
 				v17 = p28
 				{
 					{
-						v18 = v1 + i32(-74336)
+						v18 = v1 + i32(-74344)
 						if v18 == 0 {
 							goto l17
 						}
@@ -10498,7 +10498,7 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 	v3 = i32(0)
 	mem := m.memory
 	{
-		t4 := int32(mem[uint64(uint32(v0))+78688])
+		t4 := int32(mem[uint64(uint32(v0))+78696])
 		if t4 != 0 {
 			goto l0
 		}
@@ -10513,7 +10513,7 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 			goto l2
 		}
 	l1:
-		v7 = v0 + i32(936)
+		v7 = v0 + i32(944)
 		v4 = i64(-1)
 		v5 = i32(0)
 		v6 = i32(0)
@@ -10588,13 +10588,13 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 			}
 		l6:
 			v3 = i32(0)
-			t19 := int32(load32(mem, uint32(v0+i32(78620))))
+			t19 := int32(load32(mem, uint32(v0+i32(78628))))
 			if t19 == i32(1) {
 				goto l0
 			}
-			store32(mem, uint64(uint32(v0))+78620, uint32(i32(1)))
-			store64(mem, uint32(v0+i32(78632)), uint64(i64(0)))
-			store64(mem, uint32(v0+i32(78624)), uint64(v2))
+			store32(mem, uint64(uint32(v0))+78628, uint32(i32(1)))
+			store64(mem, uint32(v0+i32(78640)), uint64(i64(0)))
+			store64(mem, uint32(v0+i32(78632)), uint64(v2))
 			{
 				t20 := int32(load32(mem, uint32(v0+i32(244))))
 				v7 = t20
@@ -10621,7 +10621,7 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 		v3 = i32(0)
 		{
 			{
-				t24 := int32(load32(mem, uint32(v0+i32(78620))))
+				t24 := int32(load32(mem, uint32(v0+i32(78628))))
 				if t24 == i32(2) {
 					goto l8
 				}
@@ -10650,9 +10650,9 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 						}
 					}
 				l9:
-					store32(mem, uint64(uint32(v0))+78620, uint32(i32(2)))
-					store64(mem, uint32(v0+i32(78632)), uint64(i64(0)))
-					store64(mem, uint32(v0+i32(78624)), uint64(v2))
+					store32(mem, uint64(uint32(v0))+78628, uint32(i32(2)))
+					store64(mem, uint32(v0+i32(78640)), uint64(i64(0)))
+					store64(mem, uint32(v0+i32(78632)), uint64(v2))
 					{
 						t28 := int32(load32(mem, uint32(v0+i32(244))))
 						v7 = t28
@@ -10678,18 +10678,18 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 						p32 = 1
 					}
 					v3 = p32
-					t33 := int32(load32(mem, uint64(uint32(v0))+78620))
+					t33 := int32(load32(mem, uint64(uint32(v0))+78628))
 					if t33 == i32(2) {
 						goto l8
 					}
 				}
 			l10:
-				t34 := int64(load64(mem, uint32(v0+i32(78632))))
+				t34 := int64(load64(mem, uint32(v0+i32(78640))))
 				v12 = t34
 				goto l12
 			}
 		l8:
-			t35 := int64(load64(mem, uint32(v0+i32(78632))))
+			t35 := int64(load64(mem, uint32(v0+i32(78640))))
 			v12 = t35
 			if uint64(v12) > uint64(v2) {
 				goto l12
@@ -10732,7 +10732,7 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 						{
 							t41 := int64(load64(mem, uint64(uint32(v7))+200))
 							v14 = t41
-							t42 := int64(load64(mem, uint64(uint32(v0))+78624))
+							t42 := int64(load64(mem, uint64(uint32(v0))+78632))
 							t43 := v14
 							v15 = t42
 							p44 := v15
@@ -10788,7 +10788,7 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 				}
 			}
 		l14:
-			store64(mem, uint64(uint32(v0))+78632, uint64(v12))
+			store64(mem, uint64(uint32(v0))+78640, uint64(v12))
 		}
 	l12:
 		p52 := v4
@@ -10799,11 +10799,11 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 		if v2 == i64(-1) {
 			goto l0
 		}
-		t53 := int32(mem[uint64(uint32(v0))+78688])
+		t53 := int32(mem[uint64(uint32(v0))+78696])
 		if t53 != 0 {
 			goto l0
 		}
-		m._rlk_timer_set(v0+i32(376), v0+i32(78640), v2)
+		m._rlk_timer_set(v0+i32(376), v0+i32(78648), v2)
 	}
 l0:
 	m.___stack_pointer = v1 + i32(128)
@@ -10811,14 +10811,14 @@ l0:
 }
 func (m *Module) _rlk_health_init(v0 int32) {
 	mem := m.memory
-	store32(mem, uint32(v0+i32(78672)), uint32(i32(30)))
+	store32(mem, uint32(v0+i32(78680)), uint32(i32(30)))
 	t0 := int32(load32(mem, uint32(v0+i32(244))))
 	t1 := v0
 	var p2 int32
 	if t0 != i32(0) {
 		p2 = 1
 	}
-	mem[uint64(uint32(t1))+78616] = byte(p2)
+	mem[uint64(uint32(t1))+78624] = byte(p2)
 }
 func _on_timer(v0 int32, v1 int64) {
 }
@@ -10831,8 +10831,8 @@ func (m *Module) _rlk_health_wait_begin(v0 int32) {
 		}
 		t1 := int32(load32(mem, uint32(v0)))
 		v0 = t1
-		mem[uint64(uint32(v0))+78616] = byte(i32(1))
-		store64(mem, uint32(v0+i32(78632)), uint64(i64(0)))
+		mem[uint64(uint32(v0))+78624] = byte(i32(1))
+		store64(mem, uint32(v0+i32(78640)), uint64(i64(0)))
 	}
 }
 func (m *Module) _rlk_mark_write(v0 int32, v1 int64) {
@@ -10999,7 +10999,7 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 		t34 := m._rlk_percent_write(t33, p32, i32(64), i32(66068))
 		mem = m.memory
 		v5 = t34
-		store32(mem, uint64(uint32(v1))+4, uint32(v0+i32(73792)))
+		store32(mem, uint64(uint32(v1))+4, uint32(v0+i32(73800)))
 		store32(mem, uint32(v1), uint32(i32(10)))
 		_ = m._sprintf(v5, i32(34369), v1)
 	}
@@ -11054,7 +11054,7 @@ func (m *Module) _rlk_client_refusal(v0 int32) int32 {
 		}
 	l1:
 		v1 = i32(-10)
-		t4 := int32(mem[uint64(uint32(v0))+78688])
+		t4 := int32(mem[uint64(uint32(v0))+78696])
 		if t4 != 0 {
 			goto l2
 		}
@@ -11147,7 +11147,7 @@ l0:
 		}
 	l3:
 		v2 = i32(-10)
-		t5 := int32(mem[uint64(uint32(v0))+78688])
+		t5 := int32(mem[uint64(uint32(v0))+78696])
 		if t5 != 0 {
 			goto l4
 		}
@@ -11200,11 +11200,11 @@ func (m *Module) _rlk_client_owes_callback(v0 int32) int32 {
 		if t1 != 0 {
 			goto l0
 		}
-		t2 := int32(load32(mem, uint64(uint32(v0))+78680))
+		t2 := int32(load32(mem, uint64(uint32(v0))+78688))
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint32(v0+i32(68572))))
+		t3 := int32(load32(mem, uint32(v0+i32(68580))))
 		if t3 != 0 {
 			goto l0
 		}
@@ -11245,7 +11245,7 @@ func (m *Module) _rlk_client_keep_loop(v0, v1 int32) {
 		if v1 != 0 {
 			return
 		}
-		t0 := int32(mem[uint64(uint32(v0))+78688])
+		t0 := int32(mem[uint64(uint32(v0))+78696])
 		if t0 != 0 {
 			return
 		}
@@ -11257,11 +11257,11 @@ func (m *Module) _rlk_client_keep_loop(v0, v1 int32) {
 		if t2 != 0 {
 			return
 		}
-		t3 := int32(load32(mem, uint64(uint32(v0))+78680))
+		t3 := int32(load32(mem, uint64(uint32(v0))+78688))
 		if t3 != 0 {
 			return
 		}
-		t4 := int32(load32(mem, uint32(v0+i32(68572))))
+		t4 := int32(load32(mem, uint32(v0+i32(68580))))
 		if t4 != 0 {
 			return
 		}
@@ -11295,8 +11295,8 @@ func (m *Module) _rlk_client_keep_loop(v0, v1 int32) {
 		if v1 < i32(1) {
 			return
 		}
-		v2 = v0 + v1*i32(1792) + i32(872)
-		v1 = v0 + i32(872)
+		v2 = v0 + v1*i32(1792) + i32(880)
+		v1 = v0 + i32(880)
 	l4:
 		{
 			t10 := int32(load32(mem, uint64(uint32(v1))+8))
@@ -11339,12 +11339,12 @@ func (m *Module) _rlk_client_set_timer(v0, v1 int32) {
 			if t1 != 0 {
 				goto l0
 			}
-			t2 := int32(load32(mem, uint32(v0+i32(68572))))
+			t2 := int32(load32(mem, uint32(v0+i32(68580))))
 			if t2 != 0 {
 				goto l0
 			}
 			{
-				t3 := int32(load32(mem, uint64(uint32(v0))+78680))
+				t3 := int32(load32(mem, uint64(uint32(v0))+78688))
 				if t3 == 0 {
 					goto l1
 				}
@@ -11421,7 +11421,7 @@ func (m *Module) _rlk_client_wake(v0 int32) {
 		if t0 != 0 {
 			return
 		}
-		t1 := int32(mem[uint32(v0+i32(78689))])
+		t1 := int32(mem[uint32(v0+i32(78697))])
 		if t1 != 0 {
 			return
 		}
@@ -12447,7 +12447,7 @@ l0:
 	}
 l1:
 	mem[uint32(v2+i32(9))] = byte(v3)
-	t5 := int32(load32(mem, uint64(uint32(v0))+73732))
+	t5 := int32(load32(mem, uint64(uint32(v0))+73740))
 	m._rlk_cluster_set_lists(v0+i32(280), t5, v2)
 	mem = m.memory
 	{
@@ -12455,18 +12455,18 @@ l1:
 		if t6 != 0 {
 			goto l2
 		}
-		store32(mem, uint64(uint32(v0))+73768, uint32(i32(0)))
-		store32(mem, uint32(v0+i32(78592)), uint32(i32(0)))
+		store32(mem, uint64(uint32(v0))+73776, uint32(i32(0)))
+		store32(mem, uint32(v0+i32(78600)), uint32(i32(0)))
 		goto l3
 	}
 l2:
-	v1 = v0 + i32(872)
-	v6 = v0 + i32(58216)
+	v1 = v0 + i32(880)
+	v6 = v0 + i32(58224)
 	v3 = i32(0)
 	v4 = i32(0)
 l4:
 	{
-		t7 := int32(load32(mem, uint64(uint32(v0))+73728))
+		t7 := int32(load32(mem, uint64(uint32(v0))+73736))
 		m._rlk_link_init(t7+v3, v6, v1)
 		mem = m.memory
 		v1 = v1 + i32(1792)
@@ -12480,8 +12480,8 @@ l4:
 		}
 	}
 	v1 = i32(0)
-	store32(mem, uint64(uint32(v0))+73768, uint32(i32(0)))
-	store32(mem, uint32(v0+i32(78592)), uint32(i32(0)))
+	store32(mem, uint64(uint32(v0))+73776, uint32(i32(0)))
+	store32(mem, uint32(v0+i32(78600)), uint32(i32(0)))
 	if v5 == 0 {
 		goto l3
 	}
@@ -12491,11 +12491,11 @@ l6:
 		if i32_shr_u(t10, v1)&i32(1) == 0 {
 			goto l5
 		}
-		t11 := int32(load32(mem, uint64(uint32(v0))+73768))
+		t11 := int32(load32(mem, uint64(uint32(v0))+73776))
 		t12 := v0
 		v3 = t11
-		store32(mem, uint64(uint32(t12))+73768, uint32(v3+i32(1)))
-		mem[uint32(v0+v3+i32(73736))] = byte(v1)
+		store32(mem, uint64(uint32(t12))+73776, uint32(v3+i32(1)))
+		mem[uint32(v0+v3+i32(73744))] = byte(v1)
 		t13 := int32(load32(mem, uint64(uint32(v0))+344))
 		v5 = t13
 	}
@@ -12519,11 +12519,11 @@ l8:
 		if t15&v3 != 0 {
 			goto l7
 		}
-		t16 := int32(load32(mem, uint64(uint32(v0))+73768))
+		t16 := int32(load32(mem, uint64(uint32(v0))+73776))
 		t17 := v0
 		v3 = t16
-		store32(mem, uint64(uint32(t17))+73768, uint32(v3+i32(1)))
-		mem[uint32(v0+v3+i32(73736))] = byte(v1)
+		store32(mem, uint64(uint32(t17))+73776, uint32(v3+i32(1)))
+		mem[uint32(v0+v3+i32(73744))] = byte(v1)
 		t18 := int32(load32(mem, uint64(uint32(v0))+344))
 		v5 = t18
 	}
@@ -12539,8 +12539,8 @@ func (m *Module) _rlk_nodes_show(v0 int32) {
 	var v1, v2, v3 int32
 	v1 = i32(0)
 	mem := m.memory
-	store32(mem, uint64(uint32(v0))+73768, uint32(i32(0)))
-	store32(mem, uint32(v0+i32(78592)), uint32(i32(0)))
+	store32(mem, uint64(uint32(v0))+73776, uint32(i32(0)))
+	store32(mem, uint32(v0+i32(78600)), uint32(i32(0)))
 	{
 		t0 := int32(load32(mem, uint32(v0+i32(344))))
 		v2 = t0
@@ -12553,11 +12553,11 @@ func (m *Module) _rlk_nodes_show(v0 int32) {
 			if i32_shr_u(t1, v1)&i32(1) == 0 {
 				goto l1
 			}
-			t2 := int32(load32(mem, uint64(uint32(v0))+73768))
+			t2 := int32(load32(mem, uint64(uint32(v0))+73776))
 			t3 := v0
 			v2 = t2
-			store32(mem, uint64(uint32(t3))+73768, uint32(v2+i32(1)))
-			mem[uint32(v0+v2+i32(73736))] = byte(v1)
+			store32(mem, uint64(uint32(t3))+73776, uint32(v2+i32(1)))
+			mem[uint32(v0+v2+i32(73744))] = byte(v1)
 			t4 := int32(load32(mem, uint64(uint32(v0))+344))
 			v2 = t4
 		}
@@ -12581,11 +12581,11 @@ func (m *Module) _rlk_nodes_show(v0 int32) {
 			if t6&v3 != 0 {
 				goto l3
 			}
-			t7 := int32(load32(mem, uint64(uint32(v0))+73768))
+			t7 := int32(load32(mem, uint64(uint32(v0))+73776))
 			t8 := v0
 			v2 = t7
-			store32(mem, uint64(uint32(t8))+73768, uint32(v2+i32(1)))
-			mem[uint32(v0+v2+i32(73736))] = byte(v1)
+			store32(mem, uint64(uint32(t8))+73776, uint32(v2+i32(1)))
+			mem[uint32(v0+v2+i32(73744))] = byte(v1)
 			t9 := int32(load32(mem, uint64(uint32(v0))+344))
 			v2 = t9
 		}
@@ -12600,7 +12600,7 @@ func (m *Module) _rlk_nodes_shown(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(v0))+73768))
+		t0 := int32(load32(mem, uint64(uint32(v0))+73776))
 		v2 = t0
 		if v2 != 0 {
 			v3 = v2 & i32(3)
@@ -12618,10 +12618,10 @@ func (m *Module) _rlk_nodes_shown(v0, v1 int32) int32 {
 			{
 				t1 := v1
 				v6 = v0 + v2
-				t2 := int32(mem[uint32(v6+i32(73739))])
-				t3 := int32(mem[uint32(v6+i32(73738))])
-				t4 := int32(mem[uint32(v6+i32(73737))])
-				t5 := int32(mem[uint32(v6+i32(73736))])
+				t2 := int32(mem[uint32(v6+i32(73747))])
+				t3 := int32(mem[uint32(v6+i32(73746))])
+				t4 := int32(mem[uint32(v6+i32(73745))])
+				t5 := int32(mem[uint32(v6+i32(73744))])
 				v4 = i32_shl(i32_shr_u(t1, t2)&i32(1), v2+i32(3)) | (i32_shl(i32_shr_u(v1, t3)&i32(1), v2+i32(2)) | (i32_shl(i32_shr_u(v1, t4)&i32(1), v2+i32(1)) | (i32_shl(i32_shr_u(v1, t5)&i32(1), v2) | v4)))
 				v2 = v2 + i32(4)
 				if v2 != v5 {
@@ -12632,7 +12632,7 @@ func (m *Module) _rlk_nodes_shown(v0, v1 int32) int32 {
 			if v3 == 0 {
 				goto l4
 			}
-			v6 = v0 + i32(73736)
+			v6 = v0 + i32(73744)
 		l5:
 			{
 				t6 := int32(mem[uint32(v6+v2)])
@@ -12660,14 +12660,14 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 			v5 = v0 + i32(364)
 			t1 := int32(load32(mem, uint32(v5)))
 			v6 = t1
-			t2 := int32(load32(mem, uint32(v0+i32(78592))))
+			t2 := int32(load32(mem, uint32(v0+i32(78600))))
 			if v6 != t2 {
 				goto l0
 			}
 			v7 = v6
 			t3 := int32(load32(mem, uint32(v0+i32(368))))
 			v8 = t3
-			t4 := int32(load32(mem, uint32(v0+i32(78596))))
+			t4 := int32(load32(mem, uint32(v0+i32(78604))))
 			if v8 == t4 {
 				goto l1
 			}
@@ -12679,7 +12679,7 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 		v11 = i32(0)
 		v7 = i32(0)
 		{
-			t5 := int32(load32(mem, uint64(uint32(v0))+73768))
+			t5 := int32(load32(mem, uint64(uint32(v0))+73776))
 			v12 = t5
 			if v12 == 0 {
 				goto l2
@@ -12699,10 +12699,10 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 			{
 				t6 := v6
 				v8 = v0 + v9
-				t7 := int32(mem[uint32(v8+i32(73739))])
-				t8 := int32(mem[uint32(v8+i32(73738))])
-				t9 := int32(mem[uint32(v8+i32(73737))])
-				t10 := int32(mem[uint32(v8+i32(73736))])
+				t7 := int32(mem[uint32(v8+i32(73747))])
+				t8 := int32(mem[uint32(v8+i32(73746))])
+				t9 := int32(mem[uint32(v8+i32(73745))])
+				t10 := int32(mem[uint32(v8+i32(73744))])
 				v7 = i32_shl(i32_shr_u(t6, t7)&i32(1), v9+i32(3)) | (i32_shl(i32_shr_u(v6, t8)&i32(1), v9+i32(2)) | (i32_shl(i32_shr_u(v6, t9)&i32(1), v9+i32(1)) | (i32_shl(i32_shr_u(v6, t10)&i32(1), v9) | v7)))
 				v9 = v9 + i32(4)
 				if v9 != v14 {
@@ -12713,7 +12713,7 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 			if v13 == 0 {
 				goto l2
 			}
-			v8 = v0 + i32(73736)
+			v8 = v0 + i32(73744)
 		l6:
 			{
 				t11 := int32(mem[uint32(v8+v9)])
@@ -12726,9 +12726,9 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 			}
 		}
 	l2:
-		store32(mem, uint32(v0+i32(78572)), uint32(v7))
-		store64(mem, uint32(v0+i32(78564)), uint64(i64(0)))
-		store32(mem, uint32(v0+i32(78560)), uint32(v10))
+		store32(mem, uint32(v0+i32(78580)), uint32(v7))
+		store64(mem, uint32(v0+i32(78572)), uint64(i64(0)))
+		store32(mem, uint32(v0+i32(78568)), uint32(v10))
 		t12 := int32(load32(mem, uint32(v0+i32(368))))
 		v7 = t12
 		v9 = v7 - int32(uint32(v7)>>1)&i32(0x55555555)
@@ -12751,10 +12751,10 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 		{
 			t13 := v7
 			v8 = v0 + v9
-			t14 := int32(mem[uint32(v8+i32(73739))])
-			t15 := int32(mem[uint32(v8+i32(73738))])
-			t16 := int32(mem[uint32(v8+i32(73737))])
-			t17 := int32(mem[uint32(v8+i32(73736))])
+			t14 := int32(mem[uint32(v8+i32(73747))])
+			t15 := int32(mem[uint32(v8+i32(73746))])
+			t16 := int32(mem[uint32(v8+i32(73745))])
+			t17 := int32(mem[uint32(v8+i32(73744))])
 			v11 = i32_shl(i32_shr_u(t13, t14)&i32(1), v9+i32(3)) | (i32_shl(i32_shr_u(v7, t15)&i32(1), v9+i32(2)) | (i32_shl(i32_shr_u(v7, t16)&i32(1), v9+i32(1)) | (i32_shl(i32_shr_u(v7, t17)&i32(1), v9) | v11)))
 			v9 = v9 + i32(4)
 			if v9 != v14 {
@@ -12765,7 +12765,7 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 		if v13 == 0 {
 			goto l7
 		}
-		v8 = v0 + i32(73736)
+		v8 = v0 + i32(73744)
 	l11:
 		{
 			t18 := int32(mem[uint32(v8+v9)])
@@ -12777,13 +12777,13 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 			}
 		}
 	l7:
-		store32(mem, uint32(v0+i32(78588)), uint32(v11))
-		store64(mem, uint32(v0+i32(78580)), uint64(i64(0)))
+		store32(mem, uint32(v0+i32(78596)), uint32(v11))
+		store64(mem, uint32(v0+i32(78588)), uint64(i64(0)))
 		t19 := int64(load64(mem, uint64(uint32(v0))+364))
 		t20 := v0
 		v15 = t19
-		store64(mem, uint64(uint32(t20))+78592, uint64(v15))
-		store32(mem, uint32(v0+i32(78576)), uint32(int32(uint32((int32(uint32(v10)>>4)+v10)&i32(252645135)*i32(16843009))>>24)))
+		store64(mem, uint64(uint32(t20))+78600, uint64(v15))
+		store32(mem, uint32(v0+i32(78584)), uint32(int32(uint32((int32(uint32(v10)>>4)+v10)&i32(252645135)*i32(16843009))>>24)))
 		v8 = int32(int64(uint64(v15) >> 32))
 		v7 = int32(v15)
 	}
@@ -12838,8 +12838,8 @@ l1:
 		v5 = v4
 	}
 l13:
-	store32(mem, uint32(v0+i32(78564)), uint32(v11))
-	t25 := v0 + i32(78568)
+	store32(mem, uint32(v0+i32(78572)), uint32(v11))
+	t25 := v0 + i32(78576)
 	v6 = v7 & v1
 	v6 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
 	v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
@@ -12849,8 +12849,8 @@ l13:
 			goto l17
 		}
 		t26 := int32(mem[uint32(v5+i32(9))])
-		store32(mem, uint32(v0+i32(78580)), uint32(t26))
-		t27 := v0 + i32(78584)
+		store32(mem, uint32(v0+i32(78588)), uint32(t26))
+		t27 := v0 + i32(78592)
 		v6 = v9 & v1
 		v6 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
 		v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
@@ -12884,7 +12884,7 @@ l17:
 	}
 l18:
 	store32(mem, uint32(v3), uint32(v6))
-	return v0 + i32(78560)
+	return v0 + i32(78568)
 }
 func (m *Module) _rlk_clock_us() int64 {
 	var v0 int32
@@ -12968,36 +12968,36 @@ func (m *Module) _token(v0, v1 int32) int32 {
 	store64(mem, uint32(v2), uint64(i64(0)))
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(v0))+74328))
+			t1 := int32(load32(mem, uint64(uint32(v0))+74336))
 			v3 = t1
 			if uint32(v3) > uint32(i32(7)) {
 				goto l0
 			}
 			v4 = i32(0)
 			v3 = i32(512)
-			t2 := m._uv_random(i32(0), i32(0), v0+i32(73816), i32(512), i32(0), i32(0))
+			t2 := m._uv_random(i32(0), i32(0), v0+i32(73824), i32(512), i32(0), i32(0))
 			mem = m.memory
 			if t2 != 0 {
 				goto l1
 			}
 		}
 	l0:
-		v4 = v0 + i32(73792)
+		v4 = v0 + i32(73800)
 		t3 := v0
 		v3 = v3 + i32(-8)
-		store32(mem, uint64(uint32(t3))+74328, uint32(v3))
+		store32(mem, uint64(uint32(t3))+74336, uint32(v3))
 		_ = m._clock_gettime(i32(85636), v2)
 		mem = m.memory
-		v3 = v0 + v3 + i32(73816)
+		v3 = v0 + v3 + i32(73824)
 		{
 			t5 := int64(load64(mem, uint32(v2)))
 			v5 = t5
-			t6 := int64(load64(mem, uint64(uint32(v0))+73808))
+			t6 := int64(load64(mem, uint64(uint32(v0))+73816))
 			if v5 == t6 {
 				goto l2
 			}
-			store64(mem, uint64(uint32(v0))+73808, uint64(v5))
-			m._rlk_asked_write(v0+i32(73802), v5)
+			store64(mem, uint64(uint32(v0))+73816, uint64(v5))
+			m._rlk_asked_write(v0+i32(73810), v5)
 			mem = m.memory
 		}
 	l2:
@@ -13069,31 +13069,31 @@ func (m *Module) _release(v0, v1 int32) {
 	m._rlk_free(v0, v1)
 }
 func (m *Module) _prepare_node(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+73728))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+73736))
 	m._rlk_groups_prepare(t0 + v1*i32(12832))
 }
 func (m *Module) _connect_node(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+73728))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+73736))
 	m._rlk_link_connect(t0 + v1*i32(12832))
 }
 func (m *Module) _disconnect_node(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+73728))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+73736))
 	m._rlk_link_disconnect(t0 + v1*i32(12832))
 }
 func (m *Module) _doubt_node(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+73728))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+73736))
 	m._rlk_liveness_begin(t0 + v1*i32(12832))
 }
 func (m *Module) _recheck_node(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+73728))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+73736))
 	m._rlk_recheck_begin(t0 + v1*i32(12832))
 }
 func (m *Module) _listen_to_node(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+73728))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+73736))
 	m._rlk_subscriber_open(t0 + v1*i32(12832))
 }
 func (m *Module) _send_command(v0, v1, v2 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+73728))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+73736))
 	m._rlk_link_send(t0+v1*i32(12832), v2)
 }
 func (m *Module) _trace(v0, v1 int32) {
@@ -13212,7 +13212,7 @@ func (m *Module) _rlk_report(v0, v1 int32) {
 	}
 l1:
 	{
-		t5 := int32(load32(mem, uint64(uint32(v3))+73768))
+		t5 := int32(load32(mem, uint64(uint32(v3))+73776))
 		if t5 != 0 {
 			goto l2
 		}
@@ -13221,8 +13221,8 @@ l1:
 		goto l3
 	}
 l2:
-	v8 = i32(73736)
-	v9 = i32(75360)
+	v8 = i32(73744)
+	v9 = i32(75368)
 	v10 = i32(0)
 	v6 = i32(0)
 l8:
@@ -13239,17 +13239,17 @@ l8:
 		v15 = t9
 		t10 := int64(load64(mem, uint32(v7+i32(384))))
 		v4 = t10
-		t11 := int32(load32(mem, uint64(uint32(v3))+73728))
+		t11 := int32(load32(mem, uint64(uint32(v3))+73736))
 		v16 = t11
 		v17 = v3 + v10
-		v18 = v17 + i32(74360)
+		v18 = v17 + i32(74368)
 		store32(mem, uint32(v18), uint32(i32(75173)))
-		v19 = v17 + i32(74352)
+		v19 = v17 + i32(74360)
 		store64(mem, uint32(v19), uint64(v4))
-		store32(mem, uint32(v17+i32(74344)), uint32(v15))
-		v15 = v17 + i32(74340)
+		store32(mem, uint32(v17+i32(74352)), uint32(v15))
+		v15 = v17 + i32(74348)
 		store32(mem, uint32(v15), uint32(v13))
-		store32(mem, uint32(v17+i32(74336)), uint32(v16+v11*i32(12832)+i32(1404)))
+		store32(mem, uint32(v17+i32(74344)), uint32(v16+v11*i32(12832)+i32(1404)))
 		v17 = v3 + v9
 		store32(mem, uint32(v17), uint32(i32(0)))
 		{
@@ -13295,7 +13295,7 @@ l8:
 			if v17 != i32(5) {
 				goto l7
 			}
-			m._rlk_short_ttl_explain(v0, v8+i32(-73736))
+			m._rlk_short_ttl_explain(v0, v8+i32(-73744))
 			mem = m.memory
 			t23 := int32(mem[uint32(v12)])
 			v17 = t23
@@ -13308,9 +13308,9 @@ l8:
 			p24 = 1
 		}
 		v6 = i32_shl(p24, v11) | v6
-		v17 = v8 + i32(-73735)
+		v17 = v8 + i32(-73743)
 		v8 = v8 + i32(1)
-		t25 := int32(load32(mem, uint64(uint32(v3))+73768))
+		t25 := int32(load32(mem, uint64(uint32(v3))+73776))
 		t26 := v17
 		v7 = t25
 		if uint32(t26) < uint32(v7) {
@@ -13354,7 +13354,7 @@ l9:
 	v22 = t37
 	v17 = i32(0)
 	store32(mem, uint64(uint32(v1))+4, uint32(i32(0)))
-	store32(mem, uint64(uint32(v1))+8, uint32(v3+i32(74336)))
+	store32(mem, uint64(uint32(v1))+8, uint32(v3+i32(74344)))
 	store32(mem, uint64(uint32(v1))+12, uint32(v4))
 	store32(mem, uint64(uint32(v1))+16, uint32(v8))
 	t38 := int64(uint64(v21) / uint64(i64(1000)))
@@ -13368,9 +13368,9 @@ l9:
 	store64(mem, uint64(uint32(v1))+68, uint64(v22))
 	store64(mem, uint64(uint32(v1))+104, uint64(i64(-1)))
 	store32(mem, uint64(uint32(v1))+96, uint32(i32(0)))
-	store32(mem, uint64(uint32(v1))+92, uint32(v3+i32(75360)))
+	store32(mem, uint64(uint32(v1))+92, uint32(v3+i32(75368)))
 	store32(mem, uint64(uint32(v1))+88, uint32(i32(0)))
-	store32(mem, uint64(uint32(v1))+84, uint32(v3+i32(63932)))
+	store32(mem, uint64(uint32(v1))+84, uint32(v3+i32(63940)))
 	store32(mem, uint64(uint32(v1))+80, uint32(i32(0)))
 	store32(mem, uint32(v1), uint32(v7))
 	t41 := v1
@@ -13380,8 +13380,8 @@ l9:
 	}
 	store32(mem, uint64(uint32(t41))+76, uint32(p40))
 	{
-		t42 := int32(load32(mem, uint32(v3+i32(73720))))
-		t43 := int32(load32(mem, uint32(v3+i32(73716))))
+		t42 := int32(load32(mem, uint32(v3+i32(73728))))
+		t43 := int32(load32(mem, uint32(v3+i32(73724))))
 		v8 = t43
 		if t42|v8 == 0 {
 			goto l10
@@ -13389,7 +13389,7 @@ l9:
 		t44 := m._rlk_nodes_shown(v3, v8)
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+64, uint32(t44))
-		t45 := int32(load32(mem, uint64(uint32(v3))+73720))
+		t45 := int32(load32(mem, uint64(uint32(v3))+73728))
 		t46 := m._rlk_nodes_shown(v3, t45)
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+96, uint32(t46))
@@ -13397,10 +13397,10 @@ l9:
 l10:
 	v8 = v1 + i32(4)
 	t47 := int32(load32(mem, uint32(v0+i32(172))))
-	store32(mem, uint32(v3+i32(78600)), uint32(t47))
+	store32(mem, uint32(v3+i32(78608)), uint32(t47))
 	t48 := int32(load32(mem, uint32(v0+i32(308))))
 	t49 := int32(load32(mem, uint64(uint32(t48))+32))
-	store32(mem, uint32(v3+i32(78604)), uint32(t49))
+	store32(mem, uint32(v3+i32(78612)), uint32(t49))
 	{
 		t50 := int32(load32(mem, uint32(v0+i32(352))))
 		v7 = t50
@@ -13430,7 +13430,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 	var v7 int32
 	var v8, v9 int64
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(v1))+73728))
+	t0 := int32(load32(mem, uint64(uint32(v1))+73736))
 	v5 = t0
 	switch v3 + i32(-4) {
 	case 0:
@@ -13645,7 +13645,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		t46 := v0
 		t47 := v1
 		t48 := v2
-		v3 = v1 + v2*i32(1792) + i32(872)
+		v3 = v1 + v2*i32(1792) + i32(880)
 		t49 := m._rlk_clock_us()
 		mem = m.memory
 		t50 := v3
@@ -13673,14 +13673,14 @@ func (m *Module) _rlk_report_nodes(v0, v1 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint32(v0+i32(368))))
 	v2 = t0
-	t1 := int32(load32(mem, uint64(uint32(v0))+73768))
+	t1 := int32(load32(mem, uint64(uint32(v0))+73776))
 	v3 = t1
 	store64(mem, uint64(uint32(v1))+104, uint64(i64(-1)))
 	v4 = i32(0)
 	store32(mem, uint64(uint32(v1))+96, uint32(i32(0)))
-	store32(mem, uint64(uint32(v1))+92, uint32(v0+i32(75360)))
+	store32(mem, uint64(uint32(v1))+92, uint32(v0+i32(75368)))
 	store32(mem, uint64(uint32(v1))+88, uint32(i32(0)))
-	store32(mem, uint64(uint32(v1))+84, uint32(v0+i32(63932)))
+	store32(mem, uint64(uint32(v1))+84, uint32(v0+i32(63940)))
 	store32(mem, uint64(uint32(v1))+80, uint32(i32(0)))
 	store32(mem, uint64(uint32(v1))+72, uint32(i32(0)))
 	store64(mem, uint64(uint32(v1))+64, uint64(i64(0)))
@@ -13690,7 +13690,7 @@ func (m *Module) _rlk_report_nodes(v0, v1 int32) {
 	store64(mem, uint32(v1+i32(32)), uint64(i64(0)))
 	store64(mem, uint64(uint32(v1))+24, uint64(i64(0)))
 	store64(mem, uint64(uint32(v1))+12, uint64(i64(0)))
-	store32(mem, uint64(uint32(v1))+8, uint32(v0+i32(74336)))
+	store32(mem, uint64(uint32(v1))+8, uint32(v0+i32(74344)))
 	store32(mem, uint64(uint32(v1))+4, uint32(i32(0)))
 	store32(mem, uint32(v1), uint32(v3))
 	t3 := v1
@@ -13700,8 +13700,8 @@ func (m *Module) _rlk_report_nodes(v0, v1 int32) {
 	}
 	store32(mem, uint64(uint32(t3))+76, uint32(p2))
 	{
-		t4 := int32(load32(mem, uint32(v0+i32(73720))))
-		t5 := int32(load32(mem, uint32(v0+i32(73716))))
+		t4 := int32(load32(mem, uint32(v0+i32(73728))))
+		t5 := int32(load32(mem, uint32(v0+i32(73724))))
 		v2 = t5
 		if t4|v2 == 0 {
 			goto l0
@@ -13709,7 +13709,7 @@ func (m *Module) _rlk_report_nodes(v0, v1 int32) {
 		t6 := m._rlk_nodes_shown(v0, v2)
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+64, uint32(t6))
-		t7 := int32(load32(mem, uint64(uint32(v0))+73720))
+		t7 := int32(load32(mem, uint64(uint32(v0))+73728))
 		t8 := m._rlk_nodes_shown(v0, t7)
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+96, uint32(t8))
@@ -13718,25 +13718,25 @@ func (m *Module) _rlk_report_nodes(v0, v1 int32) {
 	}
 l0:
 	v5 = v1 + i32(4)
-	store32(mem, uint32(v0+i32(78600)), uint32(i32(0)))
+	store32(mem, uint32(v0+i32(78608)), uint32(i32(0)))
 	if v3 == 0 {
 		goto l1
 	}
-	v3 = i32(73736)
+	v3 = i32(73744)
 	v6 = i32(0)
 	v4 = i32(0)
 l2:
 	{
 		t10 := int32(mem[uint32(v0+v3)])
 		v2 = t10
-		t11 := int32(load32(mem, uint64(uint32(v0))+73728))
+		t11 := int32(load32(mem, uint64(uint32(v0))+73736))
 		v7 = t11
 		v8 = v0 + v6
-		store32(mem, uint32(v8+i32(74360)), uint32(i32(0)))
-		store64(mem, uint32(v8+i32(74352)), uint64(i64(-1)))
-		v9 = v8 + i32(74340)
+		store32(mem, uint32(v8+i32(74368)), uint32(i32(0)))
+		store64(mem, uint32(v8+i32(74360)), uint64(i64(-1)))
+		v9 = v8 + i32(74348)
 		store64(mem, uint32(v9), uint64(i64(0)))
-		v8 = v8 + i32(74336)
+		v8 = v8 + i32(74344)
 		store32(mem, uint32(v8), uint32(v7+v2*i32(12832)+i32(1404)))
 		t12 := m._rlk_clock_us()
 		mem = m.memory
@@ -13749,7 +13749,7 @@ l2:
 		}
 		v4 = i32_shl(p14, v2) | v4
 		v6 = v6 + i32(32)
-		v2 = v3 + i32(-73735)
+		v2 = v3 + i32(-73743)
 		v3 = v3 + i32(1)
 		t15 := int32(load32(mem, uint32(v1)))
 		if uint32(v2) < uint32(t15) {
@@ -13782,31 +13782,31 @@ func (m *Module) _bring_up_to_date(v0, v1, v2 int32, v3, v4 int64) {
 		v6 = i32(6)
 		{
 			v7 = v0 + v1*i32(1792)
-			t3 := int32(load32(mem, uint32(v7+i32(880))))
+			t3 := int32(load32(mem, uint32(v7+i32(888))))
 			if t3 != i32(2) {
 				goto l1
 			}
 			v6 = i32(4)
-			t4 := int32(mem[uint32(v7+i32(887))])
+			t4 := int32(mem[uint32(v7+i32(895))])
 			if t4 != 0 {
 				goto l1
 			}
 			v8 = v0 + v1*i32(1792)
-			t5 := int32(mem[uint32(v8+i32(2148))])
+			t5 := int32(mem[uint32(v8+i32(2156))])
 			if t5 != 0 {
 				goto l1
 			}
 			v6 = i32(5)
-			t6 := int32(mem[uint32(v8+i32(885))])
+			t6 := int32(mem[uint32(v8+i32(893))])
 			if t6 != 0 {
 				goto l1
 			}
 			v6 = i32(0)
-			t7 := int64(load64(mem, uint32(v0+v1*i32(1792)+i32(936))))
+			t7 := int64(load64(mem, uint32(v0+v1*i32(1792)+i32(944))))
 			if uint64(t7) <= uint64(v4) {
 				goto l1
 			}
-			t8 := m._rlk_early_from_us(v7+i32(872), v4)
+			t8 := m._rlk_early_from_us(v7+i32(880), v4)
 			mem = m.memory
 			p9 := i32(0)
 			if uint64(t8) > uint64(v4) {
@@ -13820,7 +13820,7 @@ func (m *Module) _bring_up_to_date(v0, v1, v2 int32, v3, v4 int64) {
 		mem = m.memory
 		t10 := int32(load32(mem, uint64(uint32(v5))+12))
 		store32(mem, uint64(uint32(v2))+24, uint32(t10))
-		v6 = v0 + i32(74336)
+		v6 = v0 + i32(74344)
 		t11 := int32(load32(mem, uint64(uint32(v5))+8))
 		store32(mem, uint32(v6+(v2-v6)>>3+i32(1024)), uint32(t11))
 		t12 := int32(load32(mem, uint64(uint32(v2))+4))
@@ -13831,7 +13831,7 @@ l0:
 	default:
 		goto l3
 	case 5:
-		t13 := m._rlk_early_from_us(v0+v1*i32(1792)+i32(872), v4)
+		t13 := m._rlk_early_from_us(v0+v1*i32(1792)+i32(880), v4)
 		mem = m.memory
 		t14 := v2
 		v3 = t13
@@ -13868,7 +13868,7 @@ func (m *Module) _rlk_report_pending(v0, v1, v2 int32) int32 {
 	v3 = t0 - i32(16)
 	m.___stack_pointer = v3
 	mem := m.memory
-	t1 := int32(mem[uint32(v0+v1+i32(73736))])
+	t1 := int32(mem[uint32(v0+v1+i32(73744))])
 	v4 = t1
 	t2 := m._rlk_clock_us()
 	mem = m.memory
@@ -13877,32 +13877,32 @@ func (m *Module) _rlk_report_pending(v0, v1, v2 int32) int32 {
 	{
 		{
 			v7 = v0 + v4*i32(1792)
-			t3 := int32(load32(mem, uint32(v7+i32(880))))
+			t3 := int32(load32(mem, uint32(v7+i32(888))))
 			if t3 != i32(2) {
 				goto l0
 			}
 			v6 = i32(4)
-			t4 := int32(mem[uint32(v7+i32(887))])
+			t4 := int32(mem[uint32(v7+i32(895))])
 			if t4 != 0 {
 				goto l0
 			}
 			v8 = v0 + v4*i32(1792)
-			t5 := int32(mem[uint32(v8+i32(2148))])
+			t5 := int32(mem[uint32(v8+i32(2156))])
 			if t5 != 0 {
 				goto l0
 			}
 			v6 = i32(5)
-			t6 := int32(mem[uint32(v8+i32(885))])
+			t6 := int32(mem[uint32(v8+i32(893))])
 			if t6 != 0 {
 				goto l0
 			}
 			{
-				t7 := int64(load64(mem, uint32(v0+v4*i32(1792)+i32(936))))
+				t7 := int64(load64(mem, uint32(v0+v4*i32(1792)+i32(944))))
 				if uint64(t7) <= uint64(v5) {
 					goto l1
 				}
 				v6 = i32(7)
-				t8 := m._rlk_early_from_us(v7+i32(872), v5)
+				t8 := m._rlk_early_from_us(v7+i32(880), v5)
 				mem = m.memory
 				if uint64(t8) > uint64(v5) {
 					goto l0
@@ -13912,12 +13912,12 @@ func (m *Module) _rlk_report_pending(v0, v1, v2 int32) int32 {
 			v7 = i32(9)
 			v8 = i32(29539)
 			v9 = i32(0)
-			t9 := int32(load32(mem, uint32(v0+i32(78608))))
+			t9 := int32(load32(mem, uint32(v0+i32(78616))))
 			if t9 != i32(3) {
 				goto l2
 			}
 			v6 = i32(4)
-			t10 := int32(mem[uint32(v0+v4*i32(1792)+i32(1564))])
+			t10 := int32(mem[uint32(v0+v4*i32(1792)+i32(1572))])
 			if t10 == 0 {
 				goto l2
 			}
@@ -13935,13 +13935,13 @@ l2:
 	v6 = v2 + i32(24)
 	t13 := v6
 	v0 = v0 + v1<<5
-	t14 := int64(load64(mem, uint32(v0+i32(74360))))
+	t14 := int64(load64(mem, uint32(v0+i32(74368))))
 	store64(mem, uint32(t13), uint64(t14))
-	t15 := int64(load64(mem, uint32(v0+i32(74336))))
+	t15 := int64(load64(mem, uint32(v0+i32(74344))))
 	store64(mem, uint32(v2), uint64(t15))
-	t16 := int64(load64(mem, uint32(v0+i32(74352))))
+	t16 := int64(load64(mem, uint32(v0+i32(74360))))
 	store64(mem, uint32(v2+i32(16)), uint64(t16))
-	t17 := int64(load64(mem, uint32(v0+i32(74344))))
+	t17 := int64(load64(mem, uint32(v0+i32(74352))))
 	store64(mem, uint32(v2+i32(8)), uint64(t17))
 	store32(mem, uint32(v6), uint32(v8))
 	store32(mem, uint64(uint32(v2))+4, uint32(v9))
@@ -13965,7 +13965,7 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 	v7 = t3
 	{
 		{
-			t4 := int32(load32(mem, uint64(uint32(v1))+73728))
+			t4 := int32(load32(mem, uint64(uint32(v1))+73736))
 			v8 = t4 + v2*i32(12832)
 			t5 := int32(load32(mem, uint32(v8+i32(1676))))
 			if t5 == 0 {
@@ -13973,7 +13973,7 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			}
 			t6 := int64(uint64(v3) / uint64(i64(1000000)))
 			store64(mem, uint64(uint32(v5))+48, uint64(t6+i64(1)))
-			v1 = v1 + v2*i32(96) + i32(75488)
+			v1 = v1 + v2*i32(96) + i32(75496)
 			_ = m._snprintf(v1, i32(96), i32(36435), v5+i32(48))
 			mem = m.memory
 			v8 = i32(62)
@@ -13981,9 +13981,9 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 		}
 	l0:
 		v9 = v1 + v2*i32(1792)
-		t8 := int64(load64(mem, uint32(v9+i32(912))))
+		t8 := int64(load64(mem, uint32(v9+i32(920))))
 		v10 = t8
-		t9 := int64(load64(mem, uint32(v9+i32(936))))
+		t9 := int64(load64(mem, uint32(v9+i32(944))))
 		v11 = t9
 		t10 := int64(load64(mem, uint32(v8+i32(10944))))
 		v12 = t10
@@ -13992,13 +13992,13 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 		{
 			t12 := m._rlk_clock_us()
 			mem = m.memory
-			t13 := int64(load64(mem, uint32(v9+i32(2456))))
+			t13 := int64(load64(mem, uint32(v9+i32(2464))))
 			if uint64(t12) >= uint64(t13) {
 				goto l2
 			}
 			t14 := int64(uint64(v3) / uint64(i64(1000000)))
 			store64(mem, uint32(v5), uint64(t14+i64(1)))
-			v1 = v1 + v2*i32(96) + i32(75488)
+			v1 = v1 + v2*i32(96) + i32(75496)
 			_ = m._snprintf(v1, i32(96), i32(66703), v5)
 			mem = m.memory
 			v8 = i32(51)
@@ -14060,7 +14060,7 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			p23 = i32(75173)
 		}
 		store32(mem, uint64(uint32(t24))+16, uint32(p23))
-		v1 = v1 + v2*i32(96) + i32(75488)
+		v1 = v1 + v2*i32(96) + i32(75496)
 		_ = m._snprintf(v1, i32(96), i32(0x88dd), v5+i32(16))
 		mem = m.memory
 	}
@@ -14082,9 +14082,9 @@ func (m *Module) _rlk_report_survey(v0, v1, v2 int32) {
 		if t1 == 0 {
 			goto l0
 		}
-		v4 = v0 + i32(75360)
-		v5 = v0 + i32(74340)
-		v6 = v0 + i32(73736)
+		v4 = v0 + i32(75368)
+		v5 = v0 + i32(74348)
+		v6 = v0 + i32(73744)
 		v7 = i32(0)
 	l9:
 		{
@@ -14211,23 +14211,23 @@ func (m *Module) _rlk_report_set(v0, v1, v2 int32) {
 	store64(mem, uint64(uint32(v2))+104, uint64(i64(-1)))
 	store64(mem, uint64(uint32(v2))+96, uint64(i64(0)))
 	store64(mem, uint64(uint32(v2))+84, uint64(i64(0)))
-	store32(mem, uint64(uint32(v2))+8, uint32(v0+i32(74336)))
+	store32(mem, uint64(uint32(v2))+8, uint32(v0+i32(74344)))
 	store64(mem, uint32(v2+i32(20)), uint64(i64(0)))
 	store64(mem, uint32(v2+i32(28)), uint64(i64(0)))
 	store64(mem, uint32(v2+i32(36)), uint64(i64(0)))
 	store64(mem, uint32(v2+i32(44)), uint64(i64(0)))
 	store32(mem, uint32(v2+i32(52)), uint32(i32(0)))
 	store64(mem, uint32(v2+i32(72)), uint64(i64(0)))
-	store32(mem, uint64(uint32(v2))+92, uint32(v0+i32(75360)))
-	store32(mem, uint64(uint32(v2))+80, uint32(v0+i32(78560)))
-	store32(mem, uint32(v0+i32(78600)), uint32(i32(0)))
+	store32(mem, uint64(uint32(v2))+92, uint32(v0+i32(75368)))
+	store32(mem, uint64(uint32(v2))+80, uint32(v0+i32(78568)))
+	store32(mem, uint32(v0+i32(78608)), uint32(i32(0)))
 	{
 		t1 := int32(load32(mem, uint32(v0+i32(344))))
 		v4 = t1
 		if v4 == 0 {
 			goto l0
 		}
-		v5 = v0 + i32(936)
+		v5 = v0 + i32(944)
 		v6 = i32(1404)
 		v7 = i32(0)
 	l5:
@@ -14245,14 +14245,14 @@ func (m *Module) _rlk_report_set(v0, v1, v2 int32) {
 			mem = m.memory
 			v10 = t5
 			v4 = v0 + v8<<5
-			v11 = v4 + i32(74360)
+			v11 = v4 + i32(74368)
 			store32(mem, uint32(v11), uint32(i32(0)))
-			v12 = v4 + i32(74352)
+			v12 = v4 + i32(74360)
 			store64(mem, uint32(v12), uint64(i64(-1)))
-			v13 = v4 + i32(74340)
+			v13 = v4 + i32(74348)
 			store64(mem, uint32(v13), uint64(i64(0)))
-			v4 = v4 + i32(74336)
-			t6 := int32(load32(mem, uint64(uint32(v0))+73728))
+			v4 = v4 + i32(74344)
+			t6 := int32(load32(mem, uint64(uint32(v0))+73736))
 			store32(mem, uint32(v4), uint32(t6+v6))
 			t7 := m._rlk_clock_us()
 			mem = m.memory
@@ -14293,7 +14293,7 @@ func (m *Module) _rlk_report_set(v0, v1, v2 int32) {
 				t12 := int32(load32(mem, uint64(uint32(v3))+12))
 				store32(mem, uint32(v11), uint32(t12))
 				t13 := int32(load32(mem, uint64(uint32(v3))+8))
-				store32(mem, uint32(v0+v8<<2+i32(75360)), uint32(t13))
+				store32(mem, uint32(v0+v8<<2+i32(75368)), uint32(t13))
 			}
 		l3:
 			t14 := int32(load32(mem, uint64(uint32(v0))+344))
@@ -14577,8 +14577,8 @@ func (m *Module) _report_wait(v0, v1, v2 int32) {
 		if t9 == 0 {
 			goto l0
 		}
-		v7 = i32(74352)
-		v4 = i32(73736)
+		v7 = i32(74360)
+		v4 = i32(73744)
 		var p10 int32
 		if v1 != i32(-5) {
 			p10 = 1
@@ -14591,14 +14591,14 @@ func (m *Module) _report_wait(v0, v1, v2 int32) {
 					goto l1
 				}
 				t11 := int32(load32(mem, uint64(uint32(v2))+8))
-				t12 := int32(load32(mem, uint32(t11+v7+i32(-74348))))
+				t12 := int32(load32(mem, uint32(t11+v7+i32(-74356))))
 				if t12 != i32(2) {
 					goto l1
 				}
 				t13 := int32(load32(mem, uint32(v0)))
 				v1 = t13
 				t14 := int32(mem[uint32(v1+v4)])
-				t15 := m._rlk_node_may_vote(v1+t14*i32(1792)+i32(872), v6)
+				t15 := m._rlk_node_may_vote(v1+t14*i32(1792)+i32(880), v6)
 				mem = m.memory
 				if t15 != 0 {
 					goto l1
@@ -14624,16 +14624,16 @@ func (m *Module) _report_wait(v0, v1, v2 int32) {
 			mem = m.memory
 			{
 				t23 := int32(load32(mem, uint64(uint32(v2))+8))
-				t24 := int32(load32(mem, uint32(t23+v7+i32(-74348))))
+				t24 := int32(load32(mem, uint32(t23+v7+i32(-74356))))
 				if t24 != i32(5) {
 					goto l2
 				}
-				m._rlk_short_ttl_explain(v0, v4+i32(-73736))
+				m._rlk_short_ttl_explain(v0, v4+i32(-73744))
 				mem = m.memory
 			}
 		l2:
 			v7 = v7 + i32(32)
-			v1 = v4 + i32(-73735)
+			v1 = v4 + i32(-73743)
 			v4 = v4 + i32(1)
 			t25 := int32(load32(mem, uint32(v2)))
 			if uint32(v1) < uint32(t25) {
@@ -15084,7 +15084,7 @@ func (m *Module) _rlk_set_nodes_check(v0 int32) int32 {
 		if uint64(v4) < uint64(t9) {
 			goto l0
 		}
-		m._rlk_warn(v0+i32(58216), i32(7), i64(0), i32(75173), i32(33084), i32(0))
+		m._rlk_warn(v0+i32(58224), i32(7), i64(0), i32(75173), i32(33084), i32(0))
 	}
 l0:
 	return v2
@@ -15224,7 +15224,7 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 					v2 = i32(8)
 				l7:
 					{
-						t11 := int32(load32(mem, uint64(uint32(v0))+73728))
+						t11 := int32(load32(mem, uint64(uint32(v0))+73736))
 						t12 := m._rlk_url_same(t11+v2, v12)
 						mem = m.memory
 						t13 := int32(load32(mem, uint32(v4)))
@@ -15311,7 +15311,7 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				goto l2
 			}
 			{
-				v3 = v0 + i32(58216)
+				v3 = v0 + i32(58224)
 				t27 := int32(load32(mem, uint64(uint32(v10))+4))
 				t28 := m._rlk_groups_open(v3, v10+i32(16), t27)
 				mem = m.memory
@@ -15336,7 +15336,7 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				v2 = i32(0)
 			l18:
 				{
-					t31 := int32(load32(mem, uint64(uint32(v0))+73728))
+					t31 := int32(load32(mem, uint64(uint32(v0))+73736))
 					t32 := int32(load32(mem, uint32(v1)))
 					v12 = t32
 					v5 = t31 + v12*i32(12832)
@@ -15345,7 +15345,7 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 						if i32_shr_u(t33, v2)&i32(1) == 0 {
 							goto l16
 						}
-						m._rlk_link_move(v5, v3, v0+v12*i32(1792)+i32(872), v4)
+						m._rlk_link_move(v5, v3, v0+v12*i32(1792)+i32(880), v4)
 						mem = m.memory
 						goto l17
 					}
@@ -15391,7 +15391,7 @@ func (m *Module) _on_over(v0, v1, v2 int32) {
 		goto l0
 	}
 	m._rlk_nodes_show(v0)
-	m._rlk_mismatch_changed(v0 + i32(58216))
+	m._rlk_mismatch_changed(v0 + i32(58224))
 l0:
 	mem := m.memory
 	{
@@ -15497,10 +15497,10 @@ func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
 	mem := m.memory
 	t1 := int32(load32(mem, uint32(v0)))
 	v3 = t1
-	t2 := int32(mem[uint32(v3+v1+i32(73736))])
+	t2 := int32(mem[uint32(v3+v1+i32(73744))])
 	t3 := v3
 	v4 = t2
-	t4 := int32(load32(mem, uint32(t3+v4*i32(1792)+i32(1208))))
+	t4 := int32(load32(mem, uint32(t3+v4*i32(1792)+i32(1216))))
 	v5 = t4
 	v6 = int64(uint32(v5))
 	{
@@ -15541,7 +15541,7 @@ func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
 			store32(mem, uint32(v2), uint32(i32(52352)))
 			t13 := int64(uint64(v7+i64(999)) / uint64(i64(1000)))
 			store32(mem, uint64(uint32(v2))+8, uint32(t13))
-			v0 = v3 + v4*i32(96) + i32(75488)
+			v0 = v3 + v4*i32(96) + i32(75496)
 			_ = m._snprintf(v0, i32(96), i32(31870), v2)
 			mem = m.memory
 			goto l3
@@ -15563,12 +15563,12 @@ func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
 		store32(mem, uint64(uint32(v2))+24, uint32(t17))
 		store32(mem, uint64(uint32(v2))+20, uint32(v0))
 		store32(mem, uint64(uint32(v2))+16, uint32(i32(34408)))
-		v0 = v3 + v4*i32(96) + i32(75488)
+		v0 = v3 + v4*i32(96) + i32(75496)
 		_ = m._snprintf(v0, i32(96), i32(31870), v2+i32(16))
 		mem = m.memory
 	}
 l3:
-	v3 = v3 + i32(74336)
+	v3 = v3 + i32(74344)
 	store32(mem, uint64(uint32(v3+v1<<5))+24, uint32(v0))
 	store32(mem, uint32(v3+v1<<2+i32(1024)), uint32(i32(56)))
 l2:
@@ -15580,7 +15580,7 @@ func (m *Module) _rlk_short_ttl_slow_answer_us(v0, v1 int32) int32 {
 	var v7 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint32(v0+i32(78600))))
+		t0 := int32(load32(mem, uint32(v0+i32(78608))))
 		v2 = t0
 		if v2 != 0 {
 			t1 := int32(load32(mem, uint32(v1)))
@@ -15603,7 +15603,7 @@ func (m *Module) _rlk_short_ttl_slow_answer_us(v0, v1 int32) int32 {
 					p6 = i64(0)
 				}
 				v4 = p6
-				v7 = v0 + i32(73736)
+				v7 = v0 + i32(73744)
 				t7 := int32(load32(mem, uint64(uint32(v1))+8))
 				v1 = t7 + i32(8)
 			l4:
@@ -15615,7 +15615,7 @@ func (m *Module) _rlk_short_ttl_slow_answer_us(v0, v1 int32) int32 {
 							goto l2
 						}
 						t9 := int32(mem[uint32(v7)])
-						v2 = v0 + t9*i32(1792) + i32(1208)
+						v2 = v0 + t9*i32(1792) + i32(1216)
 					}
 				l2:
 					t10 := int32(load32(mem, uint32(v2)))
@@ -15654,33 +15654,33 @@ func (m *Module) _redlock_client_stats_sized(v0, v1, v2 int32) int32 {
 		if v1 == 0 {
 			goto l0
 		}
-		t1 := int64(load64(mem, uint32(v0+i32(856))))
+		t1 := int64(load64(mem, uint32(v0+i32(864))))
 		store64(mem, uint64(uint32(v3))+104, uint64(t1))
-		t2 := int64(load64(mem, uint32(v0+i32(848))))
+		t2 := int64(load64(mem, uint32(v0+i32(856))))
 		store64(mem, uint64(uint32(v3))+96, uint64(t2))
-		t3 := int64(load64(mem, uint32(v0+i32(840))))
+		t3 := int64(load64(mem, uint32(v0+i32(848))))
 		store64(mem, uint64(uint32(v3))+88, uint64(t3))
-		t4 := int64(load64(mem, uint32(v0+i32(832))))
+		t4 := int64(load64(mem, uint32(v0+i32(840))))
 		store64(mem, uint64(uint32(v3))+80, uint64(t4))
-		t5 := int64(load64(mem, uint32(v0+i32(824))))
+		t5 := int64(load64(mem, uint32(v0+i32(832))))
 		store64(mem, uint64(uint32(v3))+72, uint64(t5))
-		t6 := int64(load64(mem, uint32(v0+i32(816))))
+		t6 := int64(load64(mem, uint32(v0+i32(824))))
 		store64(mem, uint64(uint32(v3))+64, uint64(t6))
-		t7 := int64(load64(mem, uint32(v0+i32(808))))
+		t7 := int64(load64(mem, uint32(v0+i32(816))))
 		store64(mem, uint64(uint32(v3))+56, uint64(t7))
-		t8 := int64(load64(mem, uint32(v0+i32(800))))
+		t8 := int64(load64(mem, uint32(v0+i32(808))))
 		store64(mem, uint64(uint32(v3))+48, uint64(t8))
-		t9 := int64(load64(mem, uint32(v0+i32(792))))
+		t9 := int64(load64(mem, uint32(v0+i32(800))))
 		store64(mem, uint64(uint32(v3))+40, uint64(t9))
-		t10 := int64(load64(mem, uint32(v0+i32(776))))
+		t10 := int64(load64(mem, uint32(v0+i32(784))))
 		store64(mem, uint64(uint32(v3))+32, uint64(t10))
-		t11 := int64(load64(mem, uint32(v0+i32(768))))
+		t11 := int64(load64(mem, uint32(v0+i32(776))))
 		store64(mem, uint64(uint32(v3))+24, uint64(t11))
-		t12 := int64(load64(mem, uint32(v0+i32(760))))
+		t12 := int64(load64(mem, uint32(v0+i32(768))))
 		store64(mem, uint64(uint32(v3))+16, uint64(t12))
-		t13 := int64(load64(mem, uint32(v0+i32(752))))
+		t13 := int64(load64(mem, uint32(v0+i32(760))))
 		store64(mem, uint64(uint32(v3))+8, uint64(t13))
-		t14 := int64(load64(mem, uint32(v0+i32(744))))
+		t14 := int64(load64(mem, uint32(v0+i32(752))))
 		store64(mem, uint32(v3), uint64(t14))
 		v5 = i64(0)
 		store64(mem, uint32(v3+i32(136)), uint64(i64(0)))
@@ -15746,7 +15746,7 @@ func (m *Module) _redlock_client_stats_sized(v0, v1, v2 int32) int32 {
 			v7 = i32(0)
 			goto l6
 		l5:
-			v4 = v0 + i32(4588)
+			v4 = v0 + i32(4596)
 			v9 = v7 & i32(-4)
 			v7 = i32(0)
 		l7:
@@ -15767,7 +15767,7 @@ func (m *Module) _redlock_client_stats_sized(v0, v1, v2 int32) int32 {
 			if v8 == 0 {
 				goto l4
 			}
-			v4 = v7*i32(1792) + v0 + i32(1004)
+			v4 = v7*i32(1792) + v0 + i32(1012)
 		l8:
 			{
 				t37 := int64(load32(mem, uint32(v4)))
@@ -15817,37 +15817,37 @@ func (m *Module) _redlock_client_node_stats_sized(v0, v1, v2, v3 int32) int32 {
 		if v2 == 0 {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint64(uint32(v0))+73768))
+		t1 := int32(load32(mem, uint64(uint32(v0))+73776))
 		if uint32(t1) <= uint32(v1) {
 			goto l0
 		}
-		t2 := int32(load32(mem, uint64(uint32(v0))+73728))
+		t2 := int32(load32(mem, uint64(uint32(v0))+73736))
 		v6 = t2
-		t3 := int32(mem[uint32(v0+v1+i32(73736))])
+		t3 := int32(mem[uint32(v0+v1+i32(73744))])
 		t4 := v0
 		v1 = t3
 		v0 = t4 + v1*i32(1792)
-		v5 = v0 + i32(872)
+		v5 = v0 + i32(880)
 		t5 := m._rlk_node_state_of(v5)
 		mem = m.memory
 		v7 = t5
-		t6 := int64(load64(mem, uint32(v0+i32(936))))
+		t6 := int64(load64(mem, uint32(v0+i32(944))))
 		v8 = t6
-		t7 := int64(load64(mem, uint32(v0+i32(1216))))
+		t7 := int64(load64(mem, uint32(v0+i32(1224))))
 		v9 = t7
-		t8 := int64(load64(mem, uint32(v0+i32(1224))))
+		t8 := int64(load64(mem, uint32(v0+i32(1232))))
 		v10 = t8
-		t9 := int64(load64(mem, uint32(v0+i32(1232))))
+		t9 := int64(load64(mem, uint32(v0+i32(1240))))
 		v11 = t9
-		t10 := int64(load64(mem, uint32(v0+i32(1240))))
+		t10 := int64(load64(mem, uint32(v0+i32(1248))))
 		v12 = t10
-		t11 := int64(load64(mem, uint32(v0+i32(1248))))
+		t11 := int64(load64(mem, uint32(v0+i32(1256))))
 		v13 = t11
-		t12 := int64(load64(mem, uint32(v0+i32(1256))))
+		t12 := int64(load64(mem, uint32(v0+i32(1264))))
 		v14 = t12
-		t13 := int64(load32(mem, uint32(v0+i32(988))))
+		t13 := int64(load32(mem, uint32(v0+i32(996))))
 		v15 = t13
-		t14 := int64(load32(mem, uint32(v0+i32(1004))))
+		t14 := int64(load32(mem, uint32(v0+i32(1012))))
 		v16 = t14
 		t15 := int32(load32(mem, uint32(v5)))
 		v17 = t15
@@ -15857,7 +15857,7 @@ func (m *Module) _redlock_client_node_stats_sized(v0, v1, v2, v3 int32) int32 {
 		t19 := m.t0[uint(t18)].(func(int32) int64)(t16)
 		mem = m.memory
 		v18 = t19
-		t20 := int64(load64(mem, uint32(v0+i32(1264))))
+		t20 := int64(load64(mem, uint32(v0+i32(1272))))
 		v19 = t20
 		t21 := m._rlk_node_can_vote(v5)
 		mem = m.memory
@@ -15882,7 +15882,7 @@ func (m *Module) _redlock_client_node_stats_sized(v0, v1, v2, v3 int32) int32 {
 		}
 		t24 := int64(uint64(p23) / uint64(i64(1000)))
 		store64(mem, uint64(uint32(t22))+88, uint64(t24))
-		memory_copy(mem, uint32(v4+i32(104)), uint32(v0+i32(1272)), uint32(i32(160)))
+		memory_copy(mem, uint32(v4+i32(104)), uint32(v0+i32(1280)), uint32(i32(160)))
 		t25 := int64(load64(mem, uint64(uint32(v4))+104))
 		t26 := int64(load64(mem, uint32(v4+i32(112))))
 		t27 := int64(load64(mem, uint32(v4+i32(120))))
@@ -16132,9 +16132,9 @@ l0:
 				v6 = t27
 				v7 = i32(0)
 				{
-					t28 := int32(mem[uint32(v0+v2+i32(73736))])
+					t28 := int32(mem[uint32(v0+v2+i32(73744))])
 					v8 = v0 + t28*i32(1792)
-					v9 = v8 + i32(872)
+					v9 = v8 + i32(880)
 					t29 := m._rlk_node_state_of(v9)
 					mem = m.memory
 					if t29 != i32(2) {
@@ -16149,7 +16149,7 @@ l0:
 					mem = m.memory
 					v5 = t34
 					v7 = i32(1)
-					t35 := int64(load64(mem, uint32(v8+i32(936))))
+					t35 := int64(load64(mem, uint32(v8+i32(944))))
 					if uint64(t35) <= uint64(v5) {
 						goto l5
 					}
@@ -16996,7 +16996,7 @@ func (m *Module) _rlk_tls_warn_if_unused(v0, v1 int32) {
 	v3 = i32(32146)
 	mem := m.memory
 	{
-		t1 := int32(mem[uint64(uint32(v0))+73781])
+		t1 := int32(mem[uint64(uint32(v0))+73789])
 		if t1 != 0 {
 			goto l0
 		}
@@ -17014,7 +17014,7 @@ func (m *Module) _rlk_tls_warn_if_unused(v0, v1 int32) {
 	}
 l0:
 	{
-		t5 := int32(mem[uint64(uint32(v0))+73780])
+		t5 := int32(mem[uint64(uint32(v0))+73788])
 		if t5 != 0 {
 			goto l1
 		}
@@ -17031,7 +17031,7 @@ l0:
 		mem = m.memory
 	l2:
 		store32(mem, uint32(v2), uint32(v2+i32(24)|i32(4)))
-		m._rlk_warn(v0+i32(58216), i32(4), i64(0), v3, i32(36432), v2)
+		m._rlk_warn(v0+i32(58224), i32(4), i64(0), v3, i32(36432), v2)
 	}
 l1:
 	m.___stack_pointer = v2 + i32(1056)
@@ -17063,7 +17063,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 							goto l2
 						}
 					}
-					mem[uint64(uint32(v0))+73780] = byte(i32(0))
+					mem[uint64(uint32(v0))+73788] = byte(i32(0))
 					goto l3
 				}
 				v5 = i32(0)
@@ -17075,12 +17075,12 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 			if uint32(v5) < uint32(v4) {
 				p5 = 1
 			}
-			mem[uint64(uint32(t4))+73780] = byte(p5)
+			mem[uint64(uint32(t4))+73788] = byte(p5)
 			if uint32(v5) >= uint32(v4) {
 				goto l3
 			}
 			{
-				t6 := v0 + i32(58336)
+				t6 := v0 + i32(58344)
 				v7 = v0 + i32(132)
 				t7 := m._rlk_tls_open(t6, v7, v3+i32(32), i32(1024))
 				mem = m.memory
@@ -17155,7 +17155,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 		}
 	l3:
 		v9 = i32(0)
-		t18 := int32(mem[uint64(uint32(v0))+73781])
+		t18 := int32(mem[uint64(uint32(v0))+73789])
 		if t18 == 0 {
 			goto l8
 		}
@@ -17165,7 +17165,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 			if t19 != 0 {
 				goto l9
 			}
-			t20 := int32(load32(mem, uint64(uint32(v0))+73772))
+			t20 := int32(load32(mem, uint64(uint32(v0))+73780))
 			var p21 int32
 			if t20 != i32(0) {
 				p21 = 1
@@ -17293,7 +17293,7 @@ func (m *Module) _rlk_tls_check_change(v0, v1, v2, v3 int32) int32 {
 				goto l3
 			}
 			v8 = i32(0)
-			t4 := int32(mem[uint64(uint32(v0))+73780])
+			t4 := int32(mem[uint64(uint32(v0))+73788])
 			if t4 != 0 {
 				goto l4
 			}
@@ -17306,7 +17306,7 @@ func (m *Module) _rlk_tls_check_change(v0, v1, v2, v3 int32) int32 {
 		}
 	l3:
 		v8 = i32(0)
-		t7 := int32(mem[uint64(uint32(v0))+73781])
+		t7 := int32(mem[uint64(uint32(v0))+73789])
 		if t7 == 0 {
 			goto l4
 		}
@@ -17316,7 +17316,7 @@ func (m *Module) _rlk_tls_check_change(v0, v1, v2, v3 int32) int32 {
 			if t8 != 0 {
 				goto l5
 			}
-			t9 := int32(load32(mem, uint64(uint32(v0))+73772))
+			t9 := int32(load32(mem, uint64(uint32(v0))+73780))
 			var p10 int32
 			if v2|t9 != i32(0) {
 				p10 = 1
@@ -20513,8 +20513,8 @@ func (m *Module) _rlk_acquire_ask(v0, v1, v2 int32) {
 	store32(mem, uint64(uint32(v1))+192, uint32(t0+i32(1)))
 	t1 := int32(load32(mem, uint64(uint32(v1))+224))
 	v3 = t1
-	t2 := int64(load64(mem, uint64(uint32(v3))+464))
-	store64(mem, uint64(uint32(v3))+464, uint64(t2+i64(1)))
+	t2 := int64(load64(mem, uint64(uint32(v3))+472))
+	store64(mem, uint64(uint32(v3))+472, uint64(t2+i64(1)))
 	t3 := int32(load32(mem, uint64(uint32(v3))+4))
 	t4 := int32(load32(mem, uint32(v3)))
 	t5 := int32(load32(mem, uint32(t4)))
@@ -20577,7 +20577,7 @@ func (m *Module) _rlk_acquire_ask(v0, v1, v2 int32) {
 l1:
 	store64(mem, uint32(v1+i32(248)), uint64(v6))
 	{
-		t20 := int32(mem[uint64(uint32(v3))+458])
+		t20 := int32(mem[uint64(uint32(v3))+466])
 		if t20 == 0 {
 			goto l3
 		}
@@ -20622,8 +20622,8 @@ func (m *Module) _rlk_acquire_decide(v0, v1 int32) {
 	var v2, v3 int32
 	var v4, v5 int64
 	var v6, v7 int32
-	var v8, v9, v10, v11, v12 int64
-	var v13 int32
+	var v8, v9, v10, v11 int64
+	var v12 int32
 	mem := m.memory
 	{
 		{
@@ -20698,7 +20698,7 @@ func (m *Module) _rlk_acquire_decide(v0, v1 int32) {
 				{
 					t16 := int32(load32(mem, uint64(uint32(v1))+224))
 					v6 = t16
-					t17 := int32(mem[uint64(uint32(v6))+459])
+					t17 := int32(mem[uint64(uint32(v6))+467])
 					if t17 == 0 {
 						goto l7
 					}
@@ -20708,7 +20708,7 @@ func (m *Module) _rlk_acquire_decide(v0, v1 int32) {
 					}
 				}
 			l7:
-				mem[uint64(uint32(v6))+459] = byte(i32(0))
+				mem[uint64(uint32(v6))+467] = byte(i32(0))
 				goto l9
 			l8:
 				v3 = i32(0)
@@ -20723,7 +20723,7 @@ func (m *Module) _rlk_acquire_decide(v0, v1 int32) {
 				if v7 != i32(0) {
 					p25 = 1
 				}
-				mem[uint64(uint32(t24))+459] = byte(p25)
+				mem[uint64(uint32(t24))+467] = byte(p25)
 				v2 = i32(0)
 				if v7 != 0 {
 					goto l4
@@ -20740,121 +20740,117 @@ func (m *Module) _rlk_acquire_decide(v0, v1 int32) {
 			v6 = t30
 			t31 := int64(load32(mem, uint32(v6+i32(12))))
 			t32 := int64(load32(mem, uint32(v1+i32(92))))
-			v8 = t32
-			t33 := int64(uint64(t31*v8+i64(999)) / uint64(i64(1000)))
-			v9 = t33
+			v4 = t32
+			t33 := int64(uint64(t31*v4+i64(999)) / uint64(i64(1000)))
+			v8 = t33
 			v2 = i32(-16)
 			v3 = i32(7)
-			t34 := int32(mem[uint64(uint32(v6))+458])
+			t34 := int32(mem[uint64(uint32(v6))+466])
 			if t34 != 0 {
 				goto l4
 			}
 			t35 := int64(load64(mem, uint64(uint32(v1))+240))
-			v4 = t35
-			t36 := v4
-			v10 = v8 * i64(1000)
+			v9 = t35
+			t36 := v9
+			v10 = v4 * i64(1000)
 			t37 := v10
-			v9 = v9 + i64(2000)
-			v11 = t36 + (t37 - v9)
+			v8 = v8 + i64(2000)
+			v11 = t36 + (t37 - v8)
 			p38 := v11
-			if uint64(v11) < uint64(v4) {
+			if uint64(v11) < uint64(v9) {
 				p38 = i64(-1)
 			}
-			p39 := v4
-			if uint64(v10) > uint64(v9) {
+			p39 := v9
+			if uint64(v10) > uint64(v8) {
 				p39 = p38
 			}
-			v9 = p39
+			v8 = p39
 			t40 := int64(load32(mem, uint32(v6+i32(24))))
-			v10 = t40
+			v9 = t40
 			{
-				t41 := int64(load64(mem, uint32(v6+i32(104))))
-				if uint64(t41) <= uint64(v4) {
+				t41 := m._rlk_votes_came_late(v1, v5)
+				mem = m.memory
+				if t41 == 0 {
 					goto l10
 				}
-				t42 := int32(mem[uint32(v1+i32(290))])
-				if t42 != 0 {
-					goto l10
+				v10 = v5 + i64(2000)
+				p42 := v10
+				if uint64(v10) < uint64(v5) {
+					p42 = i64(-1)
 				}
-				t43 := int64(load32(mem, uint32(v6+i32(16))))
-				if uint64(v5-v4) <= uint64(t43*i64(1000)) {
-					goto l10
-				}
-				v11 = v5 + i64(2000)
-				p44 := v11
-				if uint64(v11) < uint64(v5) {
-					p44 = i64(-1)
-				}
-				if uint64(p44) >= uint64(v9) {
+				if uint64(p42) >= uint64(v8) {
 					goto l10
 				}
 				{
-					t45 := int64(load64(mem, uint32(v1+i32(136))))
-					v11 = t45
-					if v11 == 0 {
+					t43 := int64(load64(mem, uint32(v1+i32(136))))
+					v10 = t43
+					if v10 == 0 {
 						goto l11
 					}
-					if uint64(v11) <= uint64(v5) {
+					if uint64(v10) <= uint64(v5) {
 						goto l10
 					}
 				}
 			l11:
-				t46 := int32(load32(mem, uint64(uint32(v1))+232))
-				v2 = t46
-				t47 := int32(load32(mem, uint32(v1+i32(284))))
-				store32(mem, uint32(v2+i32(76)), uint32(t47))
-				t48 := int64(load64(mem, uint32(v1+i32(276))))
-				store64(mem, uint64(uint32(v2))+68, uint64(t48))
+				t44 := int32(load32(mem, uint64(uint32(v1))+232))
+				v2 = t44
+				t45 := int32(load32(mem, uint32(v1+i32(284))))
+				store32(mem, uint32(v2+i32(76)), uint32(t45))
+				t46 := int64(load64(mem, uint32(v1+i32(276))))
+				store64(mem, uint64(uint32(v2))+68, uint64(t46))
 				m._rlk_fence_won(v1)
 				mem = m.memory
-				store64(mem, uint64(uint32(v1))+136, uint64(v9))
+				store64(mem, uint64(uint32(v1))+136, uint64(v8))
 				v2 = i32(0)
 				v3 = i32(9)
 				goto l4
 			}
 		l10:
-			v10 = v8 * v10 * i64(10)
+			v4 = v4 * v9 * i64(10)
 			{
-				t49 := int64(load64(mem, uint64(uint32(v1))+80))
-				v11 = t49
-				if v11 == 0 {
+				t47 := int64(load64(mem, uint64(uint32(v1))+80))
+				v9 = t47
+				if v9 == 0 {
 					goto l12
 				}
-				t51 := v4
-				p50 := v11 * i64(1000)
-				if uint64(v11) > uint64(i64(18446744073709551)) {
-					p50 = i64(-1)
+				t48 := int64(load64(mem, uint64(uint32(v1))+240))
+				v10 = t48
+				t50 := v10
+				p49 := v9 * i64(1000)
+				if uint64(v9) > uint64(i64(18446744073709551)) {
+					p49 = i64(-1)
 				}
-				v12 = t51 + p50
-				p52 := v12
-				if uint64(v12) < uint64(v4) {
-					p52 = i64(-1)
+				v11 = t50 + p49
+				p51 := v11
+				if uint64(v11) < uint64(v10) {
+					p51 = i64(-1)
 				}
-				v4 = p52
-				p53 := v9
-				if uint64(v4) < uint64(v9) {
-					p53 = v4
+				v10 = p51
+				p52 := v8
+				if uint64(v10) < uint64(v8) {
+					p52 = v10
 				}
-				v9 = p53
-				p54 := v10
-				if uint64(v11) < uint64(v8) {
+				v8 = p52
+				t53 := int64(load32(mem, uint64(uint32(v1))+92))
+				p54 := v4
+				if uint64(v9) < uint64(t53) {
 					p54 = i64(0)
 				}
-				v10 = p54
+				v4 = p54
 			}
 		l12:
 			v2 = i32(-7)
 			t56 := v5
 			p55 := i64(2000)
-			if uint64(v10) > uint64(i64(2000)) {
-				p55 = v10
+			if uint64(v4) > uint64(i64(2000)) {
+				p55 = v4
 			}
 			v4 = t56 + p55
 			p57 := v4
 			if uint64(v4) < uint64(v5) {
 				p57 = i64(-1)
 			}
-			if uint64(p57) >= uint64(v9) {
+			if uint64(p57) >= uint64(v8) {
 				goto l4
 			}
 			{
@@ -20876,36 +20872,37 @@ func (m *Module) _rlk_acquire_decide(v0, v1 int32) {
 					if t60 == 0 {
 						goto l14
 					}
-					v3 = v6 + i32(536)
-					t61 := int64(load64(mem, uint32(v3)))
-					store64(mem, uint32(v3), uint64(t61+i64(1)))
+					t61 := int32(load32(mem, uint64(uint32(v1))+224))
+					v3 = t61 + i32(544)
+					t62 := int64(load64(mem, uint32(v3)))
+					store64(mem, uint32(v3), uint64(t62+i64(1)))
 					v3 = v1 + i32(264)
-					t62 := int32(load32(mem, uint32(v3)))
-					t63 := int32(load32(mem, uint32(v1+i32(148))))
-					store32(mem, uint32(v3), uint32(t62|t63))
+					t63 := int32(load32(mem, uint32(v3)))
+					t64 := int32(load32(mem, uint32(v1+i32(148))))
+					store32(mem, uint32(v3), uint32(t63|t64))
 					goto l15
 				}
 			l14:
-				t64 := int32(load32(mem, uint64(uint32(v1))+228))
-				mem[uint64(uint32(t64))+24] = byte(i32(0))
+				t65 := int32(load32(mem, uint64(uint32(v1))+228))
+				mem[uint64(uint32(t65))+24] = byte(i32(0))
 			}
 		l15:
-			t65 := int32(load32(mem, uint32(v1+i32(284))))
-			store32(mem, uint32(v2+i32(76)), uint32(t65))
-			t66 := int64(load64(mem, uint32(v1+i32(276))))
-			store64(mem, uint64(uint32(v2))+68, uint64(t66))
+			t66 := int32(load32(mem, uint32(v1+i32(284))))
+			store32(mem, uint32(v2+i32(76)), uint32(t66))
+			t67 := int64(load64(mem, uint32(v1+i32(276))))
+			store64(mem, uint64(uint32(v2))+68, uint64(t67))
 			m._rlk_fence_won(v1)
 			mem = m.memory
 			store64(mem, uint64(uint32(v1))+208, uint64(v5))
-			store64(mem, uint64(uint32(v1))+216, uint64(v9))
+			store64(mem, uint64(uint32(v1))+216, uint64(v8))
 			v2 = i32(0)
 			v3 = i32(10)
 			goto l4
 		}
 	l6:
 		{
-			t67 := int32(mem[uint32(v1+i32(289))])
-			if t67 != 0 {
+			t68 := int32(mem[uint32(v1+i32(289))])
+			if t68 != 0 {
 				goto l16
 			}
 			switch v2 {
@@ -20914,52 +20911,52 @@ func (m *Module) _rlk_acquire_decide(v0, v1 int32) {
 			default:
 				goto l16
 			case 2:
-				t68 := m._rlk_fence_is_open(v1)
+				t69 := m._rlk_fence_is_open(v1)
 				mem = m.memory
-				if t68 != 0 {
+				if t69 != 0 {
 					goto l17
 				}
-				t69 := int32(mem[uint64(uint32(v1))+288])
-				if t69 != i32(2) {
+				t70 := int32(mem[uint64(uint32(v1))+288])
+				if t70 != i32(2) {
 					goto l16
 				}
-				t70 := int32(load32(mem, uint32(v1+i32(268))))
-				v3 = t70
+				t71 := int32(load32(mem, uint32(v1+i32(268))))
+				v3 = t71
 				if v3 == 0 {
 					goto l16
 				}
-				t71 := int32(load32(mem, uint32(v1+i32(264))))
-				t72 := int32(load32(mem, uint32(v1+i32(260))))
-				v2 = t71 | t72
+				t72 := int32(load32(mem, uint32(v1+i32(264))))
+				t73 := int32(load32(mem, uint32(v1+i32(260))))
+				v2 = t72 | t73
 				{
 					{
 						{
-							t73 := int32(load32(mem, uint32(v1+i32(272))))
-							if t73 != 0 {
+							t74 := int32(load32(mem, uint32(v1+i32(272))))
+							if t74 != 0 {
 								goto l19
 							}
 							{
-								t74 := int32(load32(mem, uint32(v1+i32(276))))
-								v7 = t74
+								t75 := int32(load32(mem, uint32(v1+i32(276))))
+								v7 = t75
 								v6 = v7 & v2
 								v6 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
 								v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
-								t75 := int32(mem[uint32(v1+i32(284))])
-								t76 := int32(uint32((int32(uint32(v6)>>4)+v6)&i32(252645135)*i32(16843009)) >> 24)
-								v6 = t75
-								if uint32(t76) < uint32(v6) {
+								t76 := int32(mem[uint32(v1+i32(284))])
+								t77 := int32(uint32((int32(uint32(v6)>>4)+v6)&i32(252645135)*i32(16843009)) >> 24)
+								v6 = t76
+								if uint32(t77) < uint32(v6) {
 									goto l20
 								}
-								t77 := int32(load32(mem, uint32(v1+i32(280))))
-								v13 = t77
-								if v13 == 0 {
+								t78 := int32(load32(mem, uint32(v1+i32(280))))
+								v12 = t78
+								if v12 == 0 {
 									goto l16
 								}
-								v2 = v13 & v2
+								v2 = v12 & v2
 								v2 = v2 - int32(uint32(v2)>>1)&i32(0x55555555)
 								v2 = int32(uint32(v2)>>2)&i32(0x33333333) + v2&i32(0x33333333)
-								t78 := int32(mem[uint32(v1+i32(285))])
-								if uint32(int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009))>>24)) >= uint32(t78) {
+								t79 := int32(mem[uint32(v1+i32(285))])
+								if uint32(int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009))>>24)) >= uint32(t79) {
 									goto l16
 								}
 							}
@@ -20968,21 +20965,21 @@ func (m *Module) _rlk_acquire_decide(v0, v1 int32) {
 							goto l21
 						}
 					l19:
-						t79 := m._rlk_round_is_enough_early(v1+i32(240), v2)
+						t80 := m._rlk_round_is_enough_early(v1+i32(240), v2)
 						mem = m.memory
-						if t79 != 0 {
+						if t80 != 0 {
 							goto l16
 						}
-						t80 := int32(load32(mem, uint64(uint32(v1))+268))
-						v2 = t80 ^ i32(-1)
-						t81 := int32(load32(mem, uint64(uint32(v1))+272))
-						if t81 != 0 {
+						t81 := int32(load32(mem, uint64(uint32(v1))+268))
+						v2 = t81 ^ i32(-1)
+						t82 := int32(load32(mem, uint64(uint32(v1))+272))
+						if t82 != 0 {
 							goto l22
 						}
-						t82 := int32(mem[uint32(v1+i32(284))])
-						v6 = t82
-						t83 := int32(load32(mem, uint32(v1+i32(276))))
-						v7 = t83
+						t83 := int32(mem[uint32(v1+i32(284))])
+						v6 = t83
+						t84 := int32(load32(mem, uint32(v1+i32(276))))
+						v7 = t84
 					}
 				l21:
 					v3 = v2 & v7
@@ -20991,32 +20988,32 @@ func (m *Module) _rlk_acquire_decide(v0, v1 int32) {
 					if uint32(int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24)) < uint32(v6) {
 						goto l16
 					}
-					t84 := int32(load32(mem, uint32(v1+i32(280))))
-					v3 = t84
+					t85 := int32(load32(mem, uint32(v1+i32(280))))
+					v3 = t85
 					if v3 == 0 {
 						goto l17
 					}
 					v2 = v3 & v2
 					v2 = v2 - int32(uint32(v2)>>1)&i32(0x55555555)
 					v2 = int32(uint32(v2)>>2)&i32(0x33333333) + v2&i32(0x33333333)
-					t85 := int32(mem[uint32(v1+i32(285))])
-					if uint32(int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009))>>24)) < uint32(t85) {
+					t86 := int32(mem[uint32(v1+i32(285))])
+					if uint32(int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009))>>24)) < uint32(t86) {
 						goto l16
 					}
 					goto l17
 				}
 			l22:
-				t86 := m._rlk_round_is_enough_early(v1+i32(240), v2)
+				t87 := m._rlk_round_is_enough_early(v1+i32(240), v2)
 				mem = m.memory
-				if t86 == 0 {
+				if t87 == 0 {
 					goto l16
 				}
 			}
 		l17:
 			v3 = i32(0)
 			{
-				t87 := int32(load32(mem, uint32(v1+i32(264))))
-				if t87 != 0 {
+				t88 := int32(load32(mem, uint32(v1+i32(264))))
+				if t88 != 0 {
 					goto l23
 				}
 				v2 = i32(0)
@@ -21024,20 +21021,20 @@ func (m *Module) _rlk_acquire_decide(v0, v1 int32) {
 			}
 		l23:
 			v2 = i32(0)
-			t88 := m._rlk_retries_break_tie(v1)
+			t89 := m._rlk_retries_break_tie(v1)
 			mem = m.memory
-			if t88 == 0 {
+			if t89 == 0 {
 				goto l4
 			}
 		}
 	l16:
-		t89 := m._rlk_votes_why_refused(v1)
+		t90 := m._rlk_votes_why_refused(v1)
 		mem = m.memory
-		v6 = t89
+		v6 = t90
 		{
-			t90 := m._rlk_fence_mend(v1)
+			t91 := m._rlk_fence_mend(v1)
 			mem = m.memory
-			if t90 == 0 {
+			if t91 == 0 {
 				goto l24
 			}
 			v2 = i32(0)
@@ -21045,61 +21042,61 @@ func (m *Module) _rlk_acquire_decide(v0, v1 int32) {
 			goto l4
 		}
 	l24:
-		t91 := int32(load32(mem, uint32(v1+i32(268))))
-		v2 = t91 ^ i32(-1)
+		t92 := int32(load32(mem, uint32(v1+i32(268))))
+		v2 = t92 ^ i32(-1)
 		{
 			{
 				{
-					t92 := int32(load32(mem, uint32(v1+i32(272))))
-					if t92 != 0 {
+					t93 := int32(load32(mem, uint32(v1+i32(272))))
+					if t93 != 0 {
 						goto l25
 					}
-					t93 := int32(load32(mem, uint32(v1+i32(276))))
-					v3 = t93 & v2
+					t94 := int32(load32(mem, uint32(v1+i32(276))))
+					v3 = t94 & v2
 					v3 = v3 - int32(uint32(v3)>>1)&i32(0x55555555)
 					v3 = int32(uint32(v3)>>2)&i32(0x33333333) + v3&i32(0x33333333)
-					t94 := int32(mem[uint32(v1+i32(284))])
-					if uint32(int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24)) < uint32(t94) {
+					t95 := int32(mem[uint32(v1+i32(284))])
+					if uint32(int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24)) < uint32(t95) {
 						goto l26
 					}
-					t95 := int32(load32(mem, uint32(v1+i32(280))))
-					v3 = t95
+					t96 := int32(load32(mem, uint32(v1+i32(280))))
+					v3 = t96
 					if v3 == 0 {
 						goto l27
 					}
 					v2 = v3 & v2
 					v2 = v2 - int32(uint32(v2)>>1)&i32(0x55555555)
 					v2 = int32(uint32(v2)>>2)&i32(0x33333333) + v2&i32(0x33333333)
-					t96 := int32(mem[uint32(v1+i32(285))])
-					if uint32(int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009))>>24)) >= uint32(t96) {
+					t97 := int32(mem[uint32(v1+i32(285))])
+					if uint32(int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009))>>24)) >= uint32(t97) {
 						goto l27
 					}
 					goto l26
 				}
 			l25:
-				t97 := m._rlk_round_is_enough_early(v1+i32(240), v2)
+				t98 := m._rlk_round_is_enough_early(v1+i32(240), v2)
 				mem = m.memory
-				if t97 != 0 {
+				if t98 != 0 {
 					goto l27
 				}
 			}
 		l26:
 			v3 = i32(0)
 			v2 = i32(0)
-			t98 := m._rlk_votes_wait_for_rest(v1)
+			t99 := m._rlk_votes_wait_for_rest(v1)
 			mem = m.memory
-			if t98 != 0 {
+			if t99 != 0 {
 				goto l4
 			}
 		}
 	l27:
-		t99 := m._rlk_retries_came_too_soon(v1)
+		t100 := m._rlk_retries_came_too_soon(v1)
 		mem = m.memory
-		p100 := v6
-		if t99 != 0 {
-			p100 = i32(-4)
+		p101 := v6
+		if t100 != 0 {
+			p101 = i32(-4)
 		}
-		v2 = p100
+		v2 = p101
 	}
 l2:
 	v3 = i32(7)
@@ -23705,7 +23702,7 @@ func (m *Module) _rlk_cluster_init(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 			panic("unreachable")
 		}
 		v8 = i32(0)
-		memory_zero(mem, uint32(v0+i32(8)), uint32(i32(584)))
+		memory_zero(mem, uint32(v0+i32(8)), uint32(i32(592)))
 		store32(mem, uint64(uint32(v0))+4, uint32(v2))
 		store32(mem, uint32(v0), uint32(v1))
 		t1 := int64(load64(mem, uint32(v3)))
@@ -23738,7 +23735,7 @@ func (m *Module) _rlk_cluster_init(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 		v8 = int32(uint32((int32(uint32(v8)>>4)+v8)&i32(252645135)*i32(16843009))>>25) + i32(1)
 	l1:
 		mem[uint32(v0+i32(92))] = byte(v8)
-		store64(mem, uint64(uint32(v0))+408, uint64(v6))
+		store64(mem, uint64(uint32(v0))+416, uint64(v6))
 		store64(mem, uint64(uint32(v0))+312, uint64(i64(-1)))
 		store64(mem, uint64(uint32(v0))+112, uint64(i64(-1)))
 		t9 := int64(load64(mem, uint32(v3)))
@@ -23746,7 +23743,7 @@ func (m *Module) _rlk_cluster_init(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 		t10 := int32(load32(mem, uint32(v3+i32(8))))
 		store32(mem, uint32(v0+i32(80)), uint32(t10))
 		t11 := v0
-		v3 = v0 + i32(408)
+		v3 = v0 + i32(416)
 		t12 := m._rlk_random(v3)
 		mem = m.memory
 		store64(mem, uint64(uint32(t11))+296, uint64(t12))
@@ -26184,9 +26181,9 @@ func (m *Module) _rlk_fence_propose(v0 int32) int64 {
 	mem = m.memory
 	v1 = t3
 	{
-		t4 := int64(load64(mem, uint64(uint32(v0))+432))
+		t4 := int64(load64(mem, uint64(uint32(v0))+440))
 		v2 = t4
-		t5 := int64(load64(mem, uint64(uint32(v0))+440))
+		t5 := int64(load64(mem, uint64(uint32(v0))+448))
 		t6 := v2
 		v1 = v1 + t5
 		if uint64(t6) < uint64(v1) {
@@ -26243,15 +26240,15 @@ func (m *Module) _rlk_fence_propose(v0 int32) int64 {
 			}
 		}
 	l1:
-		t17 := int64(load64(mem, uint64(uint32(v0))+432))
+		t17 := int64(load64(mem, uint64(uint32(v0))+440))
 		v1 = t17 + i64(1)
 	}
 l0:
-	t18 := int64(load64(mem, uint64(uint32(v0))+416))
+	t18 := int64(load64(mem, uint64(uint32(v0))+424))
 	t19 := v0
 	t20 := v1
 	v2 = t18
-	t21 := int64(load64(mem, uint64(uint32(v0))+424))
+	t21 := int64(load64(mem, uint64(uint32(v0))+432))
 	t22 := v2
 	v3 = t21
 	p23 := v3
@@ -26264,7 +26261,7 @@ l0:
 		p24 = t20
 	}
 	v2 = p24
-	store64(mem, uint64(uint32(t19))+424, uint64(v2))
+	store64(mem, uint64(uint32(t19))+432, uint64(v2))
 	return v2
 }
 func (m *Module) _rlk_fence_won(v0 int32) {
@@ -26277,11 +26274,11 @@ func (m *Module) _rlk_fence_won(v0 int32) {
 		t2 := int32(load32(mem, uint64(uint32(v0))+224))
 		t3 := v1
 		v0 = t2
-		t4 := int64(load64(mem, uint64(uint32(v0))+416))
+		t4 := int64(load64(mem, uint64(uint32(v0))+424))
 		if uint64(t3) <= uint64(t4) {
 			return
 		}
-		store64(mem, uint64(uint32(v0))+416, uint64(v1))
+		store64(mem, uint64(uint32(v0))+424, uint64(v1))
 	}
 }
 func (m *Module) _rlk_fence_note_floor(v0 int32, v1 int64) {
@@ -26289,7 +26286,7 @@ func (m *Module) _rlk_fence_note_floor(v0 int32, v1 int64) {
 	var v3, v4, v5, v6 int32
 	mem := m.memory
 	{
-		t0 := int64(load64(mem, uint64(uint32(v0))+432))
+		t0 := int64(load64(mem, uint64(uint32(v0))+440))
 		if uint64(t0) >= uint64(v1) {
 			return
 		}
@@ -26344,7 +26341,7 @@ func (m *Module) _rlk_fence_note_floor(v0 int32, v1 int64) {
 			}
 		}
 	l1:
-		store64(mem, uint64(uint32(v0))+432, uint64(v1))
+		store64(mem, uint64(uint32(v0))+440, uint64(v1))
 	}
 }
 func (m *Module) _rlk_fence_refused(v0, v1, v2, v3 int32) {
@@ -26389,7 +26386,7 @@ l1:
 			if t10 != i32(3) {
 				goto l2
 			}
-			t11 := int64(load64(mem, uint64(uint32(v6))+432))
+			t11 := int64(load64(mem, uint64(uint32(v6))+440))
 			t12 := int64(load64(mem, uint64(uint32(v3))+32))
 			v7 = t12
 			if uint64(t11) >= uint64(v7) {
@@ -26446,7 +26443,7 @@ l1:
 				}
 			}
 		l4:
-			store64(mem, uint64(uint32(v6))+432, uint64(v7))
+			store64(mem, uint64(uint32(v6))+440, uint64(v7))
 			goto l3
 		}
 	l2:
@@ -26474,7 +26471,7 @@ l1:
 		if uint64(v8) < uint64(v7) {
 			p34 = i64(-1)
 		}
-		store64(mem, uint64(uint32(t33))+448, uint64(p34))
+		store64(mem, uint64(uint32(t33))+456, uint64(p34))
 	}
 l3:
 	m._rlk_votes_note_refusal(v0, v1, i32(4), v2)
@@ -26590,7 +26587,7 @@ func (m *Module) _rlk_fence_is_open(v0 int32) int32 {
 			t5 := int32(load32(mem, uint64(uint32(t4))+4))
 			t6 := m.t0[uint(t5)].(func(int32) int64)(t3)
 			mem = m.memory
-			t7 := int64(load64(mem, uint64(uint32(v0))+440))
+			t7 := int64(load64(mem, uint64(uint32(v0))+448))
 			v2 = t6 + t7
 			v3 = v2 + i64(86400000000)
 			p8 := v3
@@ -27300,7 +27297,7 @@ func (m *Module) _rlk_fence_mend(v0 int32) int32 {
 					{
 						t19 := int64(load64(mem, uint32(v7+i32(288))))
 						t20 := int32(load32(mem, uint32(v7)))
-						t21 := int64(load64(mem, uint64(uint32(t20))+448))
+						t21 := int64(load64(mem, uint64(uint32(t20))+456))
 						t23 := v13
 						t24 := v11 + t19
 						p22 := i64(0)
@@ -27394,11 +27391,11 @@ func (m *Module) _rlk_fence_mend(v0 int32) int32 {
 				if v8 == 0 {
 					goto l2
 				}
-				t38 := int64(load64(mem, uint64(uint32(v2))+424))
+				t38 := int64(load64(mem, uint64(uint32(v2))+432))
 				if uint64(v8) <= uint64(t38) {
 					goto l11
 				}
-				store64(mem, uint64(uint32(v2))+424, uint64(v8))
+				store64(mem, uint64(uint32(v2))+432, uint64(v8))
 				goto l11
 			}
 		l2:
@@ -27475,7 +27472,7 @@ func (m *Module) _rlk_fence_mend(v0 int32) int32 {
 					}
 					t52 := int64(load64(mem, uint32(v7+i32(288))))
 					t53 := int32(load32(mem, uint32(v7)))
-					t54 := int64(load64(mem, uint64(uint32(t53))+448))
+					t54 := int64(load64(mem, uint64(uint32(t53))+456))
 					t56 := v11 + t52
 					p55 := i64(0)
 					if uint64(t54) > uint64(v9) {
@@ -27506,14 +27503,14 @@ func (m *Module) _rlk_fence_mend(v0 int32) int32 {
 				}
 			}
 		l16:
-			store64(mem, uint64(uint32(v2))+424, uint64(i64(0)))
-			store64(mem, uint32(v2+i32(432)), uint64(i64(0)))
+			store64(mem, uint64(uint32(v2))+432, uint64(i64(0)))
+			store64(mem, uint32(v2+i32(440)), uint64(i64(0)))
 			t61 := int32(load32(mem, uint64(uint32(v2))+4))
 			t62 := int32(load32(mem, uint32(v2)))
 			t63 := int32(load32(mem, uint64(uint32(t62))+4))
 			t64 := m.t0[uint(t63)].(func(int32) int64)(t61)
 			mem = m.memory
-			store64(mem, uint64(uint32(v2))+440, uint64(v15-t64))
+			store64(mem, uint64(uint32(v2))+448, uint64(v15-t64))
 		}
 	l11:
 		{
@@ -29947,7 +29944,7 @@ func (m *Module) _rlk_stand_ins_update(v0 int32, v1 int64) {
 				store64(mem, uint64(uint32(t27))+72, uint64(p30))
 				t31 := int32(load32(mem, uint32(v4)))
 				v6 = t31
-				t32 := int64(load64(mem, uint64(uint32(v6))+416))
+				t32 := int64(load64(mem, uint64(uint32(v6))+424))
 				t33 := v6
 				v10 = t32
 				t34 := int64(load64(mem, uint32(v3+i32(1648))))
@@ -29957,7 +29954,7 @@ func (m *Module) _rlk_stand_ins_update(v0 int32, v1 int64) {
 				if uint64(v10) > uint64(v11) {
 					p36 = t35
 				}
-				store64(mem, uint64(uint32(t33))+416, uint64(p36))
+				store64(mem, uint64(uint32(t33))+424, uint64(p36))
 				t37 := int64(load64(mem, uint32(v3+i32(1640))))
 				store64(mem, uint32(v4+i32(1640)), uint64(t37))
 			}
@@ -33628,7 +33625,7 @@ l1:
 		}
 		t6 := int32(load32(mem, uint32(v0)))
 		v4 = t6
-		t7 := int32(mem[uint64(uint32(v4))+457])
+		t7 := int32(mem[uint64(uint32(v4))+465])
 		if t7 != 0 {
 			return
 		}
@@ -37857,11 +37854,11 @@ func (m *Module) _rlk_lock_acquire(v0 int32, v1 int64) int32 {
 	{
 		t1 := int32(load32(mem, uint64(uint32(v0))+224))
 		v4 = t1
-		t2 := int32(mem[uint64(uint32(v4))+457])
+		t2 := int32(mem[uint64(uint32(v4))+465])
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := int32(mem[uint64(uint32(v4))+456])
+		t3 := int32(mem[uint64(uint32(v4))+464])
 		if t3 != 0 {
 			goto l0
 		}
@@ -37973,11 +37970,11 @@ func (m *Module) _rlk_lock_park(v0 int32, v1 int64) int32 {
 	{
 		t1 := int32(load32(mem, uint64(uint32(v0))+224))
 		v4 = t1
-		t2 := int32(mem[uint64(uint32(v4))+457])
+		t2 := int32(mem[uint64(uint32(v4))+465])
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := int32(mem[uint64(uint32(v4))+456])
+		t3 := int32(mem[uint64(uint32(v4))+464])
 		if t3 != 0 {
 			goto l0
 		}
@@ -38018,7 +38015,7 @@ func (m *Module) _rlk_lock_extend(v0 int32) int32 {
 	v2 = i32(-10)
 	{
 		t6 := int32(load32(mem, uint64(uint32(v0))+224))
-		t7 := int32(mem[uint64(uint32(t6))+457])
+		t7 := int32(mem[uint64(uint32(t6))+465])
 		if t7 != 0 {
 			goto l0
 		}
@@ -38060,7 +38057,7 @@ func (m *Module) _rlk_lock_extend(v0 int32) int32 {
 			}
 			v2 = i32(-10)
 			t15 := int32(load32(mem, uint64(uint32(v0))+224))
-			t16 := int32(mem[uint64(uint32(t15))+456])
+			t16 := int32(mem[uint64(uint32(t15))+464])
 			if t16 != 0 {
 				goto l0
 			}
@@ -38133,7 +38130,7 @@ func (m *Module) _rlk_lock_release(v0, v1 int32) int32 {
 	mem := m.memory
 	{
 		t1 := int32(load32(mem, uint64(uint32(v0))+224))
-		t2 := int32(mem[uint64(uint32(t1))+457])
+		t2 := int32(mem[uint64(uint32(t1))+465])
 		if t2 != 0 {
 			goto l0
 		}
@@ -38259,7 +38256,7 @@ func (m *Module) _prepare_to_leave(v0 int32) int32 {
 	v2 = i32(-10)
 	{
 		t6 := int32(load32(mem, uint64(uint32(v0))+224))
-		t7 := int32(mem[uint64(uint32(t6))+457])
+		t7 := int32(mem[uint64(uint32(t6))+465])
 		if t7 != 0 {
 			goto l0
 		}
@@ -38527,7 +38524,7 @@ func (m *Module) _rlk_cluster_drain(v0 int32) {
 	v1 = t0 - i32(16)
 	m.___stack_pointer = v1
 	mem := m.memory
-	mem[uint64(uint32(v0))+456] = byte(i32(1))
+	mem[uint64(uint32(v0))+464] = byte(i32(1))
 	{
 		t1 := int32(load32(mem, uint64(uint32(v0))+344))
 		v0 = t1
@@ -38596,7 +38593,7 @@ func (m *Module) _rlk_cluster_close(v0 int32) {
 	v1 = t0 - i32(16)
 	m.___stack_pointer = v1
 	mem := m.memory
-	mem[uint64(uint32(v0))+457] = byte(i32(1))
+	mem[uint64(uint32(v0))+465] = byte(i32(1))
 	{
 		t1 := int32(load32(mem, uint64(uint32(v0))+344))
 		v0 = t1
@@ -39910,9 +39907,9 @@ func (m *Module) _rlk_node_withdraw_release(v0, v1 int32) {
 func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 	var v4 int32
 	var v5 int64
-	var v6 int32
-	var v7 int64
-	var v8, v9, v10 int32
+	var v6, v7, v8 int32
+	var v9 int64
+	var v10 int32
 	t0 := m.___stack_pointer
 	v4 = t0 - i32(48)
 	m.___stack_pointer = v4
@@ -39920,7 +39917,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 	{
 		t1 := int32(mem[uint64(uint32(v1))+23])
 		if t1&i32(1) == 0 {
-			m.___assert_fail(i32(28421), i32(51906), i32(359), i32(36541))
+			m.___assert_fail(i32(28421), i32(51906), i32(362), i32(36541))
 			panic("unreachable")
 		}
 		{
@@ -39948,121 +39945,135 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 			v5 = p6
 			v6 = int32(v5)
 			store32(mem, uint64(uint32(t5))+336, uint32(v6))
-			t7 := int64(mem[uint64(uint32(v1))+23])
+			t7 := int32(load32(mem, uint64(uint32(v0))+340))
+			t8 := v0
+			t9 := v6
 			v7 = t7
-			v8 = v0 + i32(392)
-			t8 := int64(load64(mem, uint32(v8)))
-			t9 := v8
-			v5 = v5 & i64(0xffffffff)
-			store64(mem, uint32(t9), uint64(t8+v5))
-			v8 = v0 + i32(368)
-			t10 := int64(load64(mem, uint32(v8)))
-			store64(mem, uint32(v8), uint64(t10+int64(uint64(v7)>>2)&i64(1)))
-			t11 := v0
-			v6 = v6 | i32(63)
-			p12 := i32(19)
-			if uint32(v6) < uint32(i32(0x2000000)) {
-				p12 = i32(26) - int32(bits.LeadingZeros32(uint32(v6)))
+			p10 := v7
+			if uint32(v7) > uint32(v6) {
+				p10 = t9
 			}
-			v6 = t11 + p12<<3 + i32(400)
-			t13 := int64(load64(mem, uint32(v6)))
-			store64(mem, uint32(v6), uint64(t13+i64(1)))
+			v8 = p10
+			store32(mem, uint64(uint32(t8))+340, uint32(v8))
+			t11 := int64(mem[uint64(uint32(v1))+23])
+			v9 = t11
+			v7 = v0 + i32(392)
+			t12 := int64(load64(mem, uint32(v7)))
+			store64(mem, uint32(v7), uint64(t12+v5&i64(0xffffffff)))
+			v7 = v0 + i32(368)
+			t13 := int64(load64(mem, uint32(v7)))
+			store64(mem, uint32(v7), uint64(t13+int64(uint64(v9)>>2)&i64(1)))
+			t14 := v0
+			v7 = v6 | i32(63)
+			p15 := i32(19)
+			if uint32(v7) < uint32(i32(0x2000000)) {
+				p15 = i32(26) - int32(bits.LeadingZeros32(uint32(v7)))
+			}
+			v7 = t14 + p15<<3 + i32(400)
+			t16 := int64(load64(mem, uint32(v7)))
+			store64(mem, uint32(v7), uint64(t16+i64(1)))
 			{
-				t14 := int32(load32(mem, uint64(uint32(v0))+120))
-				v6 = t14
-				if uint32(v6) > uint32(i32(511)) {
+				t17 := int32(load32(mem, uint64(uint32(v0))+120))
+				v7 = t17
+				if uint32(v7) > uint32(i32(511)) {
 					goto l3
 				}
-				t15 := int32(mem[uint64(uint32(v1))+23])
-				if t15&i32(4) != 0 {
+				t18 := int32(mem[uint64(uint32(v1))+23])
+				if t18&i32(4) != 0 {
 					goto l3
 				}
 				{
-					t16 := int32(load32(mem, uint32(v0)))
-					t17 := int64(load32(mem, uint32(t16+i32(16))))
-					if uint64(int64(uint64(t17*i64(1000))>>2)) > uint64(v5) {
+					t19 := int32(load32(mem, uint32(v0)))
+					t20 := int64(load32(mem, uint32(t19+i32(16))))
+					v5 = t20 * i64(1000)
+					v9 = v5 - int64(uint32(v8))
+					p21 := v9
+					if uint64(v9) > uint64(v5) {
+						p21 = i64(0)
+					}
+					if uint64(int64(uint64(p21)>>2)) > uint64(uint32(v6-v8)) {
 						goto l4
 					}
-					t18 := int32(load32(mem, uint64(uint32(v0))+124))
-					t19 := v0
-					v8 = t18 + i32(1)
-					store32(mem, uint64(uint32(t19))+124, uint32(v8))
-					if uint32(v8) < uint32(v6) {
+					t22 := int32(load32(mem, uint64(uint32(v0))+124))
+					t23 := v0
+					v6 = t22 + i32(1)
+					store32(mem, uint64(uint32(t23))+124, uint32(v6))
+					if uint32(v6) < uint32(v7) {
 						goto l3
 					}
 				}
 			l4:
 				store32(mem, uint64(uint32(v0))+124, uint32(i32(0)))
-				store32(mem, uint64(uint32(v0))+120, uint32(v6+i32(1)))
+				store32(mem, uint64(uint32(v0))+120, uint32(v7+i32(1)))
 			}
 		l3:
 			{
-				t20 := int32(load32(mem, uint64(uint32(v0))+80))
-				v6 = t20
+				t24 := int32(load32(mem, uint64(uint32(v0))+80))
+				v6 = t24
 				if v6 != v1 {
 					goto l5
 				}
-				t21 := int32(load32(mem, uint32(v1)))
-				v6 = t21
+				t25 := int32(load32(mem, uint32(v1)))
+				v6 = t25
 			}
 		l5:
 			{
-				t22 := int32(mem[uint64(uint32(v0))+13])
-				if t22 == 0 {
+				t26 := int32(mem[uint64(uint32(v0))+13])
+				if t26 == 0 {
 					goto l6
 				}
 				mem[uint64(uint32(v0))+14] = byte(i32(0))
-				t23 := int32(load32(mem, uint32(v0)))
-				t24 := v0
-				v8 = t23
-				t25 := int64(load32(mem, uint32(v8+i32(16))))
-				v5 = t25*i64(2000) + v3 + i64(1000000)
-				p26 := v5
+				t27 := int32(load32(mem, uint32(v0)))
+				t28 := v0
+				v7 = t27
+				t29 := int64(load32(mem, uint32(v7+i32(16))))
+				v5 = t29*i64(2000) + v3 + i64(1000000)
+				p30 := v5
 				if uint64(v5) < uint64(v3) {
-					p26 = i64(-1)
+					p30 = i64(-1)
 				}
-				store64(mem, uint64(uint32(t24))+32, uint64(p26))
+				store64(mem, uint64(uint32(t28))+32, uint64(p30))
 				{
 					if v6 == 0 {
 						goto l7
 					}
-					t27 := int32(mem[uint64(uint32(v6))+23])
-					if t27&i32(4) != 0 {
+					t31 := int32(mem[uint64(uint32(v6))+23])
+					if t31&i32(4) != 0 {
 						goto l6
 					}
 				}
 			l7:
 				mem[uint64(uint32(v0))+13] = byte(i32(0))
-				t28 := int32(load32(mem, uint64(uint32(v0))+4))
-				store32(mem, uint64(uint32(v4))+32, uint32(t28+i32(1)))
-				m._rlk_trace(v8, i32(41189), v4+i32(32))
+				t32 := int32(load32(mem, uint64(uint32(v0))+4))
+				store32(mem, uint64(uint32(v4))+32, uint32(t32+i32(1)))
+				m._rlk_trace(v7, i32(41189), v4+i32(32))
 				mem = m.memory
 				if v3 == i64(-1) {
 					goto l6
 				}
-				t29 := int32(mem[uint64(uint32(v0))+228])
-				if t29&i32(255) == 0 {
+				t33 := int32(mem[uint64(uint32(v0))+228])
+				if t33&i32(255) == 0 {
 					goto l6
 				}
 				{
-					t30 := int32(mem[uint32(v0+i32(320))])
-					if t30 == 0 {
+					t34 := int32(mem[uint32(v0+i32(320))])
+					if t34 == 0 {
 						goto l8
 					}
-					t31 := int64(load64(mem, uint32(v0+i32(312))))
-					if uint64(t31) <= uint64(v3) {
+					t35 := int64(load64(mem, uint32(v0+i32(312))))
+					if uint64(t35) <= uint64(v3) {
 						goto l6
 					}
 				}
 			l8:
-				t32 := int32(load32(mem, uint32(v0)))
-				m._rlk_timer_set(t32+i32(96), v0+i32(296), v3)
+				t36 := int32(load32(mem, uint32(v0)))
+				m._rlk_timer_set(t36+i32(96), v0+i32(296), v3)
 				mem = m.memory
 			}
 		l6:
 			{
-				t33 := int32(mem[uint64(uint32(v1))+20])
-				v6 = t33
+				t37 := int32(mem[uint64(uint32(v1))+20])
+				v6 = t37
 				if uint32(v6) > uint32(i32(8)) {
 					goto l9
 				}
@@ -40070,14 +40081,14 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 					goto l9
 				}
 				{
-					t34 := int32(load32(mem, uint32(v2)))
-					if t34 != i32(6) {
+					t38 := int32(load32(mem, uint32(v2)))
+					if t38 != i32(6) {
 						goto l10
 					}
-					t35 := int32(load32(mem, uint64(uint32(v2))+40))
-					store32(mem, uint64(uint32(v0))+1272, uint32(t35))
-					t36 := int64(load64(mem, uint64(uint32(v2))+44))
-					store64(mem, uint64(uint32(v4))+16, uint64(i64_rotl(t36, i64(32))))
+					t39 := int32(load32(mem, uint64(uint32(v2))+40))
+					store32(mem, uint64(uint32(v0))+1272, uint32(t39))
+					t40 := int64(load64(mem, uint64(uint32(v2))+44))
+					store64(mem, uint64(uint32(v4))+16, uint64(i64_rotl(t40, i64(32))))
 					_ = m._snprintf(v0+i32(1276), i32(192), i32(34403), v4+i32(16))
 					mem = m.memory
 					goto l9
@@ -40087,21 +40098,21 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 			}
 		l9:
 			{
-				t38 := int32(load32(mem, uint32(v2)))
-				if t38 != i32(6) {
+				t42 := int32(load32(mem, uint32(v2)))
+				if t42 != i32(6) {
 					goto l11
 				}
 				v6 = v0 + i32(352)
-				t39 := int64(load64(mem, uint32(v6)))
-				store64(mem, uint32(v6), uint64(t39+i64(1)))
-				t40 := int32(mem[uint64(uint32(v0))+15])
-				if t40 != 0 {
+				t43 := int64(load64(mem, uint32(v6)))
+				store64(mem, uint32(v6), uint64(t43+i64(1)))
+				t44 := int32(mem[uint64(uint32(v0))+15])
+				if t44 != 0 {
 					goto l12
 				}
-				t41 := int32(load32(mem, uint64(uint32(v2))+40))
-				store32(mem, uint64(uint32(v0))+688, uint32(t41))
-				t42 := int64(load64(mem, uint64(uint32(v2))+44))
-				store64(mem, uint32(v4), uint64(i64_rotl(t42, i64(32))))
+				t45 := int32(load32(mem, uint64(uint32(v2))+40))
+				store32(mem, uint64(uint32(v0))+688, uint32(t45))
+				t46 := int64(load64(mem, uint64(uint32(v2))+44))
+				store64(mem, uint32(v4), uint64(i64_rotl(t46, i64(32))))
 				_ = m._snprintf(v0+i32(692), i32(192), i32(34403), v4)
 				mem = m.memory
 				goto l12
@@ -40110,71 +40121,71 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 			m._rlk_retry_reset(v0 + i32(200))
 			mem = m.memory
 		l12:
-			v8 = v0 + i32(80)
+			v7 = v0 + i32(80)
 			v6 = i32(0)
 		l13:
 			{
-				v9 = v6
-				v10 = v8
-				t44 := int32(load32(mem, uint32(v10)))
-				v6 = t44
-				v8 = v6
+				v10 = v6
+				v8 = v7
+				t48 := int32(load32(mem, uint32(v8)))
+				v6 = t48
+				v7 = v6
 				if v6 != v1 {
 					goto l13
 				}
 			}
-			t45 := int32(load32(mem, uint32(v1)))
-			store32(mem, uint32(v10), uint32(t45))
+			t49 := int32(load32(mem, uint32(v1)))
+			store32(mem, uint32(v8), uint32(t49))
 			{
-				t46 := int32(load32(mem, uint64(uint32(v0))+84))
-				if t46 != v1 {
+				t50 := int32(load32(mem, uint64(uint32(v0))+84))
+				if t50 != v1 {
 					goto l14
 				}
-				store32(mem, uint64(uint32(v0))+84, uint32(v9))
+				store32(mem, uint64(uint32(v0))+84, uint32(v10))
 			}
 		l14:
 			{
-				t47 := int32(load32(mem, uint64(uint32(v0))+88))
-				if t47 != v1 {
+				t51 := int32(load32(mem, uint64(uint32(v0))+88))
+				if t51 != v1 {
 					goto l15
 				}
-				t48 := int32(load32(mem, uint32(v1)))
-				store32(mem, uint64(uint32(v0))+88, uint32(t48))
+				t52 := int32(load32(mem, uint32(v1)))
+				store32(mem, uint64(uint32(v0))+88, uint32(t52))
 			}
 		l15:
-			t49 := int32(load32(mem, uint64(uint32(v0))+116))
-			store32(mem, uint64(uint32(v0))+116, uint32(t49+i32(-1)))
-			t50 := int32(load32(mem, uint64(uint32(v1))+4))
-			v6 = t50
-			t51 := int32(load32(mem, uint32(v6)))
-			t52 := int32(load32(mem, uint64(uint32(t51))+4))
-			m.t0[uint(t52)].(func(int32, int32, int32, int32))(v6, v0, v1, v2)
+			t53 := int32(load32(mem, uint64(uint32(v0))+116))
+			store32(mem, uint64(uint32(v0))+116, uint32(t53+i32(-1)))
+			t54 := int32(load32(mem, uint64(uint32(v1))+4))
+			v6 = t54
+			t55 := int32(load32(mem, uint32(v6)))
+			t56 := int32(load32(mem, uint64(uint32(t55))+4))
+			m.t0[uint(t56)].(func(int32, int32, int32, int32))(v6, v0, v1, v2)
 			mem = m.memory
-			t53 := int32(mem[uint64(uint32(v1))+22])
-			v8 = v1 + (i32(0)-t53)*i32(24)
-			v6 = v8 + i32(-7)
-			t54 := int32(mem[uint32(v6)])
-			t55 := v6
-			v6 = t54 + i32(-1)
-			mem[uint32(t55)] = byte(v6)
+			t57 := int32(mem[uint64(uint32(v1))+22])
+			v7 = v1 + (i32(0)-t57)*i32(24)
+			v6 = v7 + i32(-7)
+			t58 := int32(mem[uint32(v6)])
+			t59 := v6
+			v6 = t58 + i32(-1)
+			mem[uint32(t59)] = byte(v6)
 			if v6&i32(255) != 0 {
 				goto l2
 			}
 			{
-				t56 := int32(load32(mem, uint64(uint32(v0))+112))
-				v6 = v8 + i32(-8)
-				if t56 != v6 {
+				t60 := int32(load32(mem, uint64(uint32(v0))+112))
+				v6 = v7 + i32(-8)
+				if t60 != v6 {
 					goto l16
 				}
 				store32(mem, uint64(uint32(v0))+112, uint32(i32(0)))
 			}
 		l16:
-			t57 := int32(load32(mem, uint32(v0)))
-			t58 := v6
-			v8 = t57
-			t59 := int32(load32(mem, uint64(uint32(v8))+144))
-			store32(mem, uint32(t58), uint32(t59))
-			store32(mem, uint64(uint32(v8))+144, uint32(v6))
+			t61 := int32(load32(mem, uint32(v0)))
+			t62 := v6
+			v7 = t61
+			t63 := int32(load32(mem, uint64(uint32(v7))+144))
+			store32(mem, uint32(t62), uint32(t63))
+			store32(mem, uint64(uint32(v7))+144, uint32(v6))
 		}
 	l2:
 		m.___stack_pointer = v4 + i32(48)
@@ -41024,7 +41035,7 @@ func (m *Module) _rlk_node_lost(v0, v1 int32) {
 				goto l3
 			}
 			t13 := int32(load32(mem, uint32(v0)))
-			t14 := int32(mem[uint64(uint32(t13))+457])
+			t14 := int32(mem[uint64(uint32(t13))+465])
 			if t14 != 0 {
 				goto l3
 			}
@@ -41154,7 +41165,7 @@ l0:
 l5:
 	{
 		{
-			t39 := int32(mem[uint64(uint32(v3))+457])
+			t39 := int32(mem[uint64(uint32(v3))+465])
 			if t39 == 0 {
 				goto l12
 			}
@@ -41164,7 +41175,7 @@ l5:
 			}
 		}
 	l12:
-		t41 := m._rlk_retry_pause_us(v0+i32(200), v3+i32(408))
+		t41 := m._rlk_retry_pause_us(v0+i32(200), v3+i32(416))
 		mem = m.memory
 		t43 := v0
 		t44 := v4
@@ -42559,13 +42570,14 @@ func (m *Module) _rlk_node_init(v0, v1, v2 int32) {
 	store64(mem, uint32(v0+i32(160)), uint64(i64(-1)))
 	store64(mem, uint64(uint32(v0))+176, uint64(i64(-1)))
 	store64(mem, uint32(v0+i32(184)), uint64(i64(-1)))
-	store64(mem, uint64(uint32(v0))+272, uint64(i64(-1)))
-	store64(mem, uint64(uint32(v0))+232, uint64(i64(-1)))
-	store64(mem, uint64(uint32(v0))+136, uint64(i64(-1)))
+	store32(mem, uint64(uint32(v0))+340, uint32(i32(-1)))
 	store32(mem, uint64(uint32(v0))+120, uint32(i32(512)))
 	mem[uint64(uint32(v0))+12] = byte(i32(1))
 	store32(mem, uint64(uint32(v0))+4, uint32(v2))
 	store32(mem, uint32(v0), uint32(v1))
+	store64(mem, uint64(uint32(v0))+272, uint64(i64(-1)))
+	store64(mem, uint64(uint32(v0))+232, uint64(i64(-1)))
+	store64(mem, uint64(uint32(v0))+136, uint64(i64(-1)))
 	t0 := int64(load32(mem, uint32(v1+i32(40))))
 	v3 = t0
 	t1 := int64(load32(mem, uint32(v1+i32(36))))
@@ -43476,7 +43488,7 @@ func (m *Module) _rlk_node_subscribe(v0 int32) {
 		if t5 != 0 {
 			return
 		}
-		t6 := int32(mem[uint64(uint32(v1))+457])
+		t6 := int32(mem[uint64(uint32(v1))+465])
 		if t6 != 0 {
 			return
 		}
@@ -43536,7 +43548,7 @@ func (m *Module) _rlk_node_unsubscribed(v0, v1, v2 int32) {
 		mem = m.memory
 		v6 = t15
 		t16 := int32(load32(mem, uint32(v0)))
-		t17 := m._rlk_retry_pause_us(v0+i32(248), t16+i32(408))
+		t17 := m._rlk_retry_pause_us(v0+i32(248), t16+i32(416))
 		mem = m.memory
 		v7 = v6 + t17
 		p18 := v7
@@ -43630,7 +43642,7 @@ func (m *Module) _rlk_node_queue_is_open(v0 int32) int32 {
 				if t14 != 0 {
 					goto l2
 				}
-				t15 := int32(mem[uint64(uint32(v5))+457])
+				t15 := int32(mem[uint64(uint32(v5))+465])
 				if t15 != 0 {
 					goto l2
 				}
@@ -45842,7 +45854,7 @@ func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 				p100 = v9
 			}
 			v9 = int64(uint64(p100) >> 1)
-			t101 := m._rlk_random(v11 + i32(408))
+			t101 := m._rlk_random(v11 + i32(416))
 			mem = m.memory
 			t102 := int64(uint64(t101) % uint64(v9|i64(1)))
 			v9 = v9 + t102
@@ -48395,7 +48407,7 @@ func (m *Module) _rlk_retries_pause_us(v0, v1 int32) int64 {
 	l0:
 		v4 = i64_shr_u(v2<<1, (i64(6)-int64(uint32(v3))&i64(255))&i64(0xffffffff))
 		t3 := int32(load32(mem, uint64(uint32(v0))+224))
-		t4 := m._rlk_pause_us(v4, v4, i32(0), t3+i32(408))
+		t4 := m._rlk_pause_us(v4, v4, i32(0), t3+i32(416))
 		v4 = t4
 	}
 l1:
@@ -49265,14 +49277,14 @@ l2:
 			return
 		}
 		t8 := int32(load32(mem, uint32(v0)))
-		t9 := int32(load32(mem, uint64(uint32(t8))+584))
+		t9 := int32(load32(mem, uint64(uint32(t8))+592))
 		store32(mem, uint64(uint32(v3))+88, uint32(t9))
 		t10 := int32(load32(mem, uint32(v0)))
-		store32(mem, uint64(uint32(v3))+92, uint32(t10+i32(584)))
+		store32(mem, uint64(uint32(v3))+92, uint32(t10+i32(592)))
 		{
 			t11 := int32(load32(mem, uint32(v0)))
 			v1 = t11
-			t12 := int32(load32(mem, uint64(uint32(v1))+584))
+			t12 := int32(load32(mem, uint64(uint32(v1))+592))
 			v2 = t12
 			if v2 == 0 {
 				goto l4
@@ -49282,7 +49294,7 @@ l2:
 			v1 = t13
 		}
 	l4:
-		store32(mem, uint64(uint32(v1))+584, uint32(v3))
+		store32(mem, uint64(uint32(v1))+592, uint32(v3))
 	}
 }
 func (m *Module) _rlk_reuse_broken(v0, v1 int32) {
@@ -49428,7 +49440,7 @@ func (m *Module) _rlk_reuse_excludes(v0, v1 int32) int32 {
 			goto l0
 		}
 		t1 := int32(load32(mem, uint64(uint32(v0))+40))
-		t2 := int32(load32(mem, uint64(uint32(t1))+584))
+		t2 := int32(load32(mem, uint64(uint32(t1))+592))
 		v2 = t2
 		if v2 == 0 {
 			goto l0
@@ -49624,7 +49636,7 @@ func (m *Module) _rlk_reuse_begin(v0, v1 int32) int32 {
 		if v3 != 0 {
 			goto l0
 		}
-		t2 := int32(load32(mem, uint64(uint32(v2))+584))
+		t2 := int32(load32(mem, uint64(uint32(v2))+592))
 		v4 = t2
 		if v4 == 0 {
 			goto l0
@@ -49828,11 +49840,11 @@ func (m *Module) _rlk_slots_acquire(v0 int32, v1 int64) int32 {
 	{
 		t0 := int32(load32(mem, uint32(v0)))
 		v3 = t0
-		t1 := int32(mem[uint64(uint32(v3))+457])
+		t1 := int32(mem[uint64(uint32(v3))+465])
 		if t1 != 0 {
 			goto l0
 		}
-		t2 := int32(mem[uint64(uint32(v3))+456])
+		t2 := int32(mem[uint64(uint32(v3))+464])
 		if t2 != 0 {
 			goto l0
 		}
@@ -49867,7 +49879,7 @@ func (m *Module) _rlk_slots_acquire(v0 int32, v1 int64) int32 {
 		mem[uint64(uint32(v0))+48] = byte(i32(0))
 		store32(mem, uint32(v0+i32(20)), uint32(i32(0)))
 		t11 := int32(load32(mem, uint32(v0)))
-		t12 := m._rlk_random(t11 + i32(408))
+		t12 := m._rlk_random(t11 + i32(416))
 		mem = m.memory
 		v1 = t12
 		t13 := v0
@@ -52150,7 +52162,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 				mem = m.memory
 				t40 := int32(load32(mem, uint64(uint32(v1))+224))
 				v9 = t40
-				v10 = v9 + i32(480)
+				v10 = v9 + i32(488)
 				t41 := int64(load64(mem, uint32(v10)))
 				t42 := v10
 				var p43 int32
@@ -52158,7 +52170,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 					p43 = 1
 				}
 				store64(mem, uint32(t42), uint64(t41+int64(uint32(p43))))
-				v10 = v9 + i32(488)
+				v10 = v9 + i32(496)
 				t44 := int64(load64(mem, uint32(v10)))
 				t45 := v10
 				var p46 int32
@@ -52166,7 +52178,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 					p46 = 1
 				}
 				store64(mem, uint32(t45), uint64(t44+int64(uint32(p46))))
-				v9 = v9 + i32(496)
+				v9 = v9 + i32(504)
 				t47 := int64(load64(mem, uint32(v9)))
 				t48 := v9
 				var p49 int32
@@ -52374,11 +52386,11 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 				store64(mem, uint32(v1+i32(136)), uint64(i64(0)))
 				t85 := int32(load32(mem, uint64(uint32(v1))+224))
 				v2 = t85
-				v4 = v2 + i32(472)
+				v4 = v2 + i32(480)
 				t86 := int64(load64(mem, uint32(v4)))
 				store64(mem, uint32(v4), uint64(t86+i64(1)))
 				t87 := int32(mem[uint64(uint32(v1))+190])
-				v2 = v2 + t87<<3 + i32(504)
+				v2 = v2 + t87<<3 + i32(512)
 				t88 := int64(load64(mem, uint32(v2)))
 				store64(mem, uint32(v2), uint64(t88+i64(1)))
 				store64(mem, uint64(uint32(v1))+208, uint64(v5))
@@ -52907,7 +52919,7 @@ func (m *Module) _finish_acquire(v0, v1 int32, v2 int64) {
 l5:
 	t4 := int32(load32(mem, uint64(uint32(v0))+224))
 	v3 = t4
-	v4 = v3 + i32(472)
+	v4 = v3 + i32(480)
 	t5 := int64(load64(mem, uint32(v4)))
 	t6 := v4
 	var p7 int32
@@ -52916,7 +52928,7 @@ l5:
 	}
 	store64(mem, uint32(t6), uint64(t5+int64(uint32(p7))))
 	t8 := int32(mem[uint64(uint32(v0))+190])
-	v3 = v3 + t8<<3 + i32(504)
+	v3 = v3 + t8<<3 + i32(512)
 	t9 := int64(load64(mem, uint32(v3)))
 	store64(mem, uint32(v3), uint64(t9+i64(1)))
 	store64(mem, uint64(uint32(v0))+208, uint64(v2))
@@ -53064,7 +53076,7 @@ func (m *Module) _start_next(v0, v1 int32) {
 		if t1 != 0 {
 			goto l0
 		}
-		t2 := int32(mem[uint64(uint32(v0))+457])
+		t2 := int32(mem[uint64(uint32(v0))+465])
 		if t2 != 0 {
 			goto l0
 		}
@@ -53351,95 +53363,143 @@ l0:
 	}
 }
 func (m *Module) _renewed(v0, v1 int32) {
-	var v2 int32
-	var v3 int64
+	var v2, v3 int32
+	var v4 int64
+	var v5, v6, v7 int32
+	t0 := m.___stack_pointer
+	v2 = t0 - i32(16)
+	m.___stack_pointer = v2
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(v1))+224))
-	v2 = t0
-	t1 := int32(load32(mem, uint64(uint32(v2))+4))
-	t2 := int32(load32(mem, uint32(v2)))
-	t3 := int32(load32(mem, uint32(t2)))
-	t4 := m.t0[uint(t3)].(func(int32) int64)(t1)
+	t1 := int32(load32(mem, uint64(uint32(v1))+224))
+	v3 = t1
+	t2 := int32(load32(mem, uint64(uint32(v3))+4))
+	t3 := int32(load32(mem, uint32(v3)))
+	t4 := int32(load32(mem, uint32(t3)))
+	t5 := m.t0[uint(t4)].(func(int32) int64)(t2)
 	mem = m.memory
-	v3 = t4
-	v2 = i32(0)
+	v4 = t5
+	v5 = i32(0)
+	v3 = i32(0)
 	{
-		t5 := int32(mem[uint64(uint32(v1))+236])
-		if t5 != i32(6) {
+		t6 := int32(mem[uint64(uint32(v1))+236])
+		if t6 != i32(6) {
 			goto l0
 		}
-		t6 := int64(load64(mem, uint64(uint32(v1))+216))
-		var p7 int32
-		if t6 == 0 {
-			p7 = 1
+		t7 := int64(load64(mem, uint64(uint32(v1))+216))
+		var p8 int32
+		if t7 == 0 {
+			p8 = 1
 		}
-		v2 = p7
+		v3 = p8
 	}
 l0:
-	m._rlk_lease_prolong(v0, v1, v3)
-	mem = m.memory
 	{
-		t8 := int32(load32(mem, uint32(v0)))
-		if t8 != 0 {
-			return
-		}
-		t9 := int32(load32(mem, uint64(uint32(v1))+224))
-		v0 = t9 + i32(552)
-		t10 := int64(load64(mem, uint32(v0)))
-		store64(mem, uint32(v0), uint64(t10+i64(1)))
 		{
-			if v2 == 0 {
-				goto l2
+			t9 := int32(mem[uint64(uint32(v1))+185])
+			if t9 == 0 {
+				goto l1
+			}
+			t10 := m._rlk_votes_came_late(v1, v4)
+			mem = m.memory
+			t11 := v3
+			v5 = t10
+			if t11&v5 != i32(1) {
+				goto l1
+			}
+			m._renew(v0, v1)
+			mem = m.memory
+			mem[uint32(v1+i32(290))] = byte(i32(1))
+			goto l2
+		}
+	l1:
+		m._rlk_lease_prolong(v2+i32(8), v1, v4)
+		mem = m.memory
+		t12 := int32(load32(mem, uint64(uint32(v2))+12))
+		v6 = t12
+		{
+			t13 := int32(load32(mem, uint64(uint32(v2))+8))
+			v7 = t13
+			if v7 == 0 {
+				goto l3
+			}
+			store32(mem, uint64(uint32(v0))+4, uint32(v6))
+			store32(mem, uint32(v0), uint32(v7))
+			goto l2
+		}
+	l3:
+		t14 := int32(load32(mem, uint64(uint32(v1))+224))
+		v7 = t14 + i32(560)
+		t15 := int64(load64(mem, uint32(v7)))
+		store64(mem, uint32(v7), uint64(t15+i64(1)))
+		{
+			if v3 == 0 {
+				goto l4
 			}
 			mem[uint64(uint32(v1))+187] = byte(i32(1))
-			t11 := int32(load32(mem, uint64(uint32(v1))+228))
-			v0 = t11
-			store32(mem, uint64(uint32(v0))+32, uint32(i32(0)))
+			t16 := int32(load32(mem, uint64(uint32(v1))+228))
+			v3 = t16
+			store32(mem, uint64(uint32(v3))+32, uint32(i32(0)))
 			{
 				{
-					t12 := int32(mem[uint32(v1+i32(104))])
-					if t12 != 0 {
-						goto l3
+					t17 := int32(mem[uint32(v1+i32(104))])
+					if t17 != 0 {
+						goto l5
 					}
 					m._rlk_local_queue_keep(v1)
 					mem = m.memory
-					goto l4
+					goto l6
 				}
-			l3:
-				t13 := int32(load32(mem, uint64(uint32(v0))+48))
-				if t13 != v1 {
-					goto l4
+			l5:
+				t18 := int32(load32(mem, uint64(uint32(v3))+48))
+				if t18 != v1 {
+					goto l6
 				}
-				m._start_readers(v1, v3)
+				m._start_readers(v1, v4)
 				mem = m.memory
 			}
-		l4:
+		l6:
 			mem[uint64(uint32(v1))+236] = byte(i32(5))
-			m._rlk_lease_begin(v1, v3)
+			m._rlk_lease_begin(v1, v4)
 			mem = m.memory
-			goto l5
+			goto l7
 		}
-	l2:
+	l4:
 		mem[uint64(uint32(v1))+236] = byte(i32(5))
-		m._rlk_lease_go_on(v1, v3)
+		m._rlk_lease_go_on(v1, v4)
 		mem = m.memory
-	l5:
-		t14 := int32(mem[uint64(uint32(v1))+185])
-		if t14 == 0 {
-			return
+	l7:
+		if v5 == 0 {
+			goto l8
 		}
-		mem[uint64(uint32(v1))+185] = byte(i32(0))
-		t15 := int32(load32(mem, uint64(uint32(v1))+224))
-		t16 := v1
-		v0 = t15
-		t17 := int32(load32(mem, uint64(uint32(v0))+4))
-		t18 := int32(load32(mem, uint32(v0)))
-		t19 := int32(load32(mem, uint32(t18)))
-		t20 := m.t0[uint(t19)].(func(int32) int64)(t17)
+		m._renew(v0, v1)
 		mem = m.memory
-		store64(mem, uint64(uint32(t16))+208, uint64(t20))
-		m._rlk_event_add(v1, i32(1), i32(0))
+		mem[uint32(v1+i32(290))] = byte(i32(1))
+		goto l2
+	l8:
+		{
+			t19 := int32(mem[uint64(uint32(v1))+185])
+			if t19 == 0 {
+				goto l9
+			}
+			mem[uint64(uint32(v1))+185] = byte(i32(0))
+			t20 := int32(load32(mem, uint64(uint32(v1))+224))
+			t21 := v1
+			v3 = t20
+			t22 := int32(load32(mem, uint64(uint32(v3))+4))
+			t23 := int32(load32(mem, uint32(v3)))
+			t24 := int32(load32(mem, uint32(t23)))
+			t25 := m.t0[uint(t24)].(func(int32) int64)(t22)
+			mem = m.memory
+			store64(mem, uint64(uint32(t21))+208, uint64(t25))
+			m._rlk_event_add(v1, i32(1), i32(0))
+			mem = m.memory
+		}
+	l9:
+		store32(mem, uint64(uint32(v0))+4, uint32(v6))
+		store32(mem, uint32(v0), uint32(i32(0)))
 	}
+l2:
+	m.___stack_pointer = v2 + i32(16)
 }
 func (m *Module) _not_renewed(v0, v1 int32) {
 	var v2, v3, v4 int32
@@ -53449,7 +53509,7 @@ func (m *Module) _not_renewed(v0, v1 int32) {
 	mem := m.memory
 	t1 := int32(load32(mem, uint64(uint32(v0))+224))
 	v3 = t1
-	v4 = v3 + i32(560)
+	v4 = v3 + i32(568)
 	t2 := int64(load64(mem, uint32(v4)))
 	store64(mem, uint32(v4), uint64(t2+i64(1)))
 	t3 := m._redlock_strerror(v1)
@@ -53518,7 +53578,7 @@ func (m *Module) _lose_lease(v0, v1 int32) {
 	mem := m.memory
 	t1 := int32(load32(mem, uint64(uint32(v0))+224))
 	v3 = t1
-	v4 = v3 + i32(576)
+	v4 = v3 + i32(584)
 	t2 := int64(load64(mem, uint32(v4)))
 	store64(mem, uint32(v4), uint64(t2+i64(1)))
 	t3 := int32(mem[uint32(v0+i32(100))])
@@ -53760,7 +53820,7 @@ func (m *Module) fn528(v0, v1 int32) {
 							goto l0
 						}
 						t5 := int32(load32(mem, uint64(uint32(v1))+224))
-						t6 := int32(mem[uint64(uint32(t5))+458])
+						t6 := int32(mem[uint64(uint32(t5))+466])
 						if t6 != 0 {
 							goto l0
 						}
@@ -53847,11 +53907,11 @@ func (m *Module) fn528(v0, v1 int32) {
 								store64(mem, uint32(v6+i32(136)), uint64(i64(0)))
 								t27 := int32(load32(mem, uint64(uint32(v6))+224))
 								v7 = t27
-								v8 = v7 + i32(472)
+								v8 = v7 + i32(480)
 								t28 := int64(load64(mem, uint32(v8)))
 								store64(mem, uint32(v8), uint64(t28+i64(1)))
 								t29 := int32(mem[uint64(uint32(v6))+190])
-								v7 = v7 + t29<<3 + i32(504)
+								v7 = v7 + t29<<3 + i32(512)
 								t30 := int64(load64(mem, uint32(v7)))
 								store64(mem, uint32(v7), uint64(t30+i64(1)))
 								store64(mem, uint64(uint32(v6))+208, uint64(v4))
@@ -53924,7 +53984,7 @@ func (m *Module) fn528(v0, v1 int32) {
 				l10:
 					mem[uint64(uint32(v1))+236] = byte(i32(7))
 					t44 := int32(load32(mem, uint64(uint32(v1))+224))
-					v6 = t44 + i32(568)
+					v6 = t44 + i32(576)
 					t45 := int64(load64(mem, uint32(v6)))
 					store64(mem, uint32(v6), uint64(t45+i64(1)))
 					m._rlk_lease_release(v1)
@@ -54056,7 +54116,7 @@ func (m *Module) fn528(v0, v1 int32) {
 		}
 	l7:
 		t73 := int32(load32(mem, uint64(uint32(v1))+224))
-		v6 = t73 + i32(544)
+		v6 = t73 + i32(552)
 		t74 := int64(load64(mem, uint32(v6)))
 		store64(mem, uint32(v6), uint64(t74+i64(1)))
 		m._rlk_votes_clear(v1)
@@ -54277,7 +54337,7 @@ func (m *Module) _remember(v0, v1 int32) {
 l1:
 	mem[uint64(uint32(v1))+236] = byte(i32(8))
 	t8 := int32(load32(mem, uint64(uint32(v1))+224))
-	v2 = t8 + i32(568)
+	v2 = t8 + i32(576)
 	t9 := int64(load64(mem, uint32(v2)))
 	store64(mem, uint32(v2), uint64(t9+i64(1)))
 	mem[uint64(uint32(v1))+189] = byte(i32(0))
@@ -54395,7 +54455,7 @@ func (m *Module) _rlk_node_notified(v0, v1, v2 int32) {
 		if v4 == 0 {
 			goto l0
 		}
-		t2 := int32(mem[uint64(uint32(v0))+457])
+		t2 := int32(mem[uint64(uint32(v0))+465])
 		if t2 != 0 {
 			goto l0
 		}
@@ -54446,28 +54506,33 @@ l3:
 		if v0 == 0 {
 			goto l0
 		}
+		t3 := m._rlk_throttle_lets_pass(v3, v1)
+		mem = m.memory
+		if t3 == 0 {
+			goto l0
+		}
 		m._rlk_throttle_leave(v0)
 		mem = m.memory
 		m._try_now(v2+i32(8), v0)
 		mem = m.memory
 		{
-			t3 := int32(load32(mem, uint64(uint32(v2))+8))
-			v5 = t3
+			t4 := int32(load32(mem, uint64(uint32(v2))+8))
+			v5 = t4
 			if v5 == 0 {
 				goto l1
 			}
-			t4 := int64(load32(mem, uint64(uint32(v2))+12))
-			store64(mem, uint64(uint32(v2))+16, uint64(t4<<32|int64(uint32(v5))))
+			t5 := int64(load32(mem, uint64(uint32(v2))+12))
+			store64(mem, uint64(uint32(v2))+16, uint64(t5<<32|int64(uint32(v5))))
 		l2:
 			{
-				t5 := int64(load64(mem, uint64(uint32(v2))+16))
-				store64(mem, uint32(v2), uint64(t5))
+				t6 := int64(load64(mem, uint64(uint32(v2))+16))
+				store64(mem, uint32(v2), uint64(t6))
 				m._carry_out(v2+i32(24), v0, v2)
 				mem = m.memory
-				t6 := int64(load64(mem, uint64(uint32(v2))+24))
-				t7 := v2
-				v6 = t6
-				store64(mem, uint64(uint32(t7))+16, uint64(v6))
+				t7 := int64(load64(mem, uint64(uint32(v2))+24))
+				t8 := v2
+				v6 = t7
+				store64(mem, uint64(uint32(t8))+16, uint64(v6))
 				if int32(v6) != 0 {
 					goto l2
 				}
@@ -54477,9 +54542,9 @@ l3:
 		if v0 == v4 {
 			goto l0
 		}
-		t8 := m._rlk_throttle_is_full(v3)
+		t9 := m._rlk_throttle_is_full(v3)
 		mem = m.memory
-		if t8 == 0 {
+		if t9 == 0 {
 			goto l3
 		}
 	}
@@ -55993,6 +56058,69 @@ l1:
 	m.___stack_pointer = v1 + i32(16)
 	return v3
 }
+func (m *Module) _rlk_throttle_lets_pass(v0 int32, v1 int64) int32 {
+	var v2, v3, v4, v5, v6 int32
+	mem := m.memory
+	{
+		t0 := int64(load64(mem, uint64(uint32(v0))+408))
+		if uint64(t0+i64(100000)) <= uint64(v1) {
+			goto l0
+		}
+		t1 := int32(load32(mem, uint64(uint32(v0))+64))
+		v2 = t1
+		if v2 == 0 {
+			goto l0
+		}
+		t2 := int32(load32(mem, uint32(v0+i32(48))))
+		v3 = t2
+		t3 := int32(load32(mem, uint64(uint32(v0))+60))
+		v4 = t3
+	l4:
+		{
+			t4 := int32(load32(mem, uint32(v4+i32(120))))
+			v5 = t4
+			if uint32(v5) >= uint32(v3) {
+				goto l1
+			}
+			{
+				t5 := int32(load32(mem, uint32(v4+i32(116))))
+				v6 = t5
+				if uint32(v6) >= uint32(v5) {
+					goto l2
+				}
+				t6 := int32(load32(mem, uint32(v4)))
+				t7 := int32(load32(mem, uint32(t6+i32(48))))
+				if uint32(v6) < uint32(t7) {
+					goto l1
+				}
+			}
+		l2:
+			t8 := int32(mem[uint32(v4+i32(13))])
+			if t8 == 0 {
+				goto l3
+			}
+		}
+	l1:
+		v4 = v4 + i32(1792)
+		v2 = v2 + i32(-1)
+		if v2 != 0 {
+			goto l4
+		}
+		goto l0
+	l3:
+		v4 = i32(0)
+		t9 := m._rlk_throttle_is_full(v0)
+		mem = m.memory
+		if t9 != 0 {
+			goto l5
+		}
+	}
+l0:
+	store64(mem, uint64(uint32(v0))+408, uint64(v1))
+	v4 = i32(1)
+l5:
+	return v4
+}
 func (m *Module) _rlk_throttle_leave(v0 int32) {
 	var v1, v2 int32
 	mem := m.memory
@@ -56513,7 +56641,7 @@ func (m *Module) _rlk_timers_excuse(v0 int32, v1 int64, v2 int32, v3 int64) int6
 		if uint64(v1) <= uint64(uint32(int32(uint32(v2)>>1))) {
 			goto l0
 		}
-		if uint64(v1) < uint64(i64(2001)) {
+		if uint64(v1) < uint64(i64(5001)) {
 			goto l0
 		}
 		store64(m.memory, uint64(uint32(v0))+8, uint64(v3))
@@ -56590,7 +56718,7 @@ func (m *Module) _rlk_timers_run(v0 int32, v1 int64) {
 						if uint64(v8) <= uint64(uint32(int32(uint32(v6)>>1))) {
 							goto l2
 						}
-						if uint64(v8) < uint64(i64(2001)) {
+						if uint64(v8) < uint64(i64(5001)) {
 							goto l2
 						}
 						store64(mem, uint64(uint32(v0))+8, uint64(v1))
@@ -56826,7 +56954,7 @@ func (m *Module) _rlk_unless_held_init(v0, v1, v2 int32) {
 	store32(mem, uint64(uint32(v0))+40, uint32(v1))
 	store32(mem, uint64(uint32(v0))+32, uint32(i32(69)))
 }
-func (m *Module) fn564(v0 int32, v1 int64) {
+func (m *Module) fn565(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10, v11 int32
 	var v12 int64
 	mem := m.memory
@@ -58885,7 +59013,7 @@ l9:
 						}
 					l18:
 						v5 = i32(1)
-						t60 := m.fn579(v0+i32(240), v3)
+						t60 := m.fn580(v0+i32(240), v3)
 						mem = m.memory
 						if t60 != 0 {
 							goto l20
@@ -58930,7 +59058,7 @@ l9:
 					goto l24
 				l22:
 					v5 = i32(0)
-					t68 := m.fn579(v0+i32(240), v3)
+					t68 := m.fn580(v0+i32(240), v3)
 					mem = m.memory
 					if t68 != 0 {
 						goto l20
@@ -58970,7 +59098,7 @@ l9:
 			}
 		l25:
 			v5 = i32(3)
-			t75 := m.fn579(v0+i32(240), v3)
+			t75 := m.fn580(v0+i32(240), v3)
 			mem = m.memory
 			if t75 == 0 {
 				goto l20
@@ -58982,7 +59110,7 @@ l9:
 		mem[uint64(uint32(v0))+288] = byte(v5)
 	}
 }
-func (m *Module) fn579(v0, v1 int32) int32 {
+func (m *Module) fn580(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	t0 := int32(mem[uint32(v0+i32(45))])
@@ -59363,7 +59491,7 @@ func (m *Module) _rlk_votes_why_refused(v0 int32) int32 {
 			}
 		l14:
 			v1 = i32(-4)
-			t15 := m.fn579(v0+i32(240), v6)
+			t15 := m.fn580(v0+i32(240), v6)
 			if t15 != 0 {
 				goto l0
 			}
@@ -59867,7 +59995,7 @@ func (m *Module) _rlk_lock_backoff_us(v0 int32) int64 {
 	t1 := int64(load32(mem, uint32(v1+i32(28))))
 	t2 := int64(load32(mem, uint32(v1+i32(32))))
 	t3 := int32(mem[uint64(uint32(v0))+237])
-	t4 := m._rlk_pause_us(t1*i64(1000), t2*i64(1000), t3, v1+i32(408))
+	t4 := m._rlk_pause_us(t1*i64(1000), t2*i64(1000), t3, v1+i32(416))
 	mem = m.memory
 	v2 = t4
 	t5 := int32(mem[uint64(uint32(v0))+237])
@@ -60081,7 +60209,7 @@ func (m *Module) _rlk_votes_note_why(v0, v1 int32) {
 			goto l2
 		}
 	l0:
-		t8 := m.fn579(v0+i32(240), v2|(v3|v4^i32(-1)))
+		t8 := m.fn580(v0+i32(240), v2|(v3|v4^i32(-1)))
 		mem = m.memory
 		if t8 == 0 {
 			goto l1
@@ -60811,6 +60939,34 @@ l0:
 		}
 		return i32(0)
 	}
+}
+func (m *Module) _rlk_votes_came_late(v0 int32, v1 int64) int32 {
+	var v2, v3 int32
+	var v4 int64
+	v2 = i32(0)
+	mem := m.memory
+	{
+		t0 := int32(load32(mem, uint64(uint32(v0))+224))
+		v3 = t0
+		t1 := int64(load64(mem, uint32(v3+i32(104))))
+		t2 := int64(load64(mem, uint64(uint32(v0))+240))
+		v4 = t2
+		if uint64(t1) <= uint64(v4) {
+			goto l0
+		}
+		t3 := int32(mem[uint32(v0+i32(290))])
+		if t3 != 0 {
+			goto l0
+		}
+		t4 := int64(load32(mem, uint32(v3+i32(16))))
+		var p5 int32
+		if uint64(v1-v4) > uint64(t4*i64(1000)) {
+			p5 = 1
+		}
+		v2 = p5
+	}
+l0:
+	return v2
 }
 func (m *Module) _rlk_votes_close_if_late(v0 int32, v1 int64) int32 {
 	var v2 int64
@@ -62586,7 +62742,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 										}
 									}
 								l26:
-									t45 := int32(mem[uint64(uint32(v1))+78688])
+									t45 := int32(mem[uint64(uint32(v1))+78696])
 									if t45 == 0 {
 										goto l29
 									}
@@ -62618,7 +62774,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 						}
 					}
 				l31:
-					t51 := int32(mem[uint64(uint32(v1))+78688])
+					t51 := int32(mem[uint64(uint32(v1))+78696])
 					p52 := i32(0)
 					if t51 != 0 {
 						p52 = i32(-10)
@@ -63037,8 +63193,8 @@ func (m *Module) _rlk_plain_register(v0 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint32(v0)))
 	v0 = t0
-	t1 := int32(load32(mem, uint64(uint32(v0))+73784))
-	store32(mem, uint64(uint32(v0))+73784, uint32(t1+i32(1)))
+	t1 := int32(load32(mem, uint64(uint32(v0))+73792))
+	store32(mem, uint64(uint32(v0))+73792, uint32(t1+i32(1)))
 }
 func (m *Module) _rlk_plain_free(v0 int32) {
 	var v1, v2, v3 int32
@@ -63072,11 +63228,11 @@ func (m *Module) _rlk_plain_free(v0 int32) {
 			}
 		}
 	l1:
-		t6 := int32(mem[uint32(v1+i32(78691))])
+		t6 := int32(mem[uint32(v1+i32(78699))])
 		if t6 != 0 {
 			goto l2
 		}
-		t7 := int32(mem[uint32(v1+i32(78689))])
+		t7 := int32(mem[uint32(v1+i32(78697))])
 		if t7 != 0 {
 			goto l2
 		}
@@ -63131,7 +63287,7 @@ func (m *Module) _on_event(v0, v1, v2 int32) {
 		t5 := int32(load32(mem, uint32(v4)))
 		t6 := int32(load32(mem, uint64(uint32(v4))+28))
 		t7 := int32(load32(mem, uint64(uint32(v4))+32))
-		m._rlk_warn_of_max_hold(t5+i32(58216), t6, t7)
+		m._rlk_warn_of_max_hold(t5+i32(58224), t6, t7)
 		mem = m.memory
 	}
 l1:
@@ -63195,7 +63351,7 @@ l1:
 				}
 			}
 		l6:
-			t18 := int32(mem[uint64(uint32(v7))+78688])
+			t18 := int32(mem[uint64(uint32(v7))+78696])
 			p19 := i32(0)
 			if t18 != 0 {
 				p19 = i32(-10)
@@ -63270,7 +63426,7 @@ l1:
 			t27 := int32(int8(mem[uint64(uint32(v0))+188]))
 			v1 = t27
 			t28 := int32(load32(mem, uint32(v4)))
-			v2 = t28 + i32(78608)
+			v2 = t28 + i32(78616)
 			t29 := int32(mem[uint64(uint32(v0))+189])
 			store32(mem, uint32(v2), uint32(t29))
 			store32(mem, uint64(uint32(v3))+88, uint32(v1))
@@ -63359,7 +63515,7 @@ l1:
 				v5 = p38 << 3
 			}
 		l21:
-			v2 = v2 + i32(78608)
+			v2 = v2 + i32(78616)
 			store32(mem, uint32(v2), uint32(v5))
 			t40 := v4
 			t41 := v7
@@ -63435,8 +63591,8 @@ l1:
 	mem = m.memory
 	m._rlk_free(v2, v1)
 	mem = m.memory
-	t11 := int32(load32(mem, uint64(uint32(v2))+73784))
-	store32(mem, uint64(uint32(v2))+73784, uint32(t11+i32(-1)))
+	t11 := int32(load32(mem, uint64(uint32(v2))+73792))
+	store32(mem, uint64(uint32(v2))+73792, uint32(t11+i32(-1)))
 	m._rlk_client_gone(v2)
 }
 func (m *Module) _rlk_permit_why(v0, v1 int32) int32 {
@@ -65952,7 +66108,7 @@ func (m *Module) _on_lookups_answered(v0 int32) {
 		}
 	}
 }
-func (m *Module) fn664(v0 int32, v1 int64) {
+func (m *Module) fn666(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(32)
@@ -66291,7 +66447,7 @@ func (m *Module) _on_ready(v0 int32) {
 		m._rlk_login_start(v0)
 	}
 }
-func (m *Module) fn670(v0, v1 int32) {
+func (m *Module) fn672(v0, v1 int32) {
 	m._rlk_link_close(v0)
 	mem := m.memory
 	{
@@ -76060,7 +76216,7 @@ l0:
 				if uint32(v3+i32(-5)) < uint32(i32(-3)) {
 					p15 = i32(2)
 				}
-				m.fn753(t16, t17, p15, v2+i32(4))
+				m.fn755(t16, t17, p15, v2+i32(4))
 				mem = m.memory
 				if v5 == v3 {
 					goto l2
@@ -76261,7 +76417,7 @@ l5:
 l10:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn753(v0, v1, v2, v3 int32) {
+func (m *Module) fn755(v0, v1, v2, v3 int32) {
 	var v4, v5, v6 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+4048))
@@ -76770,7 +76926,7 @@ func (m *Module) _target_of(v0, v1 int32) {
 l0:
 	store32(mem, uint32(v0+i32(44)), uint32(v2))
 }
-func (m *Module) fn759(v0 int32) {
+func (m *Module) fn761(v0 int32) {
 	var v1, v2 int32
 	var v3, v4 int64
 	var v5, v6, v7 int32
@@ -76967,7 +77123,7 @@ l2:
 			if v2 < i32(1) {
 				goto l14
 			}
-			m.fn753(v0, i32(0), v2, v1)
+			m.fn755(v0, i32(0), v2, v1)
 			mem = m.memory
 		}
 	l14:
@@ -77003,7 +77159,7 @@ l2:
 			if uint32(v2+i32(-5)) < uint32(i32(-3)) {
 				p60 = i32(2)
 			}
-			m.fn753(t61, t62, p60, v1+i32(228))
+			m.fn755(t61, t62, p60, v1+i32(228))
 			mem = m.memory
 			if v7 == v2 {
 				goto l3
@@ -77018,7 +77174,7 @@ l2:
 l3:
 	m.___stack_pointer = v1 + i32(240)
 }
-func (m *Module) fn760(v0, v1 int32) {
+func (m *Module) fn762(v0, v1 int32) {
 	var v2 int32
 	mem := m.memory
 	{
@@ -77446,7 +77602,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 		switch v4 + i32(-48) {
 		case 0, 12:
 			t61 := int32(load32(mem, uint64(uint32(v0))+4048))
-			m.fn763(v0, t61+i32(10748))
+			m.fn765(v0, t61+i32(10748))
 			mem = m.memory
 			goto l0
 		default:
@@ -77455,7 +77611,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 				goto l0
 			}
 			t63 := int32(load32(mem, uint64(uint32(v0))+4048))
-			m.fn763(v0, t63+i32(10748))
+			m.fn765(v0, t63+i32(10748))
 			mem = m.memory
 			m._rlk_credentials_drop(v0 + i32(6112))
 			mem = m.memory
@@ -77472,7 +77628,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(496)
 }
-func (m *Module) fn763(v0, v1 int32) {
+func (m *Module) fn765(v0, v1 int32) {
 	var v2, v3, v4, v5 int32
 	mem := m.memory
 	{
@@ -80463,7 +80619,7 @@ l0:
 		}
 		t11 := int32(load32(mem, uint32(v0)))
 		t12 := int32(load32(mem, uint64(uint32(t11))+40))
-		t13 := int32(mem[uint64(uint32(t12))+457])
+		t13 := int32(mem[uint64(uint32(t12))+465])
 		if t13 != 0 {
 			goto l1
 		}
@@ -81057,9 +81213,9 @@ func (m *Module) _rlk_link_heard_list(v0, v1, v2 int32) {
 		return
 	}
 l0:
-	m.fn818(v0, v1, v2)
+	m.fn820(v0, v1, v2)
 }
-func (m *Module) fn818(v0, v1, v2 int32) {
+func (m *Module) fn820(v0, v1, v2 int32) {
 	var v3, v4 int32
 	var v5 int64
 	var v6, v7, v8, v9 int32
@@ -81936,7 +82092,7 @@ func (m *Module) _rlk_liveness_init(v0, v1 int32) {
 	store32(mem, uint64(uint32(v0))+280, uint32(v1))
 	store32(mem, uint32(v0+i32(272)), uint32(i32(147)))
 }
-func (m *Module) fn824(v0 int32, v1 int64) {
+func (m *Module) fn826(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6 int32
 	var v7 int64
 	t0 := m.___stack_pointer
@@ -81996,7 +82152,7 @@ func (m *Module) fn824(v0 int32, v1 int64) {
 l1:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn825(v0 int32) {
+func (m *Module) fn827(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	{
@@ -82064,7 +82220,7 @@ l2:
 	}
 	m._rlk_timer_set(t11, t12, p13)
 }
-func (m *Module) fn827(v0, v1 int32) {
+func (m *Module) fn829(v0, v1 int32) {
 	var v2 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint32(v0)))
@@ -83610,7 +83766,7 @@ func (m *Module) _compare_all(v0 int32) int32 {
 		}
 	l26:
 		t63 := int32(load32(mem, uint64(uint32(v7))+40))
-		mem[uint64(uint32(t63))+458] = byte(v0)
+		mem[uint64(uint32(t63))+466] = byte(v0)
 		t64 := int32(mem[uint64(uint32(v1))+465])
 		var p65 int32
 		if t64 != i32(0) {
@@ -84378,13 +84534,13 @@ func (m *Module) _rlk_mismatch_refresh(v0 int32) {
 l0:
 	m._rlk_timer_set(v1+i32(96), v0+i32(376), v2)
 }
-func (m *Module) fn844(v0 int32, v1 int64) {
+func (m *Module) fn846(v0 int32, v1 int64) {
 	var v2 int32
 	var v3, v4 int64
 	mem := m.memory
 	{
 		t0 := int32(load32(mem, uint32(v0+i32(-336))))
-		t1 := int32(mem[uint64(uint32(t0))+457])
+		t1 := int32(mem[uint64(uint32(t0))+465])
 		if t1 != 0 {
 			return
 		}
@@ -84454,7 +84610,7 @@ func (m *Module) _refresh_all(v0 int32) {
 		v7 = i32(0)
 	l5:
 		{
-			t4 := int32(mem[uint64(uint32(v2))+457])
+			t4 := int32(mem[uint64(uint32(v2))+465])
 			if t4 != 0 {
 				goto l0
 			}
@@ -87878,7 +88034,7 @@ l0:
 	m.___stack_pointer = v1 + i32(16)
 	return v2
 }
-func (m *Module) fn880(v0, v1, v2 int32) {
+func (m *Module) fn882(v0, v1, v2 int32) {
 	var v3, v4 int32
 	var v5, v6 int64
 	t0 := m.___stack_pointer
@@ -87957,7 +88113,7 @@ func (m *Module) fn880(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(16)
 }
-func (m *Module) fn881(v0, v1, v2 int32) {
+func (m *Module) fn883(v0, v1, v2 int32) {
 	var v3, v4, v5 int32
 	var v6 int64
 	t0 := m.___stack_pointer
@@ -88008,7 +88164,7 @@ func (m *Module) fn881(v0, v1, v2 int32) {
 				{
 					t11 := int64(load64(mem, uint32(v0+i32(9784))))
 					if t11 != i64(0) {
-						t14 := m.fn882(v0, v3+i32(48))
+						t14 := m.fn884(v0, v3+i32(48))
 						mem = m.memory
 						v1 = t14
 						t15 := int64(load64(mem, uint64(uint32(v3))+48))
@@ -88115,7 +88271,7 @@ func (m *Module) fn881(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(256)
 }
-func (m *Module) fn882(v0, v1 int32) int32 {
+func (m *Module) fn884(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7, v8, v9 int32
 	var v10, v11 int64
 	mem := m.memory
@@ -88269,7 +88425,7 @@ l11:
 	store64(mem, uint32(v1), uint64(v10))
 	return i32(1)
 }
-func (m *Module) fn883(v0, v1, v2 int32) {
+func (m *Module) fn885(v0, v1, v2 int32) {
 	var v3 int32
 	var v4 int64
 	var v5 int32
@@ -88294,7 +88450,7 @@ func (m *Module) fn883(v0, v1, v2 int32) {
 				mem = m.memory
 				goto l0
 			case 1:
-				_ = m.fn882(v0, v3)
+				_ = m.fn884(v0, v3)
 				mem = m.memory
 				t4 := int64(load64(mem, uint32(v3)))
 				v4 = t4
@@ -89607,10 +89763,10 @@ l0:
 	}
 l1:
 	store32(mem, uint32(v4+i32(28)), uint32(v5))
-	m.fn901(v0, v1, v2, v3, v4+i32(8))
+	m.fn903(v0, v1, v2, v3, v4+i32(8))
 	m.___stack_pointer = v4 + i32(32)
 }
-func (m *Module) fn901(v0, v1, v2, v3, v4 int32) {
+func (m *Module) fn903(v0, v1, v2, v3, v4 int32) {
 	var v5, v6, v7, v8, v9, v10 int32
 	t0 := m.___stack_pointer
 	v5 = t0 - i32(880)
@@ -89956,7 +90112,7 @@ l0:
 	}
 l1:
 	store32(mem, uint32(v6+i32(28)), uint32(v2))
-	m.fn901(v0, v1, v4, v5, v6+i32(8))
+	m.fn903(v0, v1, v4, v5, v6+i32(8))
 	m.___stack_pointer = v6 + i32(32)
 }
 func (m *Module) _rlk_server_error(v0, v1, v2, v3 int32) {
@@ -89992,7 +90148,7 @@ func (m *Module) _rlk_server_error(v0, v1, v2, v3 int32) {
 	}
 l0:
 	store32(mem, uint32(v4+i32(28)), uint32(v5))
-	m.fn901(v0, v1, v2, v6, v4+i32(8))
+	m.fn903(v0, v1, v2, v6, v4+i32(8))
 	m.___stack_pointer = v4 + i32(32)
 }
 func (m *Module) _rlk_server_error_quote(v0, v1, v2 int32) {
@@ -90967,13 +91123,13 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		return
 	}
 }
-func (m *Module) fn924(v0, v1 int32) {
+func (m *Module) fn926(v0, v1 int32) {
 	m._rlk_target_of(v0, v1+i32(-7464))
 	mem := m.memory
 	t0 := int32(mem[uint64(uint32(v1))+330])
 	mem[uint64(uint32(v0))+20] = byte(t0)
 }
-func (m *Module) fn925(v0 int32) {
+func (m *Module) fn927(v0 int32) {
 	var v1, v2, v3, v4, v5 int32
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(288)
@@ -91340,7 +91496,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(16)
 }
-func (m *Module) fn928(v0, v1 int32) {
+func (m *Module) fn930(v0, v1 int32) {
 	var v2, v3 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(16)
@@ -99479,7 +99635,7 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			v0 = i32(0)
 			t10 := int32(load32(mem, uint64(uint32(i32(0)))+89684))
-			store32(mem, uint32(t10+i32(68552)), uint32(i32(178)))
+			store32(mem, uint32(t10+i32(68560)), uint32(i32(178)))
 			goto l1
 		}
 	l0:
@@ -99518,7 +99674,7 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			v0 = i32(0)
 			t16 := int32(load32(mem, uint64(uint32(i32(0)))+89684))
-			store32(mem, uint32(t16+i32(68552)), uint32(i32(178)))
+			store32(mem, uint32(t16+i32(68560)), uint32(i32(178)))
 			goto l1
 		}
 	l2:
@@ -99545,7 +99701,7 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 				goto l4
 			}
 			t24 := int32(load32(mem, uint64(uint32(i32(0)))+89684))
-			store32(mem, uint32(t24+i32(68552)), uint32(i32(178)))
+			store32(mem, uint32(t24+i32(68560)), uint32(i32(178)))
 		}
 	l4:
 		t25 := int32(load32(mem, uint64(uint32(v2))+268))
@@ -99596,7 +99752,7 @@ func (m *Module) _on_warning(v0, v1 int32) {
 func (m *Module) Xwarning() int32 {
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(i32(0)))+89684))
-	t1 := int32(mem[uint32(t0+i32(68564))])
+	t1 := int32(mem[uint32(t0+i32(68572))])
 	p2 := i32(0)
 	if t1 != 0 {
 		p2 = i32(88660)
@@ -99608,7 +99764,7 @@ func (m *Module) Xclose() {
 	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+89684))
 	_ = m._redlock_client_close(t0, i32(179), i32(0))
 }
-func (m *Module) fn1026(v0, v1, v2, v3 int32) {
+func (m *Module) fn1028(v0, v1, v2, v3 int32) {
 	m._host_notify(i32(0), i32(6), v1, i32(0), i32(0))
 }
 func (m *Module) Xdrain(v0 int32) int32 {
@@ -99617,7 +99773,7 @@ func (m *Module) Xdrain(v0 int32) int32 {
 	t2 := m._rlk_error_of_status(i32(88656), t1)
 	return t2
 }
-func (m *Module) fn1028(v0, v1, v2, v3 int32) {
+func (m *Module) fn1030(v0, v1, v2, v3 int32) {
 	m._rlk_notify(v3, i32(8), v1, i32(0))
 }
 func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
@@ -100155,7 +100311,7 @@ l4:
 	m.___stack_pointer = v4 + i32(144)
 	return v5
 }
-func (m *Module) fn1041(v0, v1, v2, v3 int32) {
+func (m *Module) fn1043(v0, v1, v2, v3 int32) {
 	var v4 int32
 	t0 := m.___stack_pointer
 	v4 = t0 - i32(1040)
@@ -100196,7 +100352,7 @@ func (m *Module) fn1041(v0, v1, v2, v3 int32) {
 l1:
 	m.___stack_pointer = v4 + i32(1040)
 }
-func (m *Module) fn1042(v0, v1, v2, v3 int32) {
+func (m *Module) fn1044(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	{
 		{
@@ -100223,7 +100379,7 @@ func (m *Module) fn1042(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t4, i32(3), v1, v2)
 	}
 }
-func (m *Module) fn1043(v0, v1, v2, v3 int32) {
+func (m *Module) fn1045(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	{
 		{
@@ -100364,7 +100520,7 @@ l10:
 	m.___stack_pointer = v2 + i32(16)
 	return v3
 }
-func (m *Module) fn1045(v0, v1, v2, v3 int32) {
+func (m *Module) fn1047(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
 	store32(mem, uint64(uint32(v3))+16, uint32(t0+i32(-1)))
@@ -100400,7 +100556,7 @@ func (m *Module) fn1045(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t4, i32(0), v1, v2)
 	}
 }
-func (m *Module) fn1046(v0, v1, v2, v3 int32) {
+func (m *Module) fn1048(v0, v1, v2, v3 int32) {
 	var v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
@@ -100447,7 +100603,7 @@ func (m *Module) fn1046(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t6, i32(1), v1, v2)
 	}
 }
-func (m *Module) fn1047(v0, v1, v2, v3 int32) {
+func (m *Module) fn1049(v0, v1, v2, v3 int32) {
 	var v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
@@ -101632,7 +101788,7 @@ l0:
 func (m *Module) _rlk_resolver_close(v0 int32) {
 	m._uv_close(v0, i32(190))
 }
-func (m *Module) fn1106(v0 int32) {
+func (m *Module) fn1108(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -102060,7 +102216,7 @@ func (m *Module) _rlk_waiter_remove(v0 int32) {
 		m._rlk_timer_stop(t5+i32(376), i32(88480))
 	}
 }
-func (m *Module) fn1137(v0 int32, v1 int64) {
+func (m *Module) fn1139(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(112)
@@ -106809,7 +106965,7 @@ func (m *Module) _getenv(v0 int32) int32 {
 		return i32(0)
 	}
 }
-func fn1181(v0 int32) {
+func fn1183(v0 int32) {
 }
 func (m *Module) _fclose(v0 int32) int32 {
 	var v1, v2, v3, v4, v5 int32
@@ -106825,7 +106981,7 @@ func (m *Module) _fclose(v0 int32) int32 {
 		if t3&i32(1) != 0 {
 			goto l0
 		}
-		fn1181(v0)
+		fn1183(v0)
 		mem = m.memory
 		t4 := ___ofl_lock()
 		mem = m.memory
@@ -114463,7 +114619,7 @@ l118:
 									store64(mem, uint32(v12), math.Float64bits(v20))
 									goto l54
 								case 2:
-									m.fn1224()
+									m.fn1226()
 									mem = m.memory
 									panic("unreachable")
 								}
@@ -114999,7 +115155,7 @@ l3:
 	m.___stack_pointer = v3 + i32(304)
 	return v6
 }
-func (m *Module) fn1224() {
+func (m *Module) fn1226() {
 	_ = m._fputs(i32(75028), i32(88528))
 	_abort()
 	panic("unreachable")
@@ -117604,11 +117760,11 @@ l2:
 	m.___stack_pointer = v2 + i32(1056)
 	return v8
 }
-func fn1257(v0, v1 int32) int32 {
+func fn1259(v0, v1 int32) int32 {
 	return v0
 }
 func ___lctrans(v0, v1 int32) int32 {
-	t0 := fn1257(v0, v1)
+	t0 := fn1259(v0, v1)
 	return t0
 }
 func (m *Module) _strtod(v0, v1 int32) float64 {
