@@ -83,7 +83,8 @@ def test_200_finished_jobs_are_not_repeated_after_a_crash_of_the_master(new_sent
         for winner in winners[::2]:
             winner.end(signal.SIGKILL)
     master.end()
-    until(lambda: is_master(replica) and group.master() is replica)
+    until(lambda: all(group.named_by(sentinel) is replica for sentinel in group.sentinels))
+    until(lambda: is_master(replica))
     for batch in batches:
         assert_skipped(start(released, batch) + start(current, batch))
     assert sorted(read("log").split()) == jobs
