@@ -239,7 +239,7 @@ struct rlk_step rlk_acquire_alarm(struct rlk_lock *lock, uint64_t now_us)
 
 	/* If the client has not been listening, the nodes are not at fault. Give them the full time
 	 * to answer, and let win() check the validity. */
-	if (sent_us != lock->round.start_us && lock->round.verdict == RLK_VOTING) {
+	if (sent_us != lock->round.start_us && rlk_round_reason(&lock->round) != RLK_NO_QUORUM) {
 		lock->round.until_us = latest_us(lock, sent_us);
 		rlk_lock_wake_at(lock, RLK_NEVER);
 	}

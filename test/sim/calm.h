@@ -8,6 +8,7 @@
 
 #define CALM_WORKERS_MAX 10
 #define CALM_JOBS_MAX 4
+#define CALM_GREETINGS_MAX 6
 /* How much the rate of a client's clock differs from the world's. */
 #define CALM_CLOCK_PPM UINT64_C(100)
 

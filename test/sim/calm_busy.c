@@ -7,7 +7,6 @@
 #include "core/validity.h"
 
 #define BUSY_PERCENT 25
-#define GREETINGS_MAX 6
 
 enum habit { STARTS_LATE, IS_STOPPED, TURNS_SLOWLY };
 
@@ -62,7 +61,7 @@ static void on_stop(void *data)
 static void draw_habit(struct calm_loop *loop, struct sim_dice *dice)
 {
 	uint64_t ttl_us = rlk_us(calm.ttl_ms), stop_us = dice_between(dice, 1000, ttl_us / 3);
-	unsigned greetings = (unsigned)dice_between(dice, 0, GREETINGS_MAX);
+	unsigned greetings = (unsigned)dice_between(dice, 0, CALM_GREETINGS_MAX);
 
 	loop->client->greetings = greetings;
 	switch ((enum habit)PICK(dice, STARTS_LATE, IS_STOPPED, TURNS_SLOWLY)) {

@@ -25,7 +25,8 @@ static void rest(struct calm_worker *worker)
 	struct sim_dice *dice = &worker->dice;
 	/* Law of late commands: a program's own token cannot be used on a node until its release
 	 * was answered there. */
-	uint64_t from_us = sim->now_us + (worker->config.token_len > 0 ? calm.trip_us : 0);
+	uint64_t trip_us = calm.trip_us + 2 * calm_turn_us(worker->client);
+	uint64_t from_us = sim->now_us + (worker->config.token_len > 0 ? trip_us : 0);
 
 	set_activity(worker, CALM_RESTS);
 	while (worker->jobs_left > 0) {

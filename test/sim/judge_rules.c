@@ -168,6 +168,23 @@ void sim_rules_changed(struct sim_lock *lock, uint64_t until_us)
 	}
 }
 
+/* A lease that was handed over in time may be topped up before it is reported. */
+static void note_extension(struct sim_lock *lock)
+{
+	const struct rlk_attempt *attempt = lock->core->attempt;
+
+	for (unsigned i = 0; i < lock->about_count && lock->core->state == RLK_ACQUIRING; i++) {
+		struct sim_chain *chain = &lock->about[i]->chain;
+
+		if (sim->now_us < chain->until_us &&
+		    memcmp(chain->token, attempt->token, attempt->token_len) == 0) {
+			chain->until_us = sim_clock_when(&lock->client->clock,
+							 lock->core->acquiring.inherited_until_us);
+		}
+	}
+	sim_votes_extends(lock);
+}
+
 void sim_rules_let_go(struct sim_lock *lock)
 {
 	lock->rules.let_go = true;
@@ -292,7 +309,7 @@ void sim_rules_sent(const struct sim_client *client, unsigned node,
 	}
 	if (command->op == RLK_OP_EXTEND) {
 		sim_nodes_extended(client, node, attempt);
-		sim_votes_extends(lock_of(client, attempt->owner));
+		note_extension(lock_of(client, attempt->owner));
 	}
 	if (command->op != RLK_OP_ACQUIRE && command->op != RLK_OP_REPAIR) {
 		return;
