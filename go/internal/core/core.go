@@ -21248,10 +21248,9 @@ l4:
 }
 func (m *Module) _rlk_acquire_alarm(v0, v1 int32, v2 int64) {
 	var v3 int32
-	var v4, v5, v6 int64
-	var v7 int32
-	var v8, v9 int64
-	var v10 int32
+	var v4 int64
+	var v5, v6 int32
+	var v7, v8, v9, v10 int64
 	t0 := m.___stack_pointer
 	v3 = t0 - i32(16)
 	m.___stack_pointer = v3
@@ -21266,83 +21265,117 @@ func (m *Module) _rlk_acquire_alarm(v0, v1 int32, v2 int64) {
 		if v4 == t4 {
 			goto l0
 		}
-		t5 := int32(mem[uint32(v1+i32(288))])
-		if t5 != 0 {
-			goto l0
-		}
-		t6 := int64(load32(mem, uint32(v1+i32(92))))
-		t7 := v4
-		v5 = t6
-		v6 = v5 * i64(1000)
-		t8 := int32(load32(mem, uint64(uint32(v1))+224))
-		t9 := v6
-		v7 = t8
-		t10 := int64(load32(mem, uint32(v7+i32(12))))
-		t11 := int64(uint64(t10*v5+i64(999)) / uint64(i64(1000)))
-		v8 = t11 + i64(2000)
-		v9 = t7 + (t9 - v8)
-		p12 := v9
-		if uint64(v9) < uint64(v4) {
-			p12 = i64(-1)
-		}
-		p13 := v4
-		if uint64(v6) > uint64(v8) {
-			p13 = p12
-		}
-		v6 = p13
+		t5 := int32(load32(mem, uint32(v1+i32(268))))
+		v5 = t5 ^ i32(-1)
 		{
 			{
-				t14 := int64(load64(mem, uint32(v1+i32(136))))
-				v4 = t14
-				if v4 == 0 {
+				t6 := int32(load32(mem, uint32(v1+i32(272))))
+				if t6 != 0 {
 					goto l1
 				}
-				if uint64(v4) < uint64(v6) {
+				t7 := int32(load32(mem, uint32(v1+i32(276))))
+				v6 = t7 & v5
+				v6 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
+				v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
+				t8 := int32(mem[uint32(v1+i32(284))])
+				if uint32(int32(uint32((int32(uint32(v6)>>4)+v6)&i32(252645135)*i32(16843009))>>24)) < uint32(t8) {
+					goto l0
+				}
+				t9 := int32(load32(mem, uint32(v1+i32(280))))
+				v6 = t9
+				if v6 == 0 {
 					goto l2
 				}
+				v5 = v6 & v5
+				v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
+				v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
+				t10 := int32(mem[uint32(v1+i32(285))])
+				if uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) < uint32(t10) {
+					goto l0
+				}
+				goto l2
 			}
 		l1:
+			t11 := m._rlk_round_is_enough_early(v1+i32(240), v5)
+			mem = m.memory
+			if t11 == 0 {
+				goto l0
+			}
+		}
+	l2:
+		t12 := int64(load32(mem, uint32(v1+i32(92))))
+		t13 := v4
+		v7 = t12
+		v8 = v7 * i64(1000)
+		t14 := int32(load32(mem, uint64(uint32(v1))+224))
+		t15 := v8
+		v5 = t14
+		t16 := int64(load32(mem, uint32(v5+i32(12))))
+		t17 := int64(uint64(t16*v7+i64(999)) / uint64(i64(1000)))
+		v9 = t17 + i64(2000)
+		v10 = t13 + (t15 - v9)
+		p18 := v10
+		if uint64(v10) < uint64(v4) {
+			p18 = i64(-1)
+		}
+		p19 := v4
+		if uint64(v8) > uint64(v9) {
+			p19 = p18
+		}
+		v8 = p19
+		{
 			{
-				t15 := int64(load64(mem, uint64(uint32(v1))+112))
-				v4 = t15
+				t20 := int64(load64(mem, uint32(v1+i32(136))))
+				v4 = t20
 				if v4 == 0 {
 					goto l3
 				}
-				t16 := int32(mem[uint32(v1+i32(171))])
-				if t16 == 0 {
-					goto l3
-				}
-				if uint64(v4) < uint64(v6) {
-					goto l2
+				if uint64(v4) < uint64(v8) {
+					goto l4
 				}
 			}
 		l3:
-			t17 := int64(load32(mem, uint32(v7+i32(24))))
-			v4 = v5*t17*i64(-10) + v6
+			{
+				t21 := int64(load64(mem, uint64(uint32(v1))+112))
+				v4 = t21
+				if v4 == 0 {
+					goto l5
+				}
+				t22 := int32(mem[uint32(v1+i32(171))])
+				if t22 == 0 {
+					goto l5
+				}
+				if uint64(v4) < uint64(v8) {
+					goto l4
+				}
+			}
+		l5:
+			t23 := int64(load32(mem, uint32(v5+i32(24))))
+			v4 = v7*t23*i64(-10) + v8
 		}
-	l2:
+	l4:
 		store64(mem, uint32(v1+i32(248)), uint64(v4))
 		m._rlk_lock_wake_at(v1, i64(-1))
 		mem = m.memory
 	}
 l0:
 	{
-		t18 := int64(load64(mem, uint32(v1+i32(128))))
-		v4 = t18
+		t24 := int64(load64(mem, uint32(v1+i32(128))))
+		v4 = t24
 		if uint64(v4+i64(-1)) >= uint64(v2) {
-			goto l4
+			goto l6
 		}
 		m._rlk_node_queue_patience_over(v1)
 		mem = m.memory
-		t19 := int64(load64(mem, uint64(uint32(v1))+128))
-		v4 = t19
+		t25 := int64(load64(mem, uint64(uint32(v1))+128))
+		v4 = t25
 	}
-l4:
-	v7 = i32(0)
+l6:
+	v5 = i32(0)
 	{
 		{
 			if v4 != i64(0) {
-				goto l5
+				goto l7
 			}
 			m._rlk_retries_watch(v1, v2)
 			mem = m.memory
@@ -21350,75 +21383,75 @@ l4:
 			mem = m.memory
 			m._rlk_acquire_decide(v3+i32(8), v1)
 			mem = m.memory
-			t20 := int32(load32(mem, uint64(uint32(v3))+12))
-			v7 = t20
-			t21 := int32(load32(mem, uint64(uint32(v3))+8))
-			v10 = t21
-			if v10 != 0 {
-				goto l6
+			t26 := int32(load32(mem, uint64(uint32(v3))+12))
+			v5 = t26
+			t27 := int32(load32(mem, uint64(uint32(v3))+8))
+			v6 = t27
+			if v6 != 0 {
+				goto l8
 			}
-		}
-	l5:
-		{
-			t22 := int64(load64(mem, uint32(v1+i32(248))))
-			if uint64(t22) <= uint64(v2) {
-				goto l7
-			}
-			v10 = i32(0)
-			goto l6
 		}
 	l7:
 		{
-			t23 := int32(mem[uint32(v1+i32(288))])
-			if t23 != i32(3) {
-				goto l8
-			}
-			v10 = i32(0)
-			goto l6
-		}
-	l8:
-		{
-			t24 := int64(load64(mem, uint64(uint32(v1))+112))
-			v4 = t24
-			if v4 == 0 {
+			t28 := int64(load64(mem, uint32(v1+i32(248))))
+			if uint64(t28) <= uint64(v2) {
 				goto l9
 			}
-			t25 := int32(mem[uint32(v1+i32(171))])
-			if t25 == 0 {
-				goto l9
-			}
-			if uint64(v4) <= uint64(v2) {
-				goto l10
-			}
+			v6 = i32(0)
+			goto l8
 		}
 	l9:
 		{
-			t26 := int64(load64(mem, uint32(v1+i32(136))))
-			v4 = t26
-			if !(v4 == 0) {
-				goto l11
+			t29 := int32(mem[uint32(v1+i32(288))])
+			if t29 != i32(3) {
+				goto l10
 			}
-			v10 = i32(0)
-			goto l6
-		}
-	l11:
-		v10 = i32(0)
-		if uint64(v4) > uint64(v2) {
-			goto l6
+			v6 = i32(0)
+			goto l8
 		}
 	l10:
-		t27 := int32(mem[uint32(v1+i32(178))])
-		v1 = t27
-		p28 := i32(-7)
-		if v1 != 0 {
-			p28 = v1
+		{
+			t30 := int64(load64(mem, uint64(uint32(v1))+112))
+			v4 = t30
+			if v4 == 0 {
+				goto l11
+			}
+			t31 := int32(mem[uint32(v1+i32(171))])
+			if t31 == 0 {
+				goto l11
+			}
+			if uint64(v4) <= uint64(v2) {
+				goto l12
+			}
 		}
-		v7 = p28 << 24 >> 24
-		v10 = i32(7)
+	l11:
+		{
+			t32 := int64(load64(mem, uint32(v1+i32(136))))
+			v4 = t32
+			if !(v4 == 0) {
+				goto l13
+			}
+			v6 = i32(0)
+			goto l8
+		}
+	l13:
+		v6 = i32(0)
+		if uint64(v4) > uint64(v2) {
+			goto l8
+		}
+	l12:
+		t33 := int32(mem[uint32(v1+i32(178))])
+		v1 = t33
+		p34 := i32(-7)
+		if v1 != 0 {
+			p34 = v1
+		}
+		v5 = p34 << 24 >> 24
+		v6 = i32(7)
 	}
-l6:
-	store32(mem, uint64(uint32(v0))+4, uint32(v7))
-	store32(mem, uint32(v0), uint32(v10))
+l8:
+	store32(mem, uint64(uint32(v0))+4, uint32(v5))
+	store32(mem, uint32(v0), uint32(v6))
 	m.___stack_pointer = v3 + i32(16)
 }
 func (m *Module) _rlk_attempt_new(v0, v1, v2, v3, v4 int32) int32 {
@@ -40287,14 +40320,14 @@ l0:
 		if uint32(v10+i32(-1)) >= uint32(i32(3)) {
 			goto l2
 		}
-		v8 = i32(0)
 		v4 = i32(0)
+		v8 = i32(0)
 		goto l3
 	l2:
 		v5 = v12 + i32(3960)
 		v13 = v10 & i32(-4)
-		v8 = i32(0)
 		v4 = i32(0)
+		v8 = i32(0)
 	l4:
 		{
 			t18 := int64(load64(mem, uint32(v5+i32(1792))))
@@ -40349,6 +40382,7 @@ l0:
 		}
 	}
 l1:
+	v7 = i64(-1)
 	{
 		t31 := int64(load64(mem, uint64(uint32(v9))+312))
 		if t31 != i64(-1) {
@@ -40362,19 +40396,17 @@ l1:
 		if uint32(int32(uint32((int32(uint32(v4)>>4)+v4)&i32(252645135)*i32(16843009))>>24)) < uint32(t33) {
 			goto l6
 		}
-		t34 := int64(load32(mem, uint32(v9+i32(16))))
-		v6 = t34
 		{
-			t35 := int32(load32(mem, uint64(uint32(v3))+20))
-			v4 = t35
+			t34 := int32(load32(mem, uint64(uint32(v3))+20))
+			v4 = t34
 			if v4 == 0 {
 				goto l7
 			}
 			v4 = v4 & v8
 			v4 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
 			v4 = int32(uint32(v4)>>2)&i32(0x33333333) + v4&i32(0x33333333)
-			t36 := int32(mem[uint32(v3+i32(25))])
-			if uint32(int32(uint32((int32(uint32(v4)>>4)+v4)&i32(252645135)*i32(16843009))>>24)) < uint32(t36) {
+			t35 := int32(mem[uint32(v3+i32(25))])
+			if uint32(int32(uint32((int32(uint32(v4)>>4)+v4)&i32(252645135)*i32(16843009))>>24)) < uint32(t35) {
 				goto l6
 			}
 		}
@@ -40383,52 +40415,59 @@ l1:
 		if v10 == 0 {
 			goto l6
 		}
-		v6 = v2 + v6*i64(1000)
-		p37 := v6
-		if uint64(v6) < uint64(v2) {
-			p37 = i64(-1)
-		}
-		v6 = p37
+		v4 = i32(0)
 		v8 = i32(0)
-		v4 = i32(104)
-	l8:
+	l9:
 		{
-			t38 := int32(load32(mem, uint64(uint32(v9))+60))
-			v5 = t38 + v4
-			t39 := int64(load64(mem, uint32(v5)))
-			t40 := v5
-			v7 = t39
-			p41 := v6
-			if uint64(v7) < uint64(v6) {
-				p41 = v7
+			{
+				t36 := int32(load32(mem, uint64(uint32(v9))+60))
+				v5 = t36 + v4
+				t37 := int32(load32(mem, uint32(v5)))
+				v11 = t37
+				t38 := int64(load64(mem, uint64(uint32(v11))+312))
+				if t38 == i64(-1) {
+					goto l8
+				}
+				v13 = v5 + i32(104)
+				t39 := int64(load64(mem, uint32(v13)))
+				t40 := int64(load32(mem, uint32(v11+i32(16))))
+				v6 = v2 + t40*i64(1000)
+				p41 := v6
+				if uint64(v6) < uint64(v2) {
+					p41 = i64(-1)
+				}
+				v6 = p41
+				if uint64(t39) <= uint64(v6) {
+					goto l8
+				}
+				store64(mem, uint32(v13), uint64(v6))
 			}
-			store64(mem, uint32(t40), uint64(p41))
-			m._rlk_node_rearm(v5 + i32(-104))
+		l8:
+			m._rlk_node_rearm(v5)
 			mem = m.memory
 			v4 = v4 + i32(1792)
 			v8 = v8 + i32(1)
 			t42 := int32(load32(mem, uint64(uint32(v9))+64))
 			if uint32(v8) < uint32(t42) {
-				goto l8
+				goto l9
 			}
 		}
 	}
 l6:
-	v6 = i64(-1)
 	{
 		{
 			t43 := int32(mem[uint64(uint32(v0))+15])
 			if t43 != 0 {
-				goto l9
+				goto l10
 			}
 			v4 = i32(75173)
-			goto l10
+			goto l11
 		}
-	l9:
+	l10:
 		v4 = i32(74888)
 		t44 := int32(mem[uint64(uint32(v0))+16])
 		if t44 != 0 {
-			goto l10
+			goto l11
 		}
 		t45 := int64(load64(mem, uint32(v0+i32(208))))
 		v6 = v2 + t45
@@ -40436,11 +40475,11 @@ l6:
 		if uint64(v6) < uint64(v2) {
 			p46 = i64(-1)
 		}
-		v6 = p46
+		v7 = p46
 	}
-l10:
+l11:
 	store64(mem, uint64(uint32(v0))+56, uint64(v2))
-	store64(mem, uint64(uint32(v0))+176, uint64(v6))
+	store64(mem, uint64(uint32(v0))+176, uint64(v7))
 	store64(mem, uint64(uint32(v0))+40, uint64(v2))
 	t47 := int32(load32(mem, uint32(v0)))
 	v5 = t47
@@ -40454,13 +40493,13 @@ l10:
 	{
 		t49 := int32(mem[uint64(uint32(v1))+14])
 		if t49 == 0 {
-			goto l11
+			goto l12
 		}
 		mem[uint64(uint32(v0))+280] = byte(i32(1))
 		t50 := int64(load64(mem, uint64(uint32(v1))+16))
 		store64(mem, uint64(uint32(v0))+288, uint64(t50-v2))
 	}
-l11:
+l12:
 	store64(mem, uint64(uint32(v0))+240, uint64(i64(0)))
 	store32(mem, uint64(uint32(v0))+224, uint32(i32(0)))
 	m.___stack_pointer = v3 + i32(32)
@@ -41531,113 +41570,132 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 			if uint64(t37) >= uint64(t38) {
 				p39 = p36
 			}
-			store64(mem, uint64(uint32(t34))+104, uint64(p39+v9))
+			v4 = p39 + v9
+			store64(mem, uint64(uint32(t34))+104, uint64(v4))
+			t40 := int32(load32(mem, uint32(v0)))
+			v3 = t40
+			t41 := int64(load64(mem, uint64(uint32(v3))+312))
+			if t41 == i64(-1) {
+				goto l5
+			}
+			t42 := int64(load32(mem, uint32(v3+i32(16))))
+			t43 := v4
+			v5 = v1 + t42*i64(1000)
+			p44 := v5
+			if uint64(v5) < uint64(v1) {
+				p44 = i64(-1)
+			}
+			v5 = p44
+			if uint64(t43) <= uint64(v5) {
+				goto l5
+			}
+			store64(mem, uint64(uint32(v0))+104, uint64(v5))
 		}
 	l5:
 		store64(mem, uint64(uint32(v0))+96, uint64(v1))
-		t40 := int32(load32(mem, uint64(uint32(v0))+88))
-		v11 = t40
+		t45 := int32(load32(mem, uint64(uint32(v0))+88))
+		v11 = t45
 		if v11 == 0 {
 			goto l1
 		}
 		v12 = v0 + i32(80)
 	l17:
 		{
-			t41 := int32(load32(mem, uint32(v0)))
-			v3 = t41
-			t42 := int64(load64(mem, uint64(uint32(v11))+8))
-			v5 = t42
+			t46 := int32(load32(mem, uint32(v0)))
+			v3 = t46
+			t47 := int64(load64(mem, uint64(uint32(v11))+8))
+			v5 = t47
 			{
 				{
 					{
-						t43 := int64(load64(mem, uint64(uint32(v0))+376))
-						v6 = t43
+						t48 := int64(load64(mem, uint64(uint32(v0))+376))
+						v6 = t48
 						if v6 != i64(0) {
 							goto l6
 						}
-						t44 := int64(load64(mem, uint64(uint32(v3))+312))
-						v9 = t44
-						p45 := v5
+						t49 := int64(load64(mem, uint64(uint32(v3))+312))
+						v9 = t49
+						p50 := v5
 						if uint64(v9) > uint64(v5) {
-							p45 = v9
+							p50 = v9
 						}
-						v8 = p45
-						t46 := int32(load32(mem, uint64(uint32(v3))+16))
-						t47 := v8
-						v13 = t46
+						v8 = p50
+						t51 := int32(load32(mem, uint64(uint32(v3))+16))
+						t52 := v8
+						v13 = t51
 						v4 = int64(uint32(v13)) * i64(1000)
-						v7 = t47 + v4
-						p48 := v7
+						v7 = t52 + v4
+						p53 := v7
 						if uint64(v7) < uint64(v8) {
-							p48 = i64(-1)
-						}
-						v8 = p48
-						t49 := int64(load32(mem, uint32(v3+i32(20))))
-						t50 := v8
-						t51 := v5
-						v7 = t49 * i64(1000)
-						p52 := v4
-						if uint64(v7) > uint64(v4) {
-							p52 = v7
-						}
-						v4 = t51 + p52
-						p53 := v4
-						if uint64(v4) < uint64(v5) {
 							p53 = i64(-1)
 						}
-						v4 = p53
-						p54 := v4
-						if uint64(v8) < uint64(v4) {
-							p54 = t50
+						v8 = p53
+						t54 := int64(load32(mem, uint32(v3+i32(20))))
+						t55 := v8
+						t56 := v5
+						v7 = t54 * i64(1000)
+						p57 := v4
+						if uint64(v7) > uint64(v4) {
+							p57 = v7
 						}
-						v4 = p54
+						v4 = t56 + p57
+						p58 := v4
+						if uint64(v4) < uint64(v5) {
+							p58 = i64(-1)
+						}
+						v4 = p58
+						p59 := v4
+						if uint64(v8) < uint64(v4) {
+							p59 = t55
+						}
+						v4 = p59
 						if v9 == i64(-1) {
 							goto l7
 						}
 						goto l8
 					}
 				l6:
-					t55 := int32(load32(mem, uint64(uint32(v3))+16))
-					t56 := v5
-					v13 = t55
-					v4 = t56 + int64(uint32(v13))*i64(1000)
-					p57 := v4
+					t60 := int32(load32(mem, uint64(uint32(v3))+16))
+					t61 := v5
+					v13 = t60
+					v4 = t61 + int64(uint32(v13))*i64(1000)
+					p62 := v4
 					if uint64(v4) < uint64(v5) {
-						p57 = i64(-1)
+						p62 = i64(-1)
 					}
-					v4 = p57
+					v4 = p62
 				}
 			l7:
-				t58 := int64(load64(mem, uint64(uint32(v0))+1664))
-				t59 := v4
-				v9 = t58
-				p60 := v9
+				t63 := int64(load64(mem, uint64(uint32(v0))+1664))
+				t64 := v4
+				v9 = t63
+				p65 := v9
 				if uint64(v4) > uint64(v9) {
-					p60 = t59
+					p65 = t64
 				}
-				v4 = p60
+				v4 = p65
 			}
 		l8:
 			{
-				t61 := int64(load64(mem, uint64(uint32(v0))+104))
-				t62 := v4
-				v9 = t61
-				p63 := v9
+				t66 := int64(load64(mem, uint64(uint32(v0))+104))
+				t67 := v4
+				v9 = t66
+				p68 := v9
 				if uint64(v4) > uint64(v9) {
-					p63 = t62
+					p68 = t67
 				}
-				if uint64(p63) > uint64(v1) {
+				if uint64(p68) > uint64(v1) {
 					goto l9
 				}
 				mem[uint64(uint32(v0))+12] = byte(i32(0))
-				t64 := int32(load32(mem, uint32(v11)))
-				t65 := v0
-				v14 = t64
-				store32(mem, uint64(uint32(t65))+88, uint32(v14))
+				t69 := int32(load32(mem, uint32(v11)))
+				t70 := v0
+				v14 = t69
+				store32(mem, uint64(uint32(t70))+88, uint32(v14))
 				{
 					{
-						t66 := int32(mem[uint64(uint32(v11))+23])
-						v3 = t66
+						t71 := int32(mem[uint64(uint32(v11))+23])
+						v3 = t71
 						if v3&i32(1) != 0 {
 							goto l10
 						}
@@ -41647,8 +41705,8 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 						{
 							v15 = v3
 							v16 = v13
-							t67 := int32(load32(mem, uint32(v16)))
-							v3 = t67
+							t72 := int32(load32(mem, uint32(v16)))
+							v3 = t72
 							v13 = v3
 							if v3 != v11 {
 								goto l11
@@ -41656,109 +41714,109 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 						}
 						store32(mem, uint32(v16), uint32(v14))
 						{
-							t68 := int32(load32(mem, uint64(uint32(v0))+84))
-							if t68 != v11 {
+							t73 := int32(load32(mem, uint64(uint32(v0))+84))
+							if t73 != v11 {
 								goto l12
 							}
 							store32(mem, uint64(uint32(v0))+84, uint32(v15))
 						}
 					l12:
 						{
-							t69 := int32(load32(mem, uint64(uint32(v0))+88))
-							if t69 != v11 {
+							t74 := int32(load32(mem, uint64(uint32(v0))+88))
+							if t74 != v11 {
 								goto l13
 							}
-							t70 := int32(load32(mem, uint32(v11)))
-							store32(mem, uint64(uint32(v0))+88, uint32(t70))
+							t75 := int32(load32(mem, uint32(v11)))
+							store32(mem, uint64(uint32(v0))+88, uint32(t75))
 						}
 					l13:
-						t71 := int32(load32(mem, uint64(uint32(v0))+116))
-						store32(mem, uint64(uint32(v0))+116, uint32(t71+i32(-1)))
-						t72 := int32(load32(mem, uint64(uint32(v11))+4))
-						v3 = t72
-						t73 := int32(load32(mem, uint32(v3)))
-						t74 := int32(load32(mem, uint64(uint32(t73))+4))
-						m.t0[uint(t74)].(func(int32, int32, int32, int32))(v3, v0, v11, i32(77848))
+						t76 := int32(load32(mem, uint64(uint32(v0))+116))
+						store32(mem, uint64(uint32(v0))+116, uint32(t76+i32(-1)))
+						t77 := int32(load32(mem, uint64(uint32(v11))+4))
+						v3 = t77
+						t78 := int32(load32(mem, uint32(v3)))
+						t79 := int32(load32(mem, uint64(uint32(t78))+4))
+						m.t0[uint(t79)].(func(int32, int32, int32, int32))(v3, v0, v11, i32(77848))
 						mem = m.memory
-						t75 := int32(mem[uint64(uint32(v11))+22])
-						v13 = v11 + (i32(0)-t75)*i32(24)
+						t80 := int32(mem[uint64(uint32(v11))+22])
+						v13 = v11 + (i32(0)-t80)*i32(24)
 						v3 = v13 + i32(-7)
-						t76 := int32(mem[uint32(v3)])
-						t77 := v3
-						v3 = t76 + i32(-1)
-						mem[uint32(t77)] = byte(v3)
+						t81 := int32(mem[uint32(v3)])
+						t82 := v3
+						v3 = t81 + i32(-1)
+						mem[uint32(t82)] = byte(v3)
 						if v3&i32(255) != 0 {
 							goto l14
 						}
 						{
-							t78 := int32(load32(mem, uint64(uint32(v0))+112))
+							t83 := int32(load32(mem, uint64(uint32(v0))+112))
 							v3 = v13 + i32(-8)
-							if t78 != v3 {
+							if t83 != v3 {
 								goto l15
 							}
 							store32(mem, uint64(uint32(v0))+112, uint32(i32(0)))
 						}
 					l15:
-						t79 := int32(load32(mem, uint32(v0)))
-						t80 := v3
-						v13 = t79
-						t81 := int32(load32(mem, uint64(uint32(v13))+144))
-						store32(mem, uint32(t80), uint32(t81))
+						t84 := int32(load32(mem, uint32(v0)))
+						t85 := v3
+						v13 = t84
+						t86 := int32(load32(mem, uint64(uint32(v13))+144))
+						store32(mem, uint32(t85), uint32(t86))
 						store32(mem, uint64(uint32(v13))+144, uint32(v3))
 						goto l14
 					}
 				l10:
 					mem[uint64(uint32(v11))+23] = byte(v3 | i32(4))
-					t82 := int64(load64(mem, uint64(uint32(v0))+360))
-					store64(mem, uint64(uint32(v0))+360, uint64(t82+i64(1)))
+					t87 := int64(load64(mem, uint64(uint32(v0))+360))
+					store64(mem, uint64(uint32(v0))+360, uint64(t87+i64(1)))
 					{
-						t83 := int32(mem[uint64(uint32(v0))+13])
-						if t83 != 0 {
+						t88 := int32(mem[uint64(uint32(v0))+13])
+						if t88 != 0 {
 							goto l16
 						}
 						store64(mem, uint64(uint32(v0))+120, uint64(i64(8)))
 						store16(mem, uint64(uint32(v0))+13, uint16(i32(1)))
-						t84 := int32(load32(mem, uint32(v0)))
-						t85 := v0
-						v3 = t84
-						t86 := int32(load32(mem, uint32(v3+i32(16))))
-						v13 = t86
+						t89 := int32(load32(mem, uint32(v0)))
+						t90 := v0
+						v3 = t89
+						t91 := int32(load32(mem, uint32(v3+i32(16))))
+						v13 = t91
 						v4 = int64(uint32(v13))*i64(2000) + v1 + i64(1000000)
-						p87 := v4
+						p92 := v4
 						if uint64(v4) < uint64(v1) {
-							p87 = i64(-1)
+							p92 = i64(-1)
 						}
-						store64(mem, uint64(uint32(t85))+32, uint64(p87))
-						t88 := int32(load32(mem, uint64(uint32(v0))+4))
-						v16 = t88
+						store64(mem, uint64(uint32(t90))+32, uint64(p92))
+						t93 := int32(load32(mem, uint64(uint32(v0))+4))
+						v16 = t93
 						store32(mem, uint64(uint32(v2))+4, uint32(v13))
 						store32(mem, uint32(v2), uint32(v16+i32(1)))
 						m._rlk_trace(v3, i32(31923), v2)
 						mem = m.memory
-						t89 := int32(load32(mem, uint32(v0)))
-						v3 = t89
-						t90 := int32(load32(mem, uint32(v3)))
-						t91 := int32(load32(mem, uint64(uint32(t90))+32))
-						v13 = t91
+						t94 := int32(load32(mem, uint32(v0)))
+						v3 = t94
+						t95 := int32(load32(mem, uint32(v3)))
+						t96 := int32(load32(mem, uint64(uint32(t95))+32))
+						v13 = t96
 						if v13 == 0 {
 							goto l16
 						}
-						t92 := int32(load32(mem, uint64(uint32(v3))+4))
-						t93 := int32(load32(mem, uint64(uint32(v0))+4))
-						m.t0[uint(v13)].(func(int32, int32))(t92, t93)
+						t97 := int32(load32(mem, uint64(uint32(v3))+4))
+						t98 := int32(load32(mem, uint64(uint32(v0))+4))
+						m.t0[uint(v13)].(func(int32, int32))(t97, t98)
 						mem = m.memory
 					}
 				l16:
-					t94 := int32(load32(mem, uint64(uint32(v11))+4))
-					v3 = t94
-					t95 := int32(load32(mem, uint32(v3)))
-					t96 := int32(load32(mem, uint64(uint32(t95))+4))
-					m.t0[uint(t96)].(func(int32, int32, int32, int32))(v3, v0, v11, i32(77848))
+					t99 := int32(load32(mem, uint64(uint32(v11))+4))
+					v3 = t99
+					t100 := int32(load32(mem, uint32(v3)))
+					t101 := int32(load32(mem, uint64(uint32(t100))+4))
+					m.t0[uint(t101)].(func(int32, int32, int32, int32))(v3, v0, v11, i32(77848))
 					mem = m.memory
 				}
 			l14:
-				t97 := int32(load32(mem, uint64(uint32(v0))+88))
-				v11 = t97
+				t102 := int32(load32(mem, uint64(uint32(v0))+88))
+				v11 = t102
 				if v11 != 0 {
 					goto l17
 				}
@@ -41766,12 +41824,12 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 			}
 		l9:
 		}
-		t98 := int32(mem[uint64(uint32(v11))+23])
-		if t98&i32(1) == 0 {
+		t103 := int32(mem[uint64(uint32(v11))+23])
+		if t103&i32(1) == 0 {
 			goto l1
 		}
-		t99 := int32(mem[uint64(uint32(v0))+13])
-		if t99 != 0 {
+		t104 := int32(mem[uint64(uint32(v0))+13])
+		if t104 != 0 {
 			goto l1
 		}
 		v4 = int64(uint32(v13)) * i64(1000)
@@ -41781,38 +41839,38 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 					if v6 != i64(0) {
 						goto l18
 					}
-					t100 := int64(load64(mem, uint64(uint32(v3))+312))
-					v9 = t100
-					p101 := v5
+					t105 := int64(load64(mem, uint64(uint32(v3))+312))
+					v9 = t105
+					p106 := v5
 					if uint64(v9) > uint64(v5) {
-						p101 = v9
+						p106 = v9
 					}
-					v6 = p101
+					v6 = p106
 					v8 = v6 + v4
-					p102 := v8
+					p107 := v8
 					if uint64(v8) < uint64(v6) {
-						p102 = i64(-1)
-					}
-					v6 = p102
-					t103 := int64(load32(mem, uint32(v3+i32(20))))
-					t104 := v6
-					t105 := v5
-					v8 = t103 * i64(1000)
-					p106 := v4
-					if uint64(v8) > uint64(v4) {
-						p106 = v8
-					}
-					v4 = t105 + p106
-					p107 := v4
-					if uint64(v4) < uint64(v5) {
 						p107 = i64(-1)
 					}
-					v4 = p107
-					p108 := v4
-					if uint64(v6) < uint64(v4) {
-						p108 = t104
+					v6 = p107
+					t108 := int64(load32(mem, uint32(v3+i32(20))))
+					t109 := v6
+					t110 := v5
+					v8 = t108 * i64(1000)
+					p111 := v4
+					if uint64(v8) > uint64(v4) {
+						p111 = v8
 					}
-					v4 = p108
+					v4 = t110 + p111
+					p112 := v4
+					if uint64(v4) < uint64(v5) {
+						p112 = i64(-1)
+					}
+					v4 = p112
+					p113 := v4
+					if uint64(v6) < uint64(v4) {
+						p113 = t109
+					}
+					v4 = p113
 					if v9 == i64(-1) {
 						goto l19
 					}
@@ -41820,35 +41878,35 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 				}
 			l18:
 				v4 = v5 + v4
-				p109 := v4
+				p114 := v4
 				if uint64(v4) < uint64(v5) {
-					p109 = i64(-1)
+					p114 = i64(-1)
 				}
-				v4 = p109
+				v4 = p114
 			}
 		l19:
-			t110 := int64(load64(mem, uint64(uint32(v0))+1664))
-			t111 := v4
-			v5 = t110
-			p112 := v5
+			t115 := int64(load64(mem, uint64(uint32(v0))+1664))
+			t116 := v4
+			v5 = t115
+			p117 := v5
 			if uint64(v4) > uint64(v5) {
-				p112 = t111
+				p117 = t116
 			}
-			v4 = p112
+			v4 = p117
 		}
 	l20:
 		if uint64(v4) > uint64(v1) {
 			goto l1
 		}
-		t113 := int32(load32(mem, uint32(v3)))
-		t114 := int32(load32(mem, uint64(uint32(t113))+32))
-		v13 = t114
+		t118 := int32(load32(mem, uint32(v3)))
+		t119 := int32(load32(mem, uint64(uint32(t118))+32))
+		v13 = t119
 		if v13 == 0 {
 			goto l1
 		}
-		t115 := int32(load32(mem, uint64(uint32(v3))+4))
-		t116 := int32(load32(mem, uint64(uint32(v0))+4))
-		m.t0[uint(v13)].(func(int32, int32))(t115, t116)
+		t120 := int32(load32(mem, uint64(uint32(v3))+4))
+		t121 := int32(load32(mem, uint64(uint32(v0))+4))
+		m.t0[uint(v13)].(func(int32, int32))(t120, t121)
 	}
 l1:
 	m.___stack_pointer = v2 + i32(16)
@@ -60970,7 +61028,9 @@ l0:
 }
 func (m *Module) _rlk_votes_close_if_late(v0 int32, v1 int64) int32 {
 	var v2 int64
-	var v3, v4, v5, v6, v7, v8 int32
+	var v3, v4, v5, v6, v7 int32
+	var v8 int64
+	var v9, v10, v11, v12, v13 int32
 	v2 = i64(-1)
 	mem := m.memory
 	{
@@ -60992,7 +61052,7 @@ func (m *Module) _rlk_votes_close_if_late(v0 int32, v1 int64) int32 {
 				}
 			}
 		l4:
-			v3 = v0 + i32(112)
+			v4 = v0 + i32(112)
 			goto l3
 		}
 		if v4&i32(196) != 0 {
@@ -61001,12 +61061,12 @@ func (m *Module) _rlk_votes_close_if_late(v0 int32, v1 int64) int32 {
 		if v3 != i32(8) {
 			goto l0
 		}
-		v3 = v0 + i32(112)
+		v4 = v0 + i32(112)
 		goto l3
 	l2:
-		v3 = v0 + i32(248)
+		v4 = v0 + i32(248)
 	l3:
-		t3 := int64(load64(mem, uint32(v3)))
+		t3 := int64(load64(mem, uint32(v4)))
 		v2 = t3
 	}
 l0:
@@ -61015,70 +61075,179 @@ l0:
 			goto l5
 		}
 		t4 := int32(load32(mem, uint32(v0+i32(260))))
-		v3 = t4
+		v5 = t4
 		t5 := int32(load32(mem, uint32(v0+i32(264))))
-		v4 = t5
-		t6 := int32(load32(mem, uint32(v0+i32(268))))
-		v5 = t6
-		t7 := int32(load32(mem, uint32(v0+i32(276))))
-		v6 = t7
-		t8 := int32(load32(mem, uint32(v0+i32(280))))
-		v7 = t8
+		v6 = t5
+		t6 := int32(load32(mem, uint64(uint32(v0))+224))
+		v7 = t6
+		t7 := int64(load32(mem, uint32(v7+i32(16))))
+		v8 = t7
+		t8 := int32(load32(mem, uint32(v0+i32(268))))
+		v4 = t8
+		t9 := int32(load32(mem, uint32(v0+i32(276))))
+		v9 = t9
+		t10 := int32(load32(mem, uint32(v0+i32(280))))
+		v10 = t10
+		v11 = i32(1)
 		mem[uint32(v0+i32(289))] = byte(i32(1))
-		t9 := int32(load32(mem, uint64(uint32(v0))+224))
-		v8 = t9
-		t10 := int32(load32(mem, uint64(uint32(v8))+64))
-		if t10 == 0 {
-			goto l5
-		}
-		v6 = (v7 | v6) & (v4 | v3 | v5 ^ i32(-1))
-		v4 = i32(0)
-		v3 = i32(0)
-	l8:
+		v12 = v4 ^ i32(-1)
 		{
 			{
-				if i32_shr_u(v6, v3)&i32(1) == 0 {
-					goto l6
-				}
-				v5 = i32(9)
 				{
-					t11 := int32(load32(mem, uint64(uint32(v8))+60))
-					v8 = t11 + v4
-					t12 := int32(load32(mem, uint32(v8+i32(8))))
-					if t12 != i32(2) {
+					t11 := int32(load32(mem, uint32(v0+i32(272))))
+					if t11 != 0 {
+						goto l6
+					}
+					v11 = i32(1)
+					v13 = v9 & v12
+					v13 = v13 - int32(uint32(v13)>>1)&i32(0x55555555)
+					v13 = int32(uint32(v13)>>2)&i32(0x33333333) + v13&i32(0x33333333)
+					t12 := int32(mem[uint32(v0+i32(284))])
+					if uint32(int32(uint32((int32(uint32(v13)>>4)+v13)&i32(252645135)*i32(16843009))>>24)) < uint32(t12) {
 						goto l7
 					}
-					t13 := m._rlk_node_refusal(v8, i32(0), v1)
-					mem = m.memory
-					v8 = t13
-					p14 := i32(7)
-					if v8 != 0 {
-						p14 = v8
+					if v10 == 0 {
+						goto l8
 					}
-					v5 = p14
+					v11 = i32(1)
+					v12 = v10 & v12
+					v12 = v12 - int32(uint32(v12)>>1)&i32(0x55555555)
+					v12 = int32(uint32(v12)>>2)&i32(0x33333333) + v12&i32(0x33333333)
+					t13 := int32(mem[uint32(v0+i32(285))])
+					if uint32(int32(uint32((int32(uint32(v12)>>4)+v12)&i32(252645135)*i32(16843009))>>24)) < uint32(t13) {
+						goto l7
+					}
+					goto l8
 				}
-			l7:
-				m._rlk_votes_note_failure(v0, v3, v5, i32(0))
+			l6:
+				t14 := m.fn580(v0+i32(240), v12)
 				mem = m.memory
-				t15 := int32(load32(mem, uint64(uint32(v0))+224))
-				v8 = t15
+				if t14 != 0 {
+					goto l8
+				}
+				t15 := int32(mem[uint64(uint32(v0))+236])
+				v3 = t15
+				t16 := int32(load32(mem, uint64(uint32(v0))+224))
+				v7 = t16
 			}
-		l6:
+		l7:
+			v8 = v8 * i64(250)
+			p17 := i64(0xffffffff)
+			if uint64(v8) < uint64(i64(0xffffffff)) {
+				p17 = v8
+			}
+			v12 = int32(p17)
+			v11 = v7 + i32(96)
+			v8 = i64(-1)
+			{
+				v3 = v3 & i32(255)
+				if uint32(v3) > uint32(i32(8)) {
+					goto l9
+				}
+				v13 = i32_shl(i32(1), v3)
+				if v13&i32(26) != 0 {
+					{
+						t18 := int32(mem[uint32(v0+i32(173))])
+						if t18 == 0 {
+							goto l13
+						}
+						t19 := int32(mem[uint32(v0+i32(171))])
+						if t19 == 0 {
+							goto l9
+						}
+					}
+				l13:
+					v3 = v0 + i32(112)
+					goto l12
+				}
+				if v13&i32(196) != 0 {
+					goto l11
+				}
+				if v3 != i32(8) {
+					goto l9
+				}
+				v3 = v0 + i32(112)
+				goto l12
+			l11:
+				v3 = v0 + i32(248)
+			l12:
+				t20 := int64(load64(mem, uint32(v3)))
+				v8 = t20
+			}
+		l9:
+			t21 := m._rlk_timers_excuse(v11, v8, v12, v1)
+			mem = m.memory
+			var p22 int32
+			if t21 == 0 {
+				p22 = 1
+			}
+			v11 = p22
+		}
+	l8:
+		t23 := int32(load32(mem, uint64(uint32(v0))+224))
+		v12 = t23
+		t24 := int32(load32(mem, uint64(uint32(v12))+64))
+		if t24 == 0 {
+			goto l5
+		}
+		v10 = (v10 | v9) & (v6 | v5 | v4 ^ i32(-1))
+		v4 = i32(0)
+		v3 = i32(0)
+	l17:
+		{
+			if i32_shr_u(v10, v3)&i32(1) == 0 {
+				goto l14
+			}
+			v9 = i32(9)
+			{
+				t25 := int32(load32(mem, uint64(uint32(v12))+60))
+				v12 = t25 + v4
+				t26 := int32(load32(mem, uint32(v12+i32(8))))
+				if t26 != i32(2) {
+					goto l15
+				}
+				t27 := m._rlk_node_refusal(v12, i32(0), v1)
+				mem = m.memory
+				v12 = t27
+				var p28 int32
+				if v12 != i32(0) {
+					p28 = 1
+				}
+				if p28|v11 == 0 {
+					goto l16
+				}
+				p29 := i32(7)
+				if v12 != 0 {
+					p29 = v12
+				}
+				v9 = p29
+			}
+		l15:
+			m._rlk_votes_note_failure(v0, v3, v9, i32(0))
+			mem = m.memory
+			goto l14
+		l16:
+			m._rlk_votes_note(v0, v3, i32(2), i32(0), i32(0))
+			mem = m.memory
+		l14:
 			v4 = v4 + i32(1792)
 			v3 = v3 + i32(1)
-			t16 := int32(load32(mem, uint64(uint32(v8))+64))
-			if uint32(v3) < uint32(t16) {
-				goto l8
+			t30 := int32(load32(mem, uint64(uint32(v0))+224))
+			t31 := v3
+			v12 = t30
+			t32 := int32(load32(mem, uint64(uint32(v12))+64))
+			if uint32(t31) < uint32(t32) {
+				goto l17
 			}
 		}
 	}
 l5:
 	;
-	var p17 int32
+	var p33 int32
 	if uint64(v2) <= uint64(v1) {
-		p17 = 1
+		p33 = 1
 	}
-	return p17
+	return p33
 }
 func (m *Module) _redlock_peek_ex(v0, v1, v2, v3, v4 int32) int32 {
 	var v5 int32
