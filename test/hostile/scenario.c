@@ -128,6 +128,12 @@ static void check_report(const struct meeting *meeting, const struct outcome *ou
 		    (node->vote == REDLOCK_VOTE_NONE && (!most || vote == REDLOCK_VOTE_GRANTED))) {
 			continue;
 		}
+		/* If this process runs late, the timeout waits for it, but the check for a dead
+		 * connection does not. */
+		if (vote == REDLOCK_VOTE_TIMED_OUT && node->vote == REDLOCK_VOTE_UNREACHABLE &&
+		    strstr(node->error, "answers only on other connections") != NULL) {
+			continue;
+		}
 		/* A second attempt, with another fencing token, may find it gone; and what is
 		 * barred is looked at again now and then. */
 		ck_assert_msg(
