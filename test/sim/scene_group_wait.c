@@ -126,7 +126,13 @@ TEST(a_deferred_answer_is_not_taken_for_silence)
 
 	scene_group(SIM_SENTINEL, 3);
 	sim_run(1 * S); /* The node timeout now comes before the next poll. */
-	lock = acquire_and_block(4 * S);
+	lock = scene_lock(alice);
+	/* The loop is blocked in the last step of the timeout, for which there is no excuse. */
+	sim_silence(alice, 0, SIM_TO_CLIENT, 450 * MS);
+	ck_assert_int_eq(sim_acquire(lock, 0), 0);
+	sim_run(400 * MS);
+	sim_client_pause(alice);
+	sim_run(4 * S);
 	read_before_timers();
 	ck_assert_int_eq(sim_heard(lock, RLK_ACQUIRED), REDLOCK_OK);
 	ck_assert_uint_eq(alice->nodes[0].counts.silences, 0);
