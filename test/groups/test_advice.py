@@ -154,9 +154,9 @@ def test_a_wrong_certificate_at_an_announced_address_is_not_blamed_on_the_url(
     assert not REMOVAL.search(redlock("status", url, trust).out)
 
 
-def assert_is_stranger(url, stranger, code):
+def assert_is_stranger(url, stranger, *codes):
     result = redlock("status", url)
-    assert result.code == code
+    assert result.code in codes
     assert re.search(f"\n  {stranger.address} .* belongs to another group\n", result.out)
     assert f"the server at {stranger.address} belongs to another group" in result.out
     assert "not answer," not in result.out and not REMOVAL.search(result.out)
@@ -181,4 +181,5 @@ def test_a_sentinel_of_another_group_at_a_former_address_is_not_missing(new_sent
     ours.remove_sentinel(former)
     stranger = theirs.add_sentinel(former.port)
     until(lambda: theirs.view(stranger)["num-other-sentinels"] == "5")  # It hears from ours too.
-    assert len(assert_is_stranger(url, stranger, NO_QUORUM)) == 2
+    # Our two Sentinels confirm the master if they answer before the stranger raises the total.
+    assert len(assert_is_stranger(url, stranger, 0, NO_QUORUM)) == 2
