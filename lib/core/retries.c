@@ -279,6 +279,20 @@ static void ask_remaining(struct rlk_lock *lock)
 	}
 }
 
+/* On a slow loop, every pause ends in the next turn, so locks that have split the votes could
+ * refuse each other forever. Half of their pauses therefore last for another turn. */
+bool rlk_retries_pause_again(struct rlk_lock *lock, uint64_t now_us)
+{
+	struct rlk_cluster *cluster = lock->cluster;
+
+	if (cluster->timers.excused_us <= lock->round.start_us || lock->round.yes == 0 ||
+	    lock->acquiring.repeats != 0 || rlk_random(&cluster->random) >> 63 == 0) {
+		return false;
+	}
+	rlk_lock_wake_at(lock, rlk_later(now_us, rlk_us(cluster->config.retry_min_ms)));
+	return true;
+}
+
 void rlk_retries_back_off(struct rlk_lock *lock, uint64_t now_us)
 {
 	uint64_t pause_us = rlk_lock_backoff_us(lock);

@@ -65,9 +65,9 @@ void rlk_votes_explain_refusal(struct rlk_lock *lock);
 void rlk_votes_explain_node(struct rlk_lock *lock, unsigned node, enum rlk_answer_kind kind);
 /* Count one more failure, and return the pause before the next try. */
 uint64_t rlk_lock_backoff_us(struct rlk_lock *lock);
-/* Returns true if excused time has let the round outlast the node timeout. Its lease is then
- * shorter than programs expect, and is *topped up* by an extension before it is reported. That is
- * done only once, because the loop may always be that late. */
+/* Returns true if excused time has let the round outlast the node timeout, or a twentieth of
+ * max_hold. Its lease is then shorter than programs expect, and is *topped up* by an extension
+ * before it is reported. That is done only once, because the loop may always be that late. */
 bool rlk_votes_came_late(const struct rlk_lock *lock, uint64_t now_us);
 
 #endif

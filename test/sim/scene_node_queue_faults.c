@@ -134,6 +134,20 @@ TEST(a_call_that_comes_before_the_answers_is_looked_after)
 	ck_assert_uint_gt(sim->servers[1].asked[RLK_OP_JOIN], asked);
 }
 
+/* A dead client's key on node 0 expires unnoticed, so only node 1 notifies Bob of the release. */
+TEST(false_calls_of_long_ago_do_not_delay_a_waiter)
+{
+	scene(3);
+	sim_plant(0, JOB, "ghijklmnopqrstuvghijklmnopqrstuv", 3000);
+	first = scene_holding(scene_lock(alice));
+	second = scene_in_line(scene_lock(bob));
+	second->core->acquiring.false_notifications = 7;
+	scene_stop(2, 3, SIM_KEEPS_ALL);
+	sim_run(5 * S);
+	scene_let_go(first);
+	ck_assert_uint_le(scene_until_had_us(second), 20 * MS);
+}
+
 /* ---- Connections that break, or are busy ----------------------------------------------------- */
 
 TEST(a_client_that_is_connected_anew_joins_the_queue_anew)
