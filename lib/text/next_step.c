@@ -11,11 +11,9 @@
 	"give all clients one redis+cluster:// URL in place of the Cluster's servers" SEE_GROUPS
 #define USE_MASTER "list its master instead, or use a redis+sentinel:// or redis+cluster:// URL"
 
-/* Recommend only the command, which runs once. An option would stay in the program, and skip the
- * restart guard after a real loss of data too. */
+/* Offer no way to skip it. A client cannot know whether its servers are new, and after a loss of
+ * data, an admission gives a lock two holders. */
 #define WAIT "wait for the startup delay"
-#define WAIT_OR_ADMIT                                                                              \
-	WAIT ", or run 'redlock admit' if no lock was ever acquired with this list of nodes"
 
 static const char *const steps[] = {
 	[REDLOCK_NODE_ERROR_REFUSED] =
@@ -90,10 +88,10 @@ static const char *const steps[] = {
 	[REDLOCK_NODE_ERROR_MOVED] = USE_CLUSTER,
 	[REDLOCK_NODE_ERROR_WRONG_SHARD] = USE_CLUSTER,
 	[REDLOCK_NODE_ERROR_NO_HASH_TAG] = USE_CLUSTER,
-	[REDLOCK_NODE_ERROR_GUARD_NEW] = WAIT_OR_ADMIT,
-	[REDLOCK_NODE_ERROR_GUARD_RESTARTED] = WAIT_OR_ADMIT,
+	[REDLOCK_NODE_ERROR_GUARD_NEW] = WAIT,
+	[REDLOCK_NODE_ERROR_GUARD_RESTARTED] = WAIT,
 	[REDLOCK_NODE_ERROR_GUARD_NO_RUN_ID] = WAIT,
-	[REDLOCK_NODE_ERROR_GUARD_REMOTE] = WAIT_OR_ADMIT,
+	[REDLOCK_NODE_ERROR_GUARD_REMOTE] = WAIT,
 	[REDLOCK_NODE_ERROR_GUARD_PARTIAL] = "make all nodes available, or " WAIT,
 	[REDLOCK_NODE_ERROR_SHORT_TTL] =
 		"use a longer TTL, which gives the servers more time to answer",
@@ -110,7 +108,7 @@ static const char *const steps[] = {
 		"and &sentinel_username=USER for an ACL user",
 	[REDLOCK_NODE_ERROR_SLOT] = "wait for the failover or the migration to finish; if none is "
 				    "under way, run 'redis-cli --cluster check'",
-	[REDLOCK_NODE_ERROR_GUARD_TERM] = WAIT_OR_ADMIT,
+	[REDLOCK_NODE_ERROR_GUARD_TERM] = WAIT,
 	[REDLOCK_NODE_ERROR_ANNOUNCED] =
 		"if that server has failed, restart it or wait for the failover; otherwise make "
 		"the group announce an address that this client can reach and, with TLS, a TLS "

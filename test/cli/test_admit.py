@@ -22,7 +22,8 @@ def test_new_nodes_vote_from_then_on(three):
     # A client has used the servers before, as when a user tries first and reads later.
     result = redlock(TAKE)
     assert result.code == 69
-    assert " node, votes in " in result.err and "'redlock admit'" in result.err
+    assert " node, votes in " in result.err and "admit" not in result.err
+    assert "'redlock admit'" in redlock("status").out
     for _ in range(2):
         assert redlock("admit").code == 0
         assert redlock(TAKE).code == 0

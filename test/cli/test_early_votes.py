@@ -48,7 +48,7 @@ def test_each_way_to_wait_explains_a_server_that_has_just_started(new_nodes: New
     for tool in tools:
         until(lambda: tool.err.endswith("\n"))
         assert_explained(tool.err, "new or restarted node")
-    terminal.expect(WAIT, "'redlock admit'")
+    terminal.expect(WAIT, "wait for the startup delay")
     os.kill(terminal.pid, signal.SIGTERM)
 
 

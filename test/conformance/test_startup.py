@@ -8,8 +8,8 @@ from processes import until
 from program import Program, fails
 from servers import Server
 
-# The cause, the time left and one command, but no option that could be left in a program.
-EXPLANATION = re.compile(r"restarted node, votes in \d+ s.*'redlock admit' if no lock(?!.*GUARD)")
+# The cause and the time left, but no way to skip the delay: after an outage, that is unsafe.
+EXPLANATION = re.compile(r"restarted node, votes in \d+ s.*the startup delay(?!.*(admit|GUARD))")
 KINDS = [("one", {}), (["several", "several more"], {}), ("permit", {"permits": 2}),
          ("reader", {"shared": True})]
 PATIENT = {"node_timeout": 20000, "connect_timeout": 20000}
