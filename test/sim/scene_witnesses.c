@@ -59,6 +59,55 @@ TEST(silence_never_lowers_the_total)
 	}
 }
 
+/* The witnesses that Alice reaches have also forgotten two of the others, which is not enough. */
+TEST(nor_does_a_partition)
+{
+	for (enum sim_group_kind kind = 0; kind < SIM_GROUP_KINDS; kind++) {
+		for (unsigned reached = 1; reached <= 3; reached++) {
+			scene_group(kind, 7);
+			scene_cut_off(alice, reached, 7, HOUR);
+			for (unsigned i = 0; i < reached; i++) {
+				the_group->witnesses[i].knows[5] = false;
+				the_group->witnesses[i].knows[6] = false;
+			}
+			for (unsigned seconds = 0; seconds < 30; seconds++) {
+				sim_run(1 * S);
+				ck_assert_uint_eq(witnesses_of(alice)->total, 7);
+			}
+			ck_assert_int_eq(scene_try(alice), REDLOCK_ENOQUORUM);
+		}
+	}
+}
+
+TEST(nor_do_witnesses_that_have_not_answered_yet)
+{
+	scene_group(SIM_CLUSTER, 5);
+	sim_client_pause(alice);
+	sim_run(10 * S);
+	for (unsigned i = 1; i < 5; i++) {
+		the_group->witnesses[0].knows[i] = false;
+	}
+	scene_cut_off(alice, 1, 5, 100 * MS);
+	sim_client_resume(alice);
+	sim_run(50 * MS);
+	ck_assert_uint_eq(witnesses_of(alice)->total, 5);
+}
+
+TEST(the_last_answer_of_a_dead_server_does_not_keep_the_total_high)
+{
+	scene_group(SIM_CLUSTER, 6);
+	the_group->witnesses[3].up = false;
+	for (unsigned gone = 5; gone >= 4; gone--) {
+		the_group->witnesses[gone].up = false;
+		for (unsigned i = 0; i < 3; i++) {
+			the_group->witnesses[i].knows[gone] = false;
+		}
+		sim_run(10 * S);
+	}
+	ck_assert_uint_eq(witnesses_of(alice)->total, 4);
+	ck_assert_int_eq(scene_try(alice), REDLOCK_OK);
+}
+
 TEST(a_minority_that_is_reset_does_not_lower_the_total)
 {
 	scene_group(SIM_SENTINEL, 5);

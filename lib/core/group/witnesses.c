@@ -280,6 +280,12 @@ bool rlk_master_has_moved_on(const struct rlk_witnesses *all, const struct rlk_m
 
 /* ---- Removed witnesses ----------------------------------------------------------------------- */
 
+/* After a pause of the client, the first answer must not speak for those that are on their way. */
+static bool is_awaited(const struct rlk_witness *witness)
+{
+	return witness->busy && witness->failures == 0 && !witness->stranger;
+}
+
 /* Returns true if all other witnesses that answer have stopped naming this one. A single Sentinel
  * is not enough, because it may have been reset a moment ago. */
 static bool is_disowned(const struct rlk_witnesses *all, const struct rlk_witness *witness,
@@ -287,7 +293,7 @@ static bool is_disowned(const struct rlk_witnesses *all, const struct rlk_witnes
 {
 	unsigned i, others = 0;
 
-	if (witness->listed && now_us < witness->vouches_until_us) {
+	if ((witness->listed && now_us < witness->vouches_until_us) || is_awaited(witness)) {
 		return false;
 	}
 	for (i = 0; i < all->count; i++) {
@@ -308,7 +314,9 @@ static struct rlk_witness *remove_disowned(struct rlk_witnesses *all, uint64_t n
 	struct rlk_witness *unneeded = NULL;
 
 	for (i = 0; i < all->count; i++) {
-		unsigned reported = all->at[i]->stranger ? 0 : all->at[i]->said.total;
+		/* A dead witness cannot learn of a removal. The others count it in their totals. */
+		bool counts = is_current(all->at[i], now_us) || is_awaited(all->at[i]);
+		unsigned reported = counts ? all->at[i]->said.total : 0;
 
 		all->reported = larger(all->reported, reported);
 		disowned[i] = is_disowned(all, all->at[i], now_us);
