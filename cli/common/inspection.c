@@ -43,7 +43,7 @@ static void copy_node(struct inspection_node *node, const struct redlock_node_st
 		      enum redlock_node_error code)
 {
 	*node = (struct inspection_node){
-		.error_code = code,
+		.error_code = rlk_code_for_people(code, from->error),
 		.state = from->state,
 		.rtt_us = from->rtt_us,
 		.guard_ms = from->guard_ms,

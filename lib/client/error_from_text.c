@@ -10,6 +10,7 @@
 #include "../redis/node_error.h"
 #include "../redis/phrases.h"
 #include "../text/next_step.h"
+#include "../text/unreachable.h"
 
 struct pattern {
 	const char *part; /* NULL terminates a table. */

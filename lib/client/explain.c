@@ -16,6 +16,7 @@
 #include "../text/escape.h"
 #include "../text/next_step.h"
 #include "../text/status.h"
+#include "../text/unreachable.h"
 #include "causes.h"
 #include "client.h"
 #include "drain.h"
@@ -84,9 +85,10 @@ static struct redlock_client *client_of(const struct redlock_report *report)
 static enum redlock_node_error code_of(const struct redlock_report *report, size_t node)
 {
 	const struct redlock_client *client = client_of(report);
+	const char *error = report->nodes[node].error;
 
-	return client != NULL ? client->report.codes[node]
-			      : rlk_error_code_from_text(report->nodes[node].error);
+	return client != NULL ? rlk_code_for_people(client->report.codes[node], error)
+			      : rlk_error_code_from_text(error);
 }
 
 /* Returns true if an acquire has found keys without a TTL on so many nodes that waiting cannot

@@ -38,7 +38,6 @@
 #define RLK_PHRASE_SELF_SIGNED "self-signed"
 #define RLK_PHRASE_CONNECTING "not connected yet"
 #define RLK_PHRASE_SHORT_TTL "ms allows only"
-#define RLK_PHRASE_ANNOUNCED "at the announced address"
 #define RLK_PHRASE_OTHER_GROUP "belongs to another group"
 #define RLK_PHRASE_UNCONFIRMED "is confirmed by"
 #define RLK_PHRASE_GROUP_SIZE "the largest supported group has"

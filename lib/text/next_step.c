@@ -116,7 +116,8 @@ static const char *const steps[] = {
 		"URL is enough)" SEE_GROUPS "#announced-addresses",
 	[REDLOCK_NODE_ERROR_OTHER_GROUP] =
 		"correct the URL in all clients, so that it leads only to servers of one "
-		"group or, if it already does, restart this client" SEE_GROUPS "#a-server-of-another-group",
+		"group or, if it already does, restart this client" SEE_GROUPS
+		"#a-server-of-another-group",
 };
 
 const char *rlk_next_step(enum redlock_node_error code)

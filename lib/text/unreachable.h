@@ -3,6 +3,35 @@
 #define RLK_UNREACHABLE_H
 
 #include <redlock/redlock.h>
+#include <string.h>
+
+#define RLK_PHRASE_ANNOUNCED "at the announced address"
+
+static inline bool rlk_is_unreached(enum redlock_node_error code)
+{
+	return code == REDLOCK_NODE_ERROR_REFUSED || code == REDLOCK_NODE_ERROR_NO_ROUTE ||
+	       code == REDLOCK_NODE_ERROR_NO_ANSWER || code == REDLOCK_NODE_ERROR_RESOLVE;
+}
+
+/* Returns true if another host or port might avoid the error. The advice for these codes assumes
+ * that the address is in the URL, so it is wrong for an address that the group has announced. */
+static inline bool rlk_is_about_address(enum redlock_node_error code)
+{
+	return rlk_is_unreached(code) || code == REDLOCK_NODE_ERROR_NO_TLS ||
+	       code == REDLOCK_NODE_ERROR_CERT_NAME || code == REDLOCK_NODE_ERROR_NOT_WITNESS ||
+	       code == REDLOCK_NODE_ERROR_READONLY;
+}
+
+/* Returns the code that selects the wording and the advice. Programs get the exact cause, so only
+ * the text of a report or an inspection shows that the address was announced. */
+static inline enum redlock_node_error rlk_code_for_people(enum redlock_node_error code,
+							  const char *error)
+{
+	bool may_be = rlk_is_about_address(code) || code == REDLOCK_NODE_ERROR_UNCONFIRMED;
+
+	return may_be && strstr(error, RLK_PHRASE_ANNOUNCED) != NULL ? REDLOCK_NODE_ERROR_ANNOUNCED
+								     : code;
+}
 
 /* A node without a connection has the vote "unreachable" and the state "down" even if its server
  * has answered, for example by rejecting the password. Messages use those words only if this

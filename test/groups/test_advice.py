@@ -14,6 +14,7 @@ from program import fails
 from project import LIBRARY
 
 ANNOUNCE = "make the group announce an address that this client can reach"
+REFUSED = 2  # REDLOCK_NODE_ERROR_REFUSED
 REMOVAL = re.compile("FORGET|RESET|remove")
 
 
@@ -27,6 +28,27 @@ def advice(url, cause, rest=""):
     step = result.err.rpartition("Next: ")[2].strip()
     assert step == next_step(error.encode()).decode()
     return step
+
+
+class Inspection(ctypes.Structure):
+    _fields_ = [("earlier_members", ctypes.c_size_t * 9), ("holder_nodes", ctypes.c_uint32),
+                ("error_codes", ctypes.POINTER(ctypes.c_int))]
+
+
+def error_code(url):
+    """What a C program is told about the node."""
+    library, client = ctypes.CDLL(str(LIBRARY)), ctypes.c_void_p()
+    urls, seen = (ctypes.c_char_p * 1)(url.encode()), ctypes.POINTER(Inspection)()
+    assert not library.redlock_blocking_open(
+        ctypes.byref(client), urls, ctypes.c_size_t(1), None, None)
+    try:
+        assert not library.redlock_blocking_inspect(
+            client, None, ctypes.c_size_t(0), ctypes.byref(seen))
+        code = seen.contents.error_codes[0]
+        library.redlock_inspection_free(seen)
+        return code
+    finally:
+        library.redlock_blocking_close(client)
 
 
 @pytest.fixture
@@ -115,6 +137,7 @@ def test_a_crashed_master_is_not_blamed_on_the_url(new_sentinels):
     group.master().end()
     step = advice(group.url(), f"announced address {group.master().address}: Connection refused")
     assert "wait for the failover" in step and ANNOUNCE in step
+    assert error_code(group.url()) == REFUSED
     assert step in redlock("status", group.url()).out
     assert step in redlock("run", group.url(), "--once 2s --ttl 2s job true").err
     for language in BUILT:

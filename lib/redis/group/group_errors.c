@@ -5,6 +5,7 @@
 
 #include "../../core/group/strangers.h"
 #include "../../text/append.h"
+#include "../../text/unreachable.h"
 #include "../link.h"
 #include "../phrases.h"
 #include "witness.h"
@@ -21,40 +22,26 @@ const char *rlk_group_witnesses_name(const struct rlk_group *group)
 
 /* ---- Addresses ------------------------------------------------------------------------------- */
 
-static bool is_unreached(enum redlock_node_error code)
-{
-	return code == REDLOCK_NODE_ERROR_REFUSED || code == REDLOCK_NODE_ERROR_NO_ROUTE ||
-	       code == REDLOCK_NODE_ERROR_NO_ANSWER || code == REDLOCK_NODE_ERROR_RESOLVE;
-}
-
-/* Returns true if another host or port might avoid the error. The advice for these codes assumes
- * that the address is in the URL, so it is wrong for an address that the group has announced. */
-static bool is_about_address(enum redlock_node_error code)
-{
-	return is_unreached(code) || code == REDLOCK_NODE_ERROR_NO_TLS ||
-	       code == REDLOCK_NODE_ERROR_CERT_NAME || code == REDLOCK_NODE_ERROR_NOT_WITNESS ||
-	       code == REDLOCK_NODE_ERROR_READONLY;
-}
-
-static void add_cause(struct rlk_node_error *why, const char *host, unsigned port,
-		      const char *cause)
+static void add_cause(struct rlk_node_error *why, bool is_announced, const char *host,
+		      unsigned port, const char *cause)
 {
 	char address[RLK_SHOWN_ADDRESS_MAX];
 
 	rlk_address_show(address, host, port);
 	rlk_append(why->text, sizeof why->text, " %s%.*s%s: %s",
-		   why->code == REDLOCK_NODE_ERROR_ANNOUNCED ? RLK_PHRASE_ANNOUNCED " " : "",
-		   ADDRESS_SHOWN_MAX, address, strlen(address) > ADDRESS_SHOWN_MAX ? "..." : "",
-		   cause);
+		   is_announced ? RLK_PHRASE_ANNOUNCED " " : "", ADDRESS_SHOWN_MAX, address,
+		   strlen(address) > ADDRESS_SHOWN_MAX ? "..." : "", cause);
 }
 
 void rlk_group_name_master(const struct rlk_url *url, struct rlk_node_error *why)
 {
 	const struct rlk_node_error cause = *why;
 
-	if (url->group != RLK_URL_SERVER && is_about_address(cause.code)) {
-		rlk_node_error_set(why, REDLOCK_NODE_ERROR_ANNOUNCED, "its master");
-		add_cause(why, url->host, url->port, cause.text);
+	/* The error of a login may have been named already. */
+	if (url->group != RLK_URL_SERVER &&
+	    rlk_is_about_address(rlk_code_for_people(cause.code, cause.text))) {
+		rlk_node_error_set(why, cause.code, "its master");
+		add_cause(why, true, url->host, url->port, cause.text);
 	}
 }
 
@@ -65,8 +52,8 @@ static bool is_absent(const struct rlk_witness *witness)
 {
 	enum redlock_node_error code = witness->error.code;
 
-	return is_unreached(code) || code == REDLOCK_NODE_ERROR_OTHER ||
-	       (witness->member.down && is_about_address(code));
+	return rlk_is_unreached(code) || code == REDLOCK_NODE_ERROR_OTHER ||
+	       (witness->member.down && rlk_is_about_address(code));
 }
 
 /* Returns the failed witness with the most informative error, or NULL. */
@@ -88,11 +75,11 @@ static const struct rlk_witness *find_failed(const struct rlk_witnesses *all)
 
 static void add_witness(struct rlk_node_error *why, const struct rlk_witness *failed)
 {
-	if (!failed->listed && !failed->member.down && is_about_address(failed->error.code)) {
-		why->code = REDLOCK_NODE_ERROR_ANNOUNCED;
-	}
+	bool is_announced =
+		!failed->listed && !failed->member.down && rlk_is_about_address(failed->error.code);
+
 	rlk_append(why->text, sizeof why->text, ";");
-	add_cause(why, failed->member.address.host, failed->member.address.port,
+	add_cause(why, is_announced, failed->member.address.host, failed->member.address.port,
 		  failed->error.text);
 }
 
