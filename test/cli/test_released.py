@@ -433,6 +433,28 @@ def test_a_reader_admits_only_readers_of_the_other_version(
     assert second.wait().code == 0
 
 
+def test_an_overdue_writer_of_a_release_keeps_its_place(
+    release: Version, nodes: list[Server]
+) -> None:
+    def reader(ttl: str, *job: str) -> Program:
+        return Program(*CURRENT.command, "run", "--shared", "--ttl", ttl, "job", *job)
+
+    def markers() -> set[str]:
+        return {server.ask("GET", "job:line:on") for server in nodes}
+
+    long, short = (reader(ttl, "sh", "-c", "echo in; exec sleep 600") for ttl in ("40s", "1s"))
+    until(lambda: long.out and short.out)
+    writer = Program(*release.command, "run", "job", "sh", "-c", "echo writer >>log")
+    wait_for_queue(writer, "job")
+    long.end()  # The writer sleeps for that reader's TTL.
+    late = reader("1s", "sh", "-c", "echo reader >>log")
+    until(lambda: any(marker.endswith(".5") for marker in markers()))
+    until(lambda: not any(marker.endswith(".5") for marker in markers()))
+    short.end()
+    assert writer.wait().code == late.wait().code == 0
+    assert read("log").split() == ["writer", "reader"]
+
+
 # ---- The command, and early votes ----------------------------------------------------------------
 
 

@@ -45,7 +45,7 @@ def error_code(url):
         assert not library.redlock_blocking_inspect(
             client, None, ctypes.c_size_t(0), ctypes.byref(seen))
         code = seen.contents.error_codes[0]
-        library.redlock_inspection_free(seen)
+        ctypes.CDLL(None).free(seen)
         return code
     finally:
         library.redlock_blocking_close(client)

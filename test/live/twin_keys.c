@@ -36,7 +36,7 @@ static const char LOOK[] =
 	"local out = {redis.call('GET', key) or '', redis.call('PTTL', key),\n"
 	"  queue, redis.call('PTTL', key .. ':line'), '', redis.call('PTTL', key .. ':line:on'),\n"
 	"  fence and 'is' or '', fence and math.floor(fence / 1000) - now or -2, endless, -2,\n"
-	"  due and 'is' or '', due and due - now or -2}\n"
+	"  due and (due % 1 == 0 and 'is' or 'notified') or '', due and due - now or -2}\n"
 	"for _, reader in ipairs(ARGV) do\n"
 	"  local ends = redis.call('ZSCORE', key .. ':readers', reader)\n"
 	"  out[#out + 1] = ''\n"
@@ -52,7 +52,7 @@ static const char AGE[] =
 	"    local older = string.format('%.0f', redis.call('GET', key) - ARGV[1] * 1000)\n"
 	"    redis.call('SET', key, older, 'PX', left)\n"
 	"  elseif string.find(key, ':on$') and redis.call('GET', key) ~= '' then\n"
-	"    redis.call('DECRBY', key, ARGV[1])\n"
+	"    redis.call('INCRBYFLOAT', key, -ARGV[1])\n"
 	"  elseif string.find(key, ':readers$') then\n"
 	"    for _, reader in ipairs(redis.call('ZRANGE', key, 0, -1)) do\n"
 	"      redis.call('ZINCRBY', key, -ARGV[1], reader)\n"
@@ -112,7 +112,8 @@ static void look_at_node(const char *name, struct seen *seen)
 	(void)strcpy(seen[FENCE].text, key->fence > 0 ? "is" : "");
 	seen[ENDLESS].ms = seen[DUE].ms = -2;
 	if (seen[QUEUE_ON].ms > 0 && key->due_ms != 0) {
-		seen[DUE] = (struct seen){"is", (int64_t)(key->due_ms - now_ms)};
+		seen[DUE] = (struct seen){.ms = (int64_t)(key->due_ms - now_ms)};
+		(void)strcpy(seen[DUE].text, key->was_notified ? "notified" : "is");
 	}
 	for (unsigned i = 0; i < COUNT(readers); i++) {
 		seen[READER + i].ms = reader_left_ms(key, readers[i], now_ms);

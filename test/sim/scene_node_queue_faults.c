@@ -83,6 +83,40 @@ TEST(nodes_that_call_different_clients_do_not_keep_both_out)
 	scene_until_had_us(third);
 }
 
+/* As when someone deletes the record of a job, which notifies nobody. */
+TEST(a_waiter_looks_again_within_max_ttl_however_long_the_key_lasts)
+{
+	scene_guarded(3);
+	for (unsigned i = 0; i < 3; i++) {
+		sim_plant(i, JOB, "ghijklmnopqrstuvghijklmnopqrstuv", 7200000);
+	}
+	second = scene_in_line(scene_lock(bob));
+	sim_run(1 * S);
+	scene_taken(0, 3, 0);
+	ck_assert_uint_le(scene_until_had_us(second), 10 * S);
+}
+
+/* Two looks of unless_held are a node timeout apart, and must not both see it. */
+TEST(a_reservation_is_shorter_than_the_node_timeout)
+{
+	static const unsigned timeouts_ms[] = {50, 500};
+
+	for (unsigned i = 0; i < COUNT(timeouts_ms); i++) {
+		scene_new(3);
+		sim->config.node_timeout_ms = timeouts_ms[i];
+		sim->latency_us = timeouts_ms[i] * MS / 8;
+		scene_enter();
+		first = scene_holding(scene_lock(alice));
+		second = scene_waiting(scene_lock(bob));
+		sim_run(1 * S);
+		sim_client_pause(bob);
+		scene_let_go(first);
+		ck_assert_uint_eq(scene_keys_after(sim->latency_us + 1 * MS), 3);
+		ck_assert_uint_eq(scene_keys_after(timeouts_ms[i] * MS / 10 * 9), 0);
+		sim_client_resume(bob);
+	}
+}
+
 /* ---- False notifications --------------------------------------------------------------------- */
 
 /* Node 0 says that it is the lock's turn, or soon will be. */

@@ -207,6 +207,40 @@ TEST(nor_does_a_writer_that_has_left_unheard)
 	ck_assert_int_eq(sim_acquired(reader(alice), 10000), REDLOCK_OK);
 }
 
+/* Bob is stopped, but stays subscribed. Each reader's join keeps his ticket from expiring. */
+TEST(nor_does_a_silent_writer_while_a_reader_keeps_the_lock)
+{
+	struct rlk_lock_config renewed = {.ttl_ms = 1000, .shared = true, .auto_renew = true};
+	struct sim_lock *first, *writer;
+
+	scene(3);
+	first = scene_holding(sim_lock_new(alice, JOB, &renewed));
+	writer = scene_in_line(scene_lock(bob));
+	sim_client_pause(bob);
+	ck_assert_int_eq(sim_acquired(reader_with(scene_client(), 1000, ""), 5000), REDLOCK_OK);
+	sim_client_resume(bob);
+	scene_let_go(first);
+	scene_until_had_us(writer);
+}
+
+/* Bob sleeps for the TTL of a reader that leaves early, so he is overdue. */
+TEST(a_live_writer_that_is_overdue_keeps_its_place)
+{
+	struct rlk_lock_config renewed = {.ttl_ms = 1000, .shared = true, .auto_renew = true};
+	struct sim_lock *first, *second, *writer, *late;
+
+	scene(3);
+	first = scene_holding(reader_with(alice, 40000, ""));
+	second = scene_holding(sim_lock_new(scene_client(), JOB, &renewed));
+	writer = scene_in_line(scene_lock(bob));
+	scene_let_go(first);
+	late = scene_waiting(reader(scene_client()));
+	sim_run(10 * S);
+	ck_assert(!sim_held(late));
+	scene_let_go(second);
+	ck_assert_uint_le(scene_until_had_us(writer), 10 * MS);
+}
+
 TEST(a_reader_comes_back_as_soon_as_the_key_of_a_dead_writer_is_over)
 {
 	unsigned i;

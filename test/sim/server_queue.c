@@ -205,11 +205,18 @@ static void wait_beside_readers(const struct sim_server *server, struct sim_key 
 				const struct sim_command *command)
 {
 	bool overdue = key->due_ms != 0 && key->due_ms < clock_ms(server);
+	unsigned places = key->places;
+	bool is_writer = !sim_line_first(server, key, overdue)->shared;
+	bool drops = overdue && key->was_notified && is_writer && key->places == places;
 
 	if (overdue || key->due_ms == 0) {
 		key->due_ms = key->dies_ms + 1000;
+		key->was_notified = overdue && !drops;
 	}
-	if (sim_line_first(server, key, overdue)->shared) {
+	if (drops) {
+		remove_at(key, 0);
+	}
+	if (key->line[0].shared) {
 		sim_line_call_readers(server, key, command);
 	}
 }

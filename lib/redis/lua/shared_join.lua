@@ -14,12 +14,21 @@ local function wait_beside_readers()
 
   -- Only a message can show that the writer ahead has died, and a Cluster broadcasts each one. But
   -- a live writer joins again when the lock is due to expire, which clears the marker. So readers
-  -- note that time in the marker, and verify the writer only if it is a second late.
+  -- note that time in the marker, and verify the writer only if it is a second late. Half a
+  -- millisecond in the marker shows that it was notified, and it is dropped if it is late again.
   local overdue = due and due < now
+  local notified = overdue and due % 1 ~= 0 and first_ticket()
+  local first = first_ticket(overdue)
   if overdue or not due then due = now + left + 1000 end
-  redis.call('PSETEX', line .. ':on', life, string.format('%.0f', due))
+  if first == notified and not is_reader(first) then
+    redis.call('ZREM', line, first)
+    first = first_ticket()
+  elseif overdue then
+    due = due + 0.5
+  end
+  redis.call('PSETEX', line .. ':on', life, string.format('%.15g', due))
 
-  if is_reader(first_ticket(overdue)) then
+  if is_reader(first) then
     call_readers(ARGV[1])
     --#include parts/expire_with_last_reader.lua
   end
