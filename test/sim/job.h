@@ -27,6 +27,7 @@ struct sim_contender {
 	bool lost;     /* Its lease or its record has ended before its time. */
 
 	/* The judge's notes, by the world's time. */
+	uint32_t stored_on;			 /* The servers that have confirmed its record. */
 	uint64_t protects_until_us;		 /* The job must not run again before then. */
 	uint64_t shown_since_us, shown_until_us; /* Nodes have shown it the key of a run. */
 	const struct sim_contender *shown;	 /* Of this one. */

@@ -44,6 +44,10 @@ static void check_fence(const struct sim_lock *lock)
 	uint64_t fence = lock->core->attempt->fence, *last = &lock->about[0]->last_fence;
 
 	if (fence == 0) {
+		/* An adoption knows only the owner token. */
+		sim_fail_if(lock->core->config.fence && lock->rules.adoption == NULL,
+			    "client %u won %s without a fencing token", lock->client->index,
+			    lock->resource);
 		return;
 	}
 	sim_fail_if(fence <= *last,

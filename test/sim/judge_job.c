@@ -39,16 +39,23 @@ static bool is_deposed(const struct sim_server *server)
 }
 
 /* Law of records: may a client be using servers that have lost the record, or never had it? */
-static bool may_lack_record(const struct sim_lock *lock)
+static bool may_lack_record(const struct sim_contender *contender)
 {
+	const struct sim_lock *lock = contender->lock;
 	uint64_t since_us = lock->asked_us[RLK_ACQUIRED];
-	bool may = sim->forgot || lock->client->moved_us >= since_us;
+	bool may = sim->forgot || lock->client->moved_us >= since_us, any_lost = false;
+	uint32_t kept = 0;
 
 	for (uint32_t servers = sim->all_servers; servers != 0; servers &= servers - 1) {
 		const struct sim_server *server = &sim->servers[__builtin_ctz(servers)];
 
-		may |= server->lost_us >= since_us || is_deposed(server);
+		if (server->lost_us >= since_us || is_deposed(server)) {
+			any_lost = true;
+		} else if ((contender->stored_on >> server->index & 1) != 0) {
+			kept |= sim_places_of(server);
+		}
 	}
+	may |= any_lost && !sim_is_quorum(&lock->basis.lists, kept);
 	for (const struct sim_client *client = sim->clients; client != NULL;
 	     client = client->next) {
 		may |= sim_was_astray(client, since_us) ||
@@ -78,7 +85,7 @@ void sim_judge_cut_short(struct sim_contender *contender)
 	if (lock->status[RLK_LOST] == REDLOCK_ELOST && sim->now_us < until_us) {
 		until_us = sim->now_us;
 	}
-	if (contender->recorded && !may_lack_record(lock)) {
+	if (contender->recorded && !may_lack_record(contender)) {
 		until_us = record_until_us(contender);
 	}
 	if (until_us < contender->protects_until_us) {
@@ -217,11 +224,32 @@ static void note_shown(struct sim_contender *contender, const struct sim_contend
 	}
 }
 
+static void note_stored(const struct sim_conn *conn, const struct sim_message *message)
+{
+	for (struct sim_job *job = sim->jobs; job != NULL; job = job->next) {
+		for (unsigned i = 0; i < SIM_CONTENDERS_MAX; i++) {
+			struct sim_contender *contender = &job->contenders[i];
+			const struct sim_lock *lock = contender->lock;
+
+			if (contender->fate == SIM_RUNS && lock->rules.record_until_us != 0 &&
+			    lock->client == conn->client && lock->core != NULL &&
+			    lock->core->attempt != NULL &&
+			    message->request->asker == &lock->core->attempt->asker &&
+			    message->request->asked_us >= lock->asked_us[RLK_RELEASED]) {
+				contender->stored_on |= UINT32_C(1) << conn->server;
+			}
+		}
+	}
+}
+
 void sim_job_answered(const struct sim_conn *conn, const struct sim_message *message)
 {
 	struct sim_job *job;
 	unsigned i, j;
 
+	if (message->answer.kind == RLK_YES) {
+		note_stored(conn, message);
+	}
 	if (message->request->op != RLK_OP_INSPECT || message->request->late ||
 	    !message->answer.held || conn->client->nodes[conn->node].barred ||
 	    !sim_reply_is_confirmed(conn)) {

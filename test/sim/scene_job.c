@@ -2,7 +2,7 @@
 #include "core/validity.h"
 #include "core/votes.h"
 #include "job.h"
-#include "scene.h"
+#include "scene_lists.h"
 
 #define TIMEOUT_US (500 * MS)
 
@@ -169,6 +169,31 @@ TEST(a_job_that_waited_behind_a_possible_lease_does_not_run)
 	ck_assert_int_eq(sim_heard(late->lock, RLK_ACQUIRED), REDLOCK_ENOQUORUM);
 	sim_run(20 * S);
 	ck_assert_uint_eq(job->runs, 1);
+}
+
+TEST(nor_is_it_handed_that_lease_by_a_lock_of_its_own_client)
+{
+	struct sim_lock *first = alice_holds(3, scene_lock), *late = scene_lock_ttl(alice, 2000);
+
+	scene_stop(1, 3, SIM_KEEPS_ALL);
+	sim_unless_held(late);
+	ck_assert_int_eq(sim_acquire(late, 60000), 0);
+	sim_run(3 * S);
+	ck_assert_uint_eq(late->pending[RLK_ACQUIRED], 1);
+	scene_let_go(first);
+	sim_run(1 * S);
+	ck_assert(!sim_held(late));
+}
+
+/* Two clients with both lists have split the votes, so neither has won. */
+TEST(a_job_is_not_skipped_for_owners_that_have_one_list_each)
+{
+	scene_begin_old();
+	scene_move(bob, OLD, NEW);
+	for (unsigned i = 0; i < 6; i++) {
+		sim_plant(i, JOB, i < 3 ? OTHER : "a third owner", 1500);
+	}
+	ck_assert_int_eq(sim_acquired(unless_held(bob), 60000), REDLOCK_OK);
 }
 
 /* The lease is on nodes 1 and 2, and node 2 is down. The keys on node 0 could be a lease just as
