@@ -192,6 +192,7 @@ int verb_lock(struct args *args)
 	redlock_lock_free(acquisition.lock);
 	signals_close(&acquisition.signals);
 	session_close(&acquisition.session);
+	signals_die_of_ctrl_c(code, false);
 	return code;
 }
 

@@ -76,4 +76,10 @@ int signals_watch(struct signals *signals, uv_loop_t *loop, const int *list, sig
 		  void *data);
 void signals_close(struct signals *signals);
 
+/* Die of SIGINT instead of exiting with @code, if that is 130 because of Ctrl-C. Bash stops a
+ * script only if its child died of the signal. @int_at_terminal: COMMAND died of INT while it had
+ * the terminal. Call this last, after signals_close(). It also returns if the signal has no effect,
+ * as in process 1 or if it was ignored at the start. */
+void signals_die_of_ctrl_c(int code, bool int_at_terminal);
+
 #endif

@@ -56,6 +56,7 @@ struct guardian {
 	bool stop_asked;
 	bool by_signal; /* COMMAND was still running when it was asked to exit. */
 	struct terminal terminal;
+	bool had_terminal;
 };
 
 /* ---- Stopping the job ------------------------------------------------------------------------ */
@@ -126,7 +127,8 @@ static void tell(const struct guardian *guardian, enum news_kind kind, int value
 			    .for_lease = guardian->for_lease,
 			    .by_signal = guardian->by_signal,
 			    .goes_on = guardian->goes_on,
-			    .no_status = !guardian->leader_gone};
+			    .no_status = !guardian->leader_gone,
+			    .had_terminal = guardian->had_terminal};
 	/* A tool that is gone shows as the end of the socket. */
 	send(guardian->socket, &news, sizeof news, MSG_NOSIGNAL);
 }
@@ -431,7 +433,7 @@ void guardian_run(const struct command *command, const struct job *job, int sock
 	};
 	prepare(&guardian);
 	watch_command(&guardian);
-	terminal_return(&guardian.terminal, guardian.job.group);
+	guardian.had_terminal = terminal_return(&guardian.terminal, guardian.job.group);
 	if (guardian.child.refusal_fd >= 0 && guardian.leader_gone) {
 		/* The child's exit may have been seen before its errno was read. */
 		hear_refusal(&guardian);

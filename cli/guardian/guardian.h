@@ -86,6 +86,8 @@ struct news {
 	bool by_signal; /* GONE: COMMAND was still running when it was asked to exit. */
 	bool goes_on;	/* GONE: a process of the job could not be stopped. */
 	bool no_status; /* GONE: COMMAND is such a process, so value is not its status. */
+	/* GONE: COMMAND's group was in the foreground at the end. */
+	bool had_terminal;
 };
 
 /* ---- The tool's end -------------------------------------------------------------------------- */
@@ -163,8 +165,8 @@ int terminal_open(void);
  * in the foreground, COMMAND asks again. */
 bool terminal_lend(const struct terminal *terminal, pid_t group, int signum);
 
-/* COMMAND's group is over: the terminal is the tool's again. */
-void terminal_return(const struct terminal *terminal, pid_t group);
+/* COMMAND's group is over: the terminal is the tool's again. True if the group had it. */
+bool terminal_return(const struct terminal *terminal, pid_t group);
 
 /* ---- Processes that outlive COMMAND ---------------------------------------------------------- */
 

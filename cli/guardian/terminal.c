@@ -35,7 +35,7 @@ bool terminal_lend(const struct terminal *terminal, pid_t group, int signum)
 	return !of_job || terminal->fd < 0;
 }
 
-void terminal_return(const struct terminal *terminal, pid_t group)
+bool terminal_return(const struct terminal *terminal, pid_t group)
 {
-	pass(terminal, group, terminal->tool_group);
+	return pass(terminal, group, terminal->tool_group);
 }

@@ -392,6 +392,8 @@ static void on_gone(struct run *run, const struct news *news)
 	run->status = news->value;
 	run->stopped_for_lease = news->for_lease;
 	run->stopped_by_signal = news->by_signal;
+	run->int_at_terminal =
+		news->had_terminal && WIFSIGNALED(run->status) && WTERMSIG(run->status) == SIGINT;
 	run->over = true;
 	if (news->for_lease && run->outcome.status == 0) {
 		/* The guardian ended the command shortly before the lease ran out. */
@@ -813,6 +815,7 @@ static _Noreturn void leave(struct run *run)
 	int code = report(run);
 	unwatch(run);
 	control_dismiss(&run->control);
+	signals_die_of_ctrl_c(code, run->int_at_terminal);
 	session_keep(code);
 }
 
@@ -872,5 +875,7 @@ int verb_run(struct args *args)
 		session_close(&run.session);
 	}
 	control_dismiss(&run.control);
-	return code != 0 ? code : report(&run);
+	code = code != 0 ? code : report(&run);
+	signals_die_of_ctrl_c(code, run.int_at_terminal);
+	return code;
 }

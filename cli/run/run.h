@@ -169,6 +169,7 @@ struct run {
 	bool stopped_for_lease;
 	bool stopped_by_signal; /* INT, TERM, HUP or QUIT was passed on while it ran. */
 	bool interrupted;	/* One of those signals came, at any time. */
+	bool int_at_terminal;	/* The command died of INT while it had the terminal. */
 	bool guardian_died;
 	bool lost;	  /* The lease ended without a release. */
 	bool remembers;	  /* The lease has become a record, which stays after the exit. */

@@ -9,7 +9,7 @@ import signal
 import pytest
 
 from jobs import await_process, kill
-from processes import Program, lives, parent, read
+from processes import Program, Terminal, lives, parent, read
 from server_faults import freeze
 from servers import count
 
@@ -83,6 +83,18 @@ def test_term_does_not_release_the_lock_of_a_job_of_root(nodes, user, wrapper):
     await_process("job")
     expect_told(tool.end(), 143)
     assert count(nodes, "d") >= 3 and "left to expire" in tool.err
+
+
+def test_ctrl_c_stops_the_script_and_leaves_the_lock_of_a_job_of_root(nodes, user):
+    tool = [*NOBODY, os.environ["REDLOCK_TOOL"], *"run --ttl 60s --kill-after 50ms f".split()]
+    job = [*BECOME_ROOT, "sh", "-c", JOB]
+    script = Terminal("bash", "-c", '"$@"; echo went on', "bash", *tool, *job)
+    await_process("job")
+    script.type("\003")
+    script.expect("left to expire")
+    kill(int(read("job")))
+    assert "went on" not in script.rest()
+    assert count(nodes, "f") >= 3
 
 
 @pytest.mark.parametrize("code", [79, 143])

@@ -32,6 +32,11 @@ def expect_shell_reads(user):
     type_later(user, "again\n", "shell-again")
 
 
+def show_code_in_prompt(user):
+    """After Ctrl-C, Bash drops the rest of the line, so an `echo` there would not run."""
+    user.enter("PS1='code-$? '", "code-0")
+
+
 def test_a_command_that_reads_the_terminal_gets_it(user):
     user.enter("$R run tty sh -c 'echo as''k; read x; echo got-$x'; echo code-$?", "ask")
     user.enter("answer", "got-answer", "code-0")
@@ -46,8 +51,9 @@ def test_a_command_that_sets_the_terminal_gets_it(user):
 
 
 def test_ctrl_c_ends_a_command_whether_it_has_the_terminal_or_not(user):
+    show_code_in_prompt(user)
     for command in ("exec sleep 60", "read x; echo no"):
-        user.enter(f"$R run tty sh -c 'echo ru''n; {command}'; echo code-$?", "run")
+        user.enter(f"$R run tty sh -c 'echo ru''n; {command}'", "run")
         type_later(user, CTRL_C, "code-130")
     user.enter("$R run -n tty echo fr''ee", "free")
 
@@ -71,8 +77,9 @@ def test_a_hold_in_the_background_leaves_the_terminal_alone(user):
 
 
 def test_ctrl_c_ends_the_wait(user):
+    show_code_in_prompt(user)
     user.enter("$R run tty sh -c 'echo he''ld; exec sleep 60' &", "held")
-    user.enter("sh -c 'echo $$ >waiter; exec $R run tty echo no'; echo code-$?")
+    user.enter("sh -c 'echo $$ >waiter; exec $R run tty echo no'")
     until(lambda: read("waiter") and listens(int(read("waiter"))))
     user.type(CTRL_C)
     user.expect("code-130")
