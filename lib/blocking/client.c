@@ -110,7 +110,7 @@ static int start_thread(struct redlock_blocking *client, struct redlock_error *e
 	int failed;
 
 	pthread_mutex_lock(&client->guard);
-	failed = rlk_thread_start(&client->thread, 0, run_thread, client);
+	failed = rlk_thread_start(&client->thread, run_thread, client);
 	pthread_mutex_unlock(&client->guard);
 	return failed == 0 ? 0
 			   : rlk_error(error, REDLOCK_ENOMEM, "cannot start a thread: %s",

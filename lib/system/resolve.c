@@ -26,9 +26,6 @@
 #include "fork_gate.h"
 #include "thread.h"
 
-/* The system's resolver calls modules that are no concern of ours. */
-#define STACK_SIZE ((size_t)1 << 20)
-
 struct rlk_resolver {
 	pthread_mutex_t guard;
 	uv_async_t wake;
@@ -221,7 +218,7 @@ int rlk_lookup_start(struct rlk_lookup **out, struct rlk_resolver *resolver, con
 	lock_resolver(resolver);
 	resolver->refs++;
 	unlock_resolver(resolver);
-	failed = rlk_thread_start(&thread, STACK_SIZE, run, lookup);
+	failed = rlk_thread_start(&thread, run, lookup);
 	if (failed != 0) {
 		free(lookup);
 		leave(resolver);

@@ -4,18 +4,24 @@
 
 #include <signal.h>
 
-int rlk_thread_start(pthread_t *thread, size_t stack, void *(*run)(void *), void *data)
+/* This is added to the system's default stack size, which may be too small for the resolver's
+ * modules: musl's is 128 KiB. A fixed size would not do, because glibc takes the program's
+ * thread-local data out of the stack, and only its default is sure to be large enough for that. */
+#define EXTRA_STACK ((size_t)1 << 20)
+
+int rlk_thread_start(pthread_t *thread, void *(*run)(void *), void *data)
 {
 	pthread_attr_t attr;
 	sigset_t all, old;
+	size_t stack;
 	int failed = pthread_attr_init(&attr);
 
 	if (failed != 0) {
 		return failed;
 	}
-	if (stack != 0) {
+	if (pthread_attr_getstacksize(&attr, &stack) == 0) {
 		/* On failure, the default applies. */
-		(void)pthread_attr_setstacksize(&attr, stack);
+		(void)pthread_attr_setstacksize(&attr, stack + EXTRA_STACK);
 	}
 	sigfillset(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &old);
