@@ -426,8 +426,9 @@ struct redlock_options {
 	 * password. The file is read at each handshake, so a password can be changed without
 	 * creating a new client. If this option is set, the URLs must not contain credentials. To
 	 * use a separate file for each URL, list the paths in the order of the URLs, separated by
-	 * "\n". The credentials callback takes precedence over this option. Default: NULL, which
-	 * selects the credentials in the URLs. */
+	 * "\n". A relative path is resolved when the client is created. The credentials callback
+	 * takes precedence over this option. Default: NULL, which selects the credentials in the
+	 * URLs. */
 	const char *credentials_file;
 	/* A callback that is called once it is known whether enough nodes can vote, and again
 	 * whenever that changes. Default: NULL. */

@@ -8,6 +8,8 @@
 #include "credentials_files.h"
 
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "../redis/credentials.h"
 #include "../text/escape.h"
@@ -16,6 +18,8 @@
 #include "client.h"
 #include "memory.h"
 #include "nodes.h"
+
+#define DIR_MAX 4096
 
 static size_t count_names(const char *names)
 {
@@ -76,12 +80,27 @@ static unsigned first_voter(const struct rlk_parsed_nodes *given, unsigned node)
 	return i;
 }
 
-/* Split @names in place into a name for each of the nodes in @given, and check the files. There is
+/* Returns the prefix that makes a relative path absolute, because the program may change its
+ * working directory. It is empty if the program cannot reach that directory from the root. */
+static const char *path_prefix(char cwd[DIR_MAX])
+{
+#ifndef __wasm__ /* There, the host passes absolute paths, which may be those of Windows. */
+	struct stat found;
+
+	if (getcwd(cwd, DIR_MAX - 1) != NULL && stat(cwd, &found) == 0) {
+		return strcat(cwd, "/");
+	}
+#endif
+	return strcpy(cwd, "");
+}
+
+/* Split @names into a path in @out for each of the nodes in @given, and check the files. There is
  * one name for all nodes, or one for each URL. */
-static int split(char *names, const struct rlk_parsed_nodes *given, const char **files,
+static int split(char *out, const char *prefix, const char *names,
+		 const struct rlk_parsed_nodes *given, const char **files,
 		 struct redlock_error *error)
 {
-	size_t count = count_names(names);
+	size_t count = count_names(names), length;
 	unsigned i;
 	int status;
 
@@ -100,10 +119,14 @@ static int split(char *names, const struct rlk_parsed_nodes *given, const char *
 		} else if (given->urls[i].voter > 0) {
 			files[i] = files[first_voter(given, i)];
 		} else {
-			files[i] = names;
-			names += strcspn(names, "\n");
-			*names++ = '\0';
-			status = check_file(files[i], error);
+			files[i] = out;
+			out = stpcpy(out, names[0] == '/' ? "" : prefix);
+			length = strcspn(names, "\n");
+			memcpy(out, names, length);
+			out[length] = '\0';
+			status = check_file(out, error);
+			names += length + 1;
+			out += length + 1;
 		}
 	}
 	return status;
@@ -127,16 +150,18 @@ static size_t present_size(const struct redlock_client *client)
 static int assign(struct redlock_client *client, const struct rlk_parsed_nodes *given,
 		  const unsigned *places, const char *names, struct redlock_error *error)
 {
-	char *block = rlk_calloc(client, strlen(names) + 1 + present_size(client)), *end;
-	const char *files[REDLOCK_NODES_MAX] = {0}, *file;
+	char cwd[DIR_MAX];
+	const char *prefix = path_prefix(cwd), *files[REDLOCK_NODES_MAX] = {0}, *file;
+	size_t size = given->count * strlen(prefix) + strlen(names) + 1;
+	char *block = rlk_calloc(client, size + present_size(client)), *end;
 	unsigned i;
 	int status;
 
 	if (block == NULL) {
 		return rlk_error(error, REDLOCK_ENOMEM, "out of memory");
 	}
-	end = stpcpy(block, names) + 1;
-	status = split(block, given, files, error);
+	end = block + size;
+	status = split(block, prefix, names, given, files, error);
 	if (status != 0) {
 		rlk_free(client, block);
 		return status;

@@ -347,6 +347,22 @@ RIG_TEST(each_node_may_have_a_file_of_its_own, rig_user)
 	remove_logins();
 }
 
+RIG_TEST(relative_paths_still_work_after_the_program_changes_its_directory, rig_user)
+{
+	char before[4096];
+
+	for (size_t i = 0; i < 3; i++) {
+		write_login(i, "app", FIRST);
+	}
+	ck_assert_ptr_nonnull(getcwd(before, sizeof before));
+	rig.client = rig_client();
+	ck_assert_int_eq(chdir("/"), 0); /* The loop has not run, so no login has begun. */
+	rig_wait_up(rig.client, 3);
+	rig_expect_works();
+	ck_assert_int_eq(chdir(before), 0);
+	remove_logins();
+}
+
 static void expect_refused(const char *said)
 {
 	const char *urls[] = {rig.urls[0], rig.urls[1], rig.urls[2]};
