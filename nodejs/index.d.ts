@@ -450,7 +450,8 @@ export class Redlock {
   acquire(names: Names, options?: LockOptions): Promise<Lock>;
   /**
    * Acquires the lock, calls `work`, and releases the lock. The lease is renewed while `work` runs,
-   * and `signal` fires if renewal fails.
+   * and `signal` fires if renewal fails. It also fires, with the code `ECLOSED`, when the client is
+   * closed or the process exits.
    *
    * If `signal` fires before `work` has finished (or has released or left the lock itself), the
    * call rejects with the signal's reason, even if `work` returns normally. It also rejects if the

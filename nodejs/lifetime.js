@@ -19,8 +19,21 @@ const dropped = new FinalizationRegistry((client) => client.close());
 
 // When the process exits, abort the work that runs under locks, and then release the locks.
 function closeAll() {
-  for (const client of open) client.report(undefined, 'exiting');
+  // If an abort listener calls process.exit(), Node.js goes straight to reallyExit(). Postpone that until the locks are released.
+  // The exception stops only that listener, so the others still run, such as those that kill child processes.
+  const { reallyExit } = process;
+  let exit;
+  process.reallyExit = (status) => {
+    exit ??= () => process.reallyExit(status);
+    throw new Error('the process is exiting');
+  };
+  try {
+    for (const client of open) client.report(undefined, 'exiting');
+  } finally {
+    process.reallyExit = reallyExit;
+  }
   for (const client of open) client.closeNow();
+  exit?.();
 }
 
 const nothing = () => {};

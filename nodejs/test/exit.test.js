@@ -65,6 +65,31 @@ describe('locks are released at once', { concurrency: true }, () => {
   });
 });
 
+describe('an abort listener that exits', { concurrency: true }, () => {
+  for (const worker of [false, true]) {
+    it(`stops neither the other listeners nor the release, with worker: ${worker}`, async () => {
+      const names = [`first ${worker}`, `second ${worker}`];
+      const ended = await run(`
+        const work = (name, status) => new Promise((started) => {
+          new Redlock({ ...${PATIENT}, worker: ${worker} }).using(name, ${LONG}, (signal, lock) => {
+            signal.addEventListener('abort', () => {
+              process.exit(status);
+              console.log('not reached');
+            });
+            signal.addEventListener('abort', () => console.log(signal.reason.code, lock.held));
+            started();
+            return new Promise(() => {});
+          });
+        });
+        await work(args[0], 7);
+        await work(args[1], 8);
+        process.exit(0);`, ...names).end();
+      assert.deepEqual(ended, { status: 7, stdout: 'ECLOSED true\nECLOSED true', stderr: '' });
+      for (const name of names) await isFree(name);
+    });
+  }
+});
+
 it('an exit waits for a worker thread that is behind with its work', async () => {
   // Once stalls[0] is set, the thread takes a second for each message, as on a busy machine.
   await play(`
