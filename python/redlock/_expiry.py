@@ -10,12 +10,14 @@ import _thread
 import atexit
 import contextlib
 import sys
+import threading
 import weakref
 from typing import TYPE_CHECKING, Dict, Optional
 
 from ._errors import quoted
 from ._forks import forget_after_fork, notice_fork
 from ._operations import log
+from ._signals import ALL_SIGNALS, run_with_mask
 
 if TYPE_CHECKING:
     from ._mutex import Mutex
@@ -36,7 +38,7 @@ class Expiry:
         self.mutex, self.name, self.renews = weakref.ref(mutex), name, renews
         _watched[self] = True
         if not _pollers and not _is_uwsgi_master():
-            _Poller().start()
+            run_with_mask(ALL_SIGNALS, _Poller().start)
 
     def check(self) -> None:
         mutex = self.mutex()
@@ -59,6 +61,13 @@ def _is_uwsgi_master() -> bool:
     would hang a worker."""
     worker_id = getattr(sys.modules.get("uwsgi"), "worker_id", None)
     return worker_id is not None and bool(worker_id() == 0)
+
+
+def _unlist_this_thread() -> None:
+    """Logging adds this thread to threading.enumerate(), as a dummy that cannot be joined."""
+    listed = getattr(threading, "_active", {})
+    if isinstance(listed.get(threading.get_ident()), threading._DummyThread):
+        listed.pop(threading.get_ident(), None)
 
 
 class _Poller:
@@ -85,6 +94,7 @@ class _Poller:
                 for expiry in _watched.copy():
                     with contextlib.suppress(Exception):  # From a log handler of the program.
                         expiry.check()
+                _unlist_this_thread()
                 if not _watched:
                     _pollers.clear()
                     if not (_watched and self.is_chosen()):  # A block may just have begun.

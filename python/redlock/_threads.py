@@ -6,10 +6,11 @@ import select
 import sys
 import threading
 import time
-from typing import TYPE_CHECKING, Any, Callable, Coroutine, Dict, List, Optional, TypeVar
+from typing import TYPE_CHECKING, Any, Callable, Coroutine, Dict, Iterable, List, Optional, TypeVar
 
 from ._callers import job_or_thread
 from ._operations import Completions, Host, Operation, forget_after_fork, report_all
+from ._signals import ALL_SIGNALS, current_mask, run_with_mask
 
 if TYPE_CHECKING:
     from ._lock import BaseLock
@@ -62,13 +63,22 @@ class _Reader(Completions):
         super().__init__()
         self.guard = threading.Lock()
         self.runs = False
+        self.program_mask: Iterable[int] = ()  # For callbacks, whose child processes inherit it.
 
     def begin(self, operation: Operation, function: Callable[..., int], *arguments: Any) -> None:
         super().begin(operation, function, *arguments)
         with self.guard:
-            if not self.runs:
-                threading.Thread(target=self.run, name="redlock", daemon=True).start()
-                self.runs = True
+            if self.runs:
+                return
+            if _is_green():
+                self.start()
+            else:
+                self.program_mask = current_mask()
+                run_with_mask(ALL_SIGNALS, self.start)
+
+    def start(self) -> None:
+        threading.Thread(target=self.run, name="redlock", daemon=True).start()
+        self.runs = True
 
     def has_work(self) -> bool:
         # A new thread avoids the guard, so that it is asleep when begin() returns. A fork that
@@ -155,9 +165,9 @@ class Threads(Host):
         if _is_green():  # The work may wait for a result that only this greenlet collects.
             threading.Thread(target=work, name="redlock", daemon=True).start()
         else:
-            work()
+            run_with_mask(self.completions().program_mask, work)
 
-    def completions(self) -> Completions:
+    def completions(self) -> _Reader:
         thread = getattr(threading, "get_native_id", int)() if _is_green() else 0
         if thread not in self.readers:
             if len(self.readers) >= READERS_MAX:  # Most of their threads may have exited.

@@ -69,6 +69,23 @@ class Expiry(unittest.TestCase):
         with self.client.lock("threads"):
             self.assertEqual(threading.enumerate(), before)
 
+    def test_a_block_can_wait_for_all_threads_after_an_expiry(self):
+        status, _, log = run_python("""
+import logging, threading, time
+logged, client = threading.Event(), redlock.Client()
+logging.getLogger("redlock").addFilter(lambda record: "had finished" in record.msg and logged.set())
+with client.lock("outer", ttl=60):
+    try:
+        with client.lock("inner", ttl=1):
+            assert logged.wait(15)
+    except redlock.Lost:
+        end = time.monotonic() + 15
+    while len(threading.enumerate()) > 1:
+        assert time.monotonic() < end, threading.enumerate()
+        time.sleep(0.01)
+""")  # fmt: skip
+        self.assertEqual((status, log), (0, ""))
+
     def test_a_forked_child_logs_only_its_own_lease(self):
         status, _, log = run_python("""
 import logging, os, threading
