@@ -197,9 +197,10 @@ bool rlk_retries_await_releases(struct rlk_lock *lock, uint64_t now_us)
 				     node->first->asked_us <= lock->decided_us)
 			  << i;
 	}
-	/* A node does not count as slow because the client has not been listening. */
+	/* A node does not count as slow because the client has not been listening. On a slow loop,
+	 * this alarm may be the first of its turn, so a delay during the last round counts too. */
 	if (behind == 0 || (lock->acquiring.repeats < RLK_REPEATS_MAX &&
-			    cluster->timers.excused_us <= lock->decided_us &&
+			    cluster->timers.excused_us <= lock->round.start_us &&
 			    now_us >= rlk_nodes_prompt_until_us(cluster, behind))) {
 		return false;
 	}

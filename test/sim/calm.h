@@ -82,7 +82,6 @@ void calm_play_stream(struct sim_dice *dice);
 
 /* calm_busy.c: call this before the clients have connected. It may make some of them busy. */
 void calm_busy_start(void);
-bool calm_is_busy(const struct sim_client *client);
 /* Returns 0 unless its loop is always late. */
 uint64_t calm_turn_us(const struct sim_client *client);
 

@@ -15,11 +15,6 @@ uint64_t calm_turn_us(const struct sim_client *client)
 	return client->index < CHAOS_CLIENTS_MAX ? calm.loops[client->index].turn_us : 0;
 }
 
-bool calm_is_busy(const struct sim_client *client)
-{
-	return client->index < CHAOS_CLIENTS_MAX && calm.loops[client->index].client != NULL;
-}
-
 static void on_work(void *data);
 
 /* The timers may run before the replies are read, as they do after a slow I/O callback. */

@@ -115,6 +115,16 @@ static bool is_everywhere(void)
 		       rlk_count(listed(client));
 }
 
+static uint64_t count_repairs(void)
+{
+	uint64_t count = 0;
+
+	for (unsigned i = 0; i < sim->node_count; i++) {
+		count += sim->servers[i].asked[RLK_OP_REPAIR];
+	}
+	return count;
+}
+
 static void expect(const char *what, int status)
 {
 	const struct sim_client *client = deletion.lock->client;
@@ -131,6 +141,7 @@ static void expect(const char *what, int status)
 void chaos_deleted(void)
 {
 	struct sim_dice *dice = &deletion.dice;
+	uint64_t repairs;
 	unsigned i;
 
 	deletion = (struct deletion){.dice = dice_for(sim->seed, 77)};
@@ -141,8 +152,10 @@ void chaos_deleted(void)
 	deletion.nodes = (unsigned)dice_between(dice, 1, (1U << sim->node_count) - 1);
 	deletion.restarts = sim->config.guard && !chaos->durable && dice_chance(dice, 50);
 	sim_acquired(deletion.lock, 0);
+	repairs = count_repairs();
 	sim_run(3000);
-	if (!is_everywhere()) {
+	/* Law of silence: a key that had to be restored proves nothing about the time before. */
+	if (!is_everywhere() || count_repairs() != repairs) {
 		return;
 	}
 	(deletion.restarts ? restart : delete_keys)();
