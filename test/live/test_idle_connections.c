@@ -168,17 +168,6 @@ RIG_TEST(a_try_gets_no_third_round_if_the_new_connections_vanish_too, rig_traced
 
 /* ---- Servers that are slow, or full ---------------------------------------------------------- */
 
-static long long received(size_t node)
-{
-	struct redisReply *reply = server_command(&rig.servers.at[node], "INFO stats");
-	const char *at = strstr(reply->str, "total_connections_received:");
-	long long count;
-
-	ck_assert_int_eq(sscanf(at, "total_connections_received:%lld", &count), 1);
-	freeReplyObject(reply);
-	return count;
-}
-
 /* Many clients that connect again and again would make it worse. */
 RIG_TEST(a_server_that_hangs_is_asked_once_more_and_keeps_its_connections, rig_patient)
 {
@@ -187,7 +176,7 @@ RIG_TEST(a_server_that_hangs_is_asked_once_more_and_keeps_its_connections, rig_p
 	long long before[3];
 
 	for (size_t i = 0; i < 3; i++) {
-		before[i] = received(i);
+		before[i] = server_statistic(&rig.servers.at[i], "total_connections_received");
 	}
 	loop_run_ms(&rig.loop, LONG_MS);
 	rig_hang(3);
@@ -198,7 +187,8 @@ RIG_TEST(a_server_that_hangs_is_asked_once_more_and_keeps_its_connections, rig_p
 	ck_assert_int_eq(outcome.status, REDLOCK_OK);
 	ck_assert_uint_eq(connections_lost(), 0);
 	for (size_t i = 0; i < 3; i++) {
-		ck_assert_int_le(received(i), before[i] + 1);
+		ck_assert_int_le(server_statistic(&rig.servers.at[i], "total_connections_received"),
+				 before[i] + 1);
 	}
 	rig_release(lock);
 	redlock_lock_free(lock);

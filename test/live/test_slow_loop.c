@@ -160,21 +160,11 @@ static uint64_t count_timeouts(void)
 	return node.timeouts;
 }
 
-static unsigned long count_connections(void)
-{
-	static const char field[] = "total_connections_received:";
-	redisReply *info = server_command(&rig.servers.at[0], "INFO stats");
-	unsigned long count = strtoul(strstr(info->str, field) + strlen(field), NULL, 10);
-
-	freeReplyObject(info);
-	return count;
-}
-
 /* The renewal needs four turns to time out. To save some of them for the lease, the check for a
  * dead connection must have begun by then. */
 RIG_TEST(a_slow_loop_replaces_a_dead_connection_early_and_keeps_its_lease, NULL)
 {
-	unsigned long connections;
+	long long connections;
 	struct proxy *proxy;
 	uint64_t timeouts;
 
@@ -182,12 +172,13 @@ RIG_TEST(a_slow_loop_replaces_a_dead_connection_early_and_keeps_its_lease, NULL)
 	proxy = rig_proxy(0);
 	hold_with_renewal();
 	timeouts = count_timeouts();
-	connections = count_connections();
+	connections = server_statistic(&rig.servers.at[0], "total_connections_received");
 	proxy_forget(proxy);
 	while (count_timeouts() == timeouts && !is_renewed()) {
 		run_frame(NODE_TIMEOUT_MS);
 	}
-	while (count_connections() == connections) { /* The loop does not run meanwhile. */
+	while (server_statistic(&rig.servers.at[0], "total_connections_received") == connections) {
+		/* The loop does not run meanwhile. */
 		ck_assert_msg(redlock_lock_held(held.lock), "the check has not begun");
 		uv_sleep(5);
 	}

@@ -115,19 +115,6 @@ static struct counts run_load(unsigned ms)
 	return counts;
 }
 
-static size_t bytes_received(struct server *server)
-{
-	static const char field[] = "total_net_input_bytes:";
-	redisReply *reply = server_command(server, "INFO stats");
-	const char *line = strstr(reply->str, field);
-	size_t bytes;
-
-	ck_assert_ptr_nonnull(line);
-	bytes = strtoul(line + strlen(field), NULL, 10);
-	freeReplyObject(reply);
-	return bytes;
-}
-
 /* Limit the servers to twice what the load needs. That is measured, because the commands depend on
  * the server's version. */
 static void limit_servers(void)
@@ -136,9 +123,9 @@ static void limit_servers(void)
 	unsigned asked;
 
 	run_load(1000); /* The logins must not count. */
-	bytes = bytes_received(&servers.at[0]);
+	bytes = (size_t)server_statistic(&servers.at[0], "total_net_input_bytes");
 	asked = run_load(2000).asked;
-	bytes = bytes_received(&servers.at[0]) - bytes;
+	bytes = (size_t)server_statistic(&servers.at[0], "total_net_input_bytes") - bytes;
 	for (unsigned i = 0; i < NODES; i++) {
 		proxy_limit(proxies[i], bytes * 2 * ACQUIRES_PER_S / asked);
 	}

@@ -408,6 +408,18 @@ struct redisReply *server_command(struct server *server, const char *format, ...
 	return reply;
 }
 
+long long server_statistic(struct server *server, const char *field)
+{
+	redisReply *reply = server_command(server, "INFO stats");
+	const char *line = strstr(reply->str, field);
+	long long value;
+
+	ck_assert_ptr_nonnull(line);
+	value = strtoll(line + strlen(field) + 1, NULL, 10);
+	freeReplyObject(reply);
+	return value;
+}
+
 void server_do_va(struct server *server, const char *format, va_list args)
 {
 	freeReplyObject(command_va(server, format, args));

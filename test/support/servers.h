@@ -95,6 +95,8 @@ void server_do(struct server *server, const char *format, ...);
 void server_do_va(struct server *server, const char *format, va_list args);
 /* The same for a number. */
 long long server_number(struct server *server, const char *format, ...);
+/* Returns a field of INFO stats. */
+long long server_statistic(struct server *server, const char *field);
 
 /* As if it had been up, and asked for votes, for longer than any lease: its votes are not withheld,
  * and ask for no fencing tokens ahead of its clock. Before the first client comes. */
