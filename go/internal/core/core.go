@@ -24,11 +24,11 @@ func New(v0 Xhost, v1 Xwasi_snapshot_preview1) *Module {
 	m._wasi_snapshot_preview1 = v1
 	m.t0 = make([]any, 198)
 	m.memory = make([]byte, 0x80000)
-	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn135, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._prepare_node, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._describe, m._heard, m._on_node_alarm, m._on_tick, m._gone, m._done, m.fn354, fn437, m._on_alarm, m._heard_remaining, m._on_serve, m.fn509, m._on_answer, m._on_throttle_alarm, m.fn538, m.fn541, m.fn544, m.fn545, m.fn565, m._free_look, m._on_survey_done, m._on_survey_answer, m._done_with_report, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._on_event, m._on_freed, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._create_slot, m._park_seat, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_verdict, m._on_scanned, m._on_lookups_answered, m.fn666, m._on_vanished, m._rlk_witness_resolved, m._rlk_target_of, m._on_ready, m.fn672, m._rlk_link_heard_list, m._rlk_witness_ask, m._rlk_witness_hang_up, m._rlk_witness_forget, m._rlk_group_explain, m._rlk_group_warn, m._warn_of_url, m._on_nodes, m._on_written, m._on_role, m._on_read, m._on_retry, m._on_long_reply, m._on_reply, m._target_of, m.fn761, m.fn762, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_status, m._on_closed, m._on_ttl, m._on_type, m._on_found, m.fn820, m.fn826, m._on_pong, m.fn827, m.fn829, m._on_hello, m._on_auth, m._on_select, m._on_info, m._on_config, m._on_tag_shard, m.fn846, m._on_refreshed, m._on_incarnation, m._on_time, m._on_lives, m.fn885, m.fn882, m.fn883, m._check_and_finish, m._on_checked, m._on_enrolled, m._on_greeted, m._on_subscribed, m._on_patience, m.fn926, m.fn927, m.fn930, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn1028, m.fn1030, m._on_changed, m._on_peeked, m.fn1043, m.fn1044, m.fn1045, m.fn1047, m.fn1048, m.fn1049, m._strcmp, m.fn1108, m.fn1139, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
+	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn136, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._prepare_node, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._describe, m._heard, m._on_node_alarm, m._on_tick, m._gone, m._done, m.fn356, fn439, m._on_alarm, m._heard_remaining, m._on_serve, m.fn512, m._on_answer, m._on_throttle_alarm, m.fn541, m.fn544, m.fn547, m.fn548, m.fn568, m._free_look, m._on_survey_done, m._on_survey_answer, m._done_with_report, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._on_event, m._on_freed, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._create_slot, m._park_seat, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_verdict, m._on_scanned, m._on_lookups_answered, m.fn669, m._on_vanished, m._rlk_witness_resolved, m._rlk_target_of, m._on_ready, m.fn675, m._rlk_link_heard_list, m._rlk_witness_ask, m._rlk_witness_hang_up, m._rlk_witness_forget, m._rlk_group_explain, m._rlk_group_warn, m._warn_of_url, m._on_nodes, m._on_written, m._on_role, m._on_read, m._on_retry, m._on_long_reply, m._on_reply, m._target_of, m.fn764, m.fn765, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_status, m._on_closed, m._on_ttl, m._on_type, m._on_found, m.fn823, m.fn829, m._on_pong, m.fn830, m.fn832, m._on_hello, m._on_auth, m._on_select, m._on_info, m._on_config, m._on_tag_shard, m.fn849, m._on_refreshed, m._on_incarnation, m._on_time, m._on_lives, m.fn888, m.fn885, m.fn886, m._check_and_finish, m._on_checked, m._on_enrolled, m._on_greeted, m._on_subscribed, m._on_patience, m.fn929, m.fn930, m.fn933, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn1031, m.fn1033, m._on_changed, m._on_peeked, m.fn1046, m.fn1047, m.fn1048, m.fn1050, m.fn1051, m.fn1052, m._strcmp, m.fn1111, m.fn1142, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
 	table_init(m.t0, m.elements[0], i32(1), 0, len(m.elements[0]))
 	m.elements[0] = nil
 	memory_init(m.memory, data0, uint32(i32(1024)), 0, len(data0))
-	m.___stack_pointer = i32(353712)
+	m.___stack_pointer = i32(353952)
 	m.___tls_base = i32(0)
 	if i, ok := any(v0).(interface {
 		Init(any)
@@ -268,7 +268,7 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 		}
 		v2 = i32(0)
 		{
-			t9 := int32(load32(mem, uint64(uint32(i32(0)))+88384))
+			t9 := int32(load32(mem, uint64(uint32(i32(0)))+88624))
 			t10 := m.t0[uint(t9)].(func(int32) int32)(i32(24))
 			mem = m.memory
 			v4 = t10
@@ -278,9 +278,9 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 			store64(mem, uint64(uint32(v4))+8, uint64(i64(0)))
 			store32(mem, uint32(v4), uint32(i32(0)))
 			store64(mem, uint64(uint32(v4))+16, uint64(i64(0)))
-			store32(mem, uint64(uint32(v4))+4, uint32(i32(88404)))
+			store32(mem, uint64(uint32(v4))+4, uint32(i32(88644)))
 			{
-				t11 := int32(load32(mem, uint64(uint32(i32(0)))+88384))
+				t11 := int32(load32(mem, uint64(uint32(i32(0)))+88624))
 				t12 := m.t0[uint(t11)].(func(int32) int32)(i32(24))
 				mem = m.memory
 				v5 = t12
@@ -290,8 +290,8 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 				store64(mem, uint64(uint32(v5))+8, uint64(i64(0)))
 				store32(mem, uint32(v5), uint32(i32(0)))
 				store64(mem, uint64(uint32(v5))+16, uint64(i64(0)))
-				store32(mem, uint64(uint32(v5))+4, uint32(i32(88404)))
-				t13 := int32(load32(mem, uint64(uint32(i32(88384)))+8))
+				store32(mem, uint64(uint32(v5))+4, uint32(i32(88644)))
+				t13 := int32(load32(mem, uint64(uint32(i32(88624)))+8))
 				t14 := m.t0[uint(t13)].(func(int32, int32) int32)(v3, i32(300))
 				mem = m.memory
 				v0 = t14
@@ -390,7 +390,7 @@ func (m *Module) _dictRelease(v0 int32) {
 					mem = m.memory
 				}
 			l3:
-				t13 := int32(load32(mem, uint64(uint32(i32(88384)))+16))
+				t13 := int32(load32(mem, uint64(uint32(i32(88624)))+16))
 				m.t0[uint(t13)].(func(int32))(v4)
 				mem = m.memory
 				t14 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -413,13 +413,13 @@ func (m *Module) _dictRelease(v0 int32) {
 	}
 l0:
 	t17 := int32(load32(mem, uint32(v0)))
-	t18 := int32(load32(mem, uint64(uint32(i32(88384)))+16))
+	t18 := int32(load32(mem, uint64(uint32(i32(88624)))+16))
 	m.t0[uint(t18)].(func(int32))(t17)
 	mem = m.memory
 	store32(mem, uint64(uint32(v0))+16, uint32(i32(0)))
 	store64(mem, uint64(uint32(v0))+8, uint64(i64(0)))
 	store32(mem, uint32(v0), uint32(i32(0)))
-	t19 := int32(load32(mem, uint64(uint32(i32(88384)))+16))
+	t19 := int32(load32(mem, uint64(uint32(i32(88624)))+16))
 	m.t0[uint(t19)].(func(int32))(v0)
 }
 func (m *Module) _redisAsyncConnect(v0, v1 int32) int32 {
@@ -607,7 +607,7 @@ func (m *Module) ___redisAsyncFree(v0 int32) {
 			v2 = t3
 			t4 := int32(load32(mem, uint64(uint32(v1))+4))
 			v3 = t4
-			t5 := int32(load32(mem, uint64(uint32(i32(88384)))+16))
+			t5 := int32(load32(mem, uint64(uint32(i32(88624)))+16))
 			m.t0[uint(t5)].(func(int32))(v1)
 			mem = m.memory
 			{
@@ -652,7 +652,7 @@ l0:
 			v2 = t12
 			t13 := int32(load32(mem, uint64(uint32(v1))+4))
 			v3 = t13
-			t14 := int32(load32(mem, uint64(uint32(i32(88384)))+16))
+			t14 := int32(load32(mem, uint64(uint32(i32(88624)))+16))
 			m.t0[uint(t14)].(func(int32))(v1)
 			mem = m.memory
 			{
@@ -925,17 +925,17 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 									v7 = t27 + v10
 									t29 := v7
 									v9 = v9 - v10
-									t30 := m._strncasecmp(t29, i32(48331), v9)
+									t30 := m._strncasecmp(t29, i32(48521), v9)
 									mem = m.memory
 									if t30 == 0 {
 										goto l13
 									}
-									t31 := m._strncasecmp(v7, i32(47873), v9)
+									t31 := m._strncasecmp(v7, i32(0xbbbf), v9)
 									mem = m.memory
 									if t31 == 0 {
 										goto l13
 									}
-									t32 := m._strncasecmp(v7, i32(48329), v9)
+									t32 := m._strncasecmp(v7, i32(48519), v9)
 									mem = m.memory
 									if t32 == 0 {
 										goto l13
@@ -990,7 +990,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										v11 = t44
 										t45 := int32(load32(mem, uint64(uint32(v7))+4))
 										v8 = t45
-										t46 := int32(load32(mem, uint64(uint32(i32(88384)))+16))
+										t46 := int32(load32(mem, uint64(uint32(i32(88624)))+16))
 										m.t0[uint(t46)].(func(int32))(v7)
 										mem = m.memory
 										goto l19
@@ -1003,7 +1003,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										store32(mem, uint64(uint32(v0))+4, uint32(i32(2)))
 										t47 := int32(load32(mem, uint64(uint32(v6))+28))
 										store32(mem, uint32(v1), uint32(t47))
-										_ = m._snprintf(v2, i32(128), i32(36432), v1)
+										_ = m._snprintf(v2, i32(128), i32(36578), v1)
 										mem = m.memory
 										t49 := int32(load32(mem, uint64(uint32(v1))+4))
 										t50 := int32(load32(mem, uint64(uint32(v0))+148))
@@ -1036,10 +1036,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 													store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 												}
 											l23:
-												t58 := int32(load32(mem, uint64(uint32(i32(88384)))+16))
+												t58 := int32(load32(mem, uint64(uint32(i32(88624)))+16))
 												m.t0[uint(t58)].(func(int32))(v6)
 												mem = m.memory
-												m.___assert_fail(i32(54721), i32(51978), i32(436), i32(29819))
+												m.___assert_fail(i32(54911), i32(52168), i32(436), i32(30069))
 												mem = m.memory
 												panic("unreachable")
 											}
@@ -1073,7 +1073,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												t63 := int32(load32(mem, uint64(uint32(v0))+140))
 												v7 = t63
 												if v7&i32(32) == 0 {
-													m.___assert_fail(i32(58678), i32(51978), i32(629), i32(32262))
+													m.___assert_fail(i32(58868), i32(52168), i32(629), i32(32512))
 													mem = m.memory
 													panic("unreachable")
 												}
@@ -1096,7 +1096,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 													v8 = t66
 													t67 := int32(load32(mem, uint32(v8)))
 													if t67 != i32(1) {
-														m.___assert_fail(i32(56812), i32(51978), i32(484), i32(42542))
+														m.___assert_fail(i32(57002), i32(52168), i32(484), i32(42732))
 														mem = m.memory
 														panic("unreachable")
 													}
@@ -1211,13 +1211,13 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												v11 = t99
 												t100 := int32(load32(mem, uint64(uint32(v6))+4))
 												v8 = t100
-												t101 := int32(load32(mem, uint64(uint32(i32(88384)))+16))
+												t101 := int32(load32(mem, uint64(uint32(i32(88624)))+16))
 												m.t0[uint(t101)].(func(int32))(v6)
 												mem = m.memory
 												goto l19
 											}
 										l32:
-											m.___redisSetError(v0, i32(5), i32(17193))
+											m.___redisSetError(v0, i32(5), i32(17443))
 											mem = m.memory
 											store32(mem, uint64(uint32(v0))+208, uint32(v2))
 											t102 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -1246,10 +1246,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 									{
 										{
 											v12 = v12 + v13
-											t107 := m._strcasecmp(v12, i32(48331))
+											t107 := m._strcasecmp(v12, i32(48521))
 											mem = m.memory
 											if t107 != 0 {
-												t109 := m._strcasecmp(v12, i32(48329))
+												t109 := m._strcasecmp(v12, i32(48519))
 												mem = m.memory
 												if t109 != 0 {
 													goto l43
@@ -1349,7 +1349,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 															mem = m.memory
 														}
 													l52:
-														t134 := int32(load32(mem, uint64(uint32(i32(88384)))+16))
+														t134 := int32(load32(mem, uint64(uint32(i32(88624)))+16))
 														m.t0[uint(t134)].(func(int32))(v7)
 														mem = m.memory
 														v12 = v10 + i32(16)
@@ -1366,7 +1366,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												}
 											}
 											if v7 == 0 {
-												m.___assert_fail(i32(56394), i32(51978), i32(506), i32(42542))
+												m.___assert_fail(i32(56584), i32(52168), i32(506), i32(42732))
 												mem = m.memory
 												panic("unreachable")
 											}
@@ -1385,7 +1385,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										v6 = t138
 										t139 := int32(load32(mem, uint32(v6)))
 										if t139 != i32(3) {
-											m.___assert_fail(i32(54797), i32(51978), i32(517), i32(42542))
+											m.___assert_fail(i32(54987), i32(52168), i32(517), i32(42732))
 											mem = m.memory
 											panic("unreachable")
 										}
@@ -1434,10 +1434,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 											store64(mem, uint32(v10), uint64(t151))
 											t152 := int64(load64(mem, uint32(v6)))
 											store64(mem, uint64(uint32(v1))+8, uint64(t152))
-											t153 := int32(load32(mem, uint64(uint32(i32(88384)))+16))
+											t153 := int32(load32(mem, uint64(uint32(i32(88624)))+16))
 											m.t0[uint(t153)].(func(int32))(v6)
 											mem = m.memory
-											t154 := int32(load32(mem, uint64(uint32(i32(0)))+88384))
+											t154 := int32(load32(mem, uint64(uint32(i32(0)))+88624))
 											t155 := m.t0[uint(t154)].(func(int32) int32)(i32(20))
 											mem = m.memory
 											v6 = t155
@@ -1523,7 +1523,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 							if v6&i32(64) == 0 {
 								goto l16
 							}
-							t175 := int32(load32(mem, uint64(uint32(i32(0)))+88384))
+							t175 := int32(load32(mem, uint64(uint32(i32(0)))+88624))
 							t176 := m.t0[uint(t175)].(func(int32) int32)(i32(20))
 							mem = m.memory
 							v6 = t176
@@ -1665,10 +1665,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 					store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 				}
 			l68:
-				t186 := int32(load32(mem, uint64(uint32(i32(88384)))+16))
+				t186 := int32(load32(mem, uint64(uint32(i32(88624)))+16))
 				m.t0[uint(t186)].(func(int32))(v6)
 				mem = m.memory
-				m.___assert_fail(i32(54721), i32(51978), i32(436), i32(29819))
+				m.___assert_fail(i32(54911), i32(52168), i32(436), i32(30069))
 				mem = m.memory
 				panic("unreachable")
 			}
@@ -1749,10 +1749,10 @@ func (m *Module) _redisAsyncRead(v0 int32) {
 						store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 					}
 				l5:
-					t8 := int32(load32(mem, uint64(uint32(i32(88384)))+16))
+					t8 := int32(load32(mem, uint64(uint32(i32(88624)))+16))
 					m.t0[uint(t8)].(func(int32))(v2)
 					mem = m.memory
-					m.___assert_fail(i32(54721), i32(51978), i32(436), i32(29819))
+					m.___assert_fail(i32(54911), i32(52168), i32(436), i32(30069))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -1860,7 +1860,7 @@ func (m *Module) _redisAsyncHandleRead(v0 int32) {
 		t0 := int32(load32(mem, uint64(uint32(v0))+140))
 		v1 = t0
 		if v1&i32(16) != 0 {
-			m.___assert_fail(i32(66787), i32(51978), i32(727), i32(51410))
+			m.___assert_fail(i32(66977), i32(52168), i32(727), i32(51600))
 			panic("unreachable")
 		}
 		{
@@ -2095,10 +2095,10 @@ l1:
 				store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 			}
 		l6:
-			t10 := int32(load32(mem, uint64(uint32(i32(88384)))+16))
+			t10 := int32(load32(mem, uint64(uint32(i32(88624)))+16))
 			m.t0[uint(t10)].(func(int32))(v1)
 			mem = m.memory
-			m.___assert_fail(i32(54721), i32(51978), i32(436), i32(29819))
+			m.___assert_fail(i32(54911), i32(52168), i32(436), i32(30069))
 			mem = m.memory
 			panic("unreachable")
 		}
@@ -2178,10 +2178,10 @@ func (m *Module) _redisAsyncWrite(v0 int32) {
 						store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 					}
 				l5:
-					t8 := int32(load32(mem, uint64(uint32(i32(88384)))+16))
+					t8 := int32(load32(mem, uint64(uint32(i32(88624)))+16))
 					m.t0[uint(t8)].(func(int32))(v2)
 					mem = m.memory
-					m.___assert_fail(i32(54721), i32(51978), i32(436), i32(29819))
+					m.___assert_fail(i32(54911), i32(52168), i32(436), i32(30069))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -2368,7 +2368,7 @@ func (m *Module) _redisAsyncHandleWrite(v0 int32) {
 		t0 := int32(load32(mem, uint64(uint32(v0))+140))
 		v1 = t0
 		if v1&i32(16) != 0 {
-			m.___assert_fail(i32(66787), i32(51978), i32(762), i32(44068))
+			m.___assert_fail(i32(66977), i32(52168), i32(762), i32(44258))
 			panic("unreachable")
 		}
 		{
@@ -2471,7 +2471,7 @@ func (m *Module) _callbackValDup(v0, v1 int32) int32 {
 	var v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+88384))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+88624))
 		t1 := m.t0[uint(t0)].(func(int32) int32)(i32(20))
 		mem = m.memory
 		v2 = t1
@@ -2566,7 +2566,7 @@ func (m *Module) _callbackKeyDestructor(v0, v1 int32) {
 	m._sdsfree(v1)
 }
 func (m *Module) _callbackValDestructor(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(88384)))+16))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(88624)))+16))
 	m.t0[uint(t0)].(func(int32))(v1)
 }
 func (m *Module) _freeReplyObject(v0 int32) {
@@ -2634,12 +2634,12 @@ func (m *Module) _freeReplyObject(v0 int32) {
 				v1 = t9
 			}
 		l3:
-			t10 := int32(load32(mem, uint64(uint32(i32(88384)))+16))
+			t10 := int32(load32(mem, uint64(uint32(i32(88624)))+16))
 			m.t0[uint(t10)].(func(int32))(v1)
 			mem = m.memory
 		}
 	l1:
-		t11 := int32(load32(mem, uint64(uint32(i32(88384)))+16))
+		t11 := int32(load32(mem, uint64(uint32(i32(88624)))+16))
 		m.t0[uint(t11)].(func(int32))(v0)
 	}
 }
@@ -2649,10 +2649,10 @@ func (m *Module) ___redisSetError(v0, v1, v2 int32) {
 	{
 		if v2 == 0 {
 			if v1 != i32(1) {
-				m.___assert_fail(i32(54998), i32(51799), i32(695), i32(36506))
+				m.___assert_fail(i32(55188), i32(51989), i32(695), i32(36652))
 				panic("unreachable")
 			}
-			t4 := int32(load32(mem, uint32(m.___tls_base+i32(91480))))
+			t4 := int32(load32(mem, uint32(m.___tls_base+i32(91720))))
 			_ = m._strerror_r(t4, v0+i32(8), i32(128))
 			return
 		}
@@ -2701,27 +2701,27 @@ func (m *Module) _redisFree(v0 int32) {
 		m._redisReaderFree(t3)
 		mem = m.memory
 		t4 := int32(load32(mem, uint64(uint32(v0))+164))
-		t5 := int32(load32(mem, uint64(uint32(i32(88384)))+16))
+		t5 := int32(load32(mem, uint64(uint32(i32(88624)))+16))
 		m.t0[uint(t5)].(func(int32))(t4)
 		mem = m.memory
 		t6 := int32(load32(mem, uint32(v0+i32(168))))
-		t7 := int32(load32(mem, uint64(uint32(i32(88384)))+16))
+		t7 := int32(load32(mem, uint64(uint32(i32(88624)))+16))
 		m.t0[uint(t7)].(func(int32))(t6)
 		mem = m.memory
 		t8 := int32(load32(mem, uint64(uint32(v0))+176))
-		t9 := int32(load32(mem, uint64(uint32(i32(88384)))+16))
+		t9 := int32(load32(mem, uint64(uint32(i32(88624)))+16))
 		m.t0[uint(t9)].(func(int32))(t8)
 		mem = m.memory
 		t10 := int32(load32(mem, uint64(uint32(v0))+156))
-		t11 := int32(load32(mem, uint64(uint32(i32(88384)))+16))
+		t11 := int32(load32(mem, uint64(uint32(i32(88624)))+16))
 		m.t0[uint(t11)].(func(int32))(t10)
 		mem = m.memory
 		t12 := int32(load32(mem, uint64(uint32(v0))+160))
-		t13 := int32(load32(mem, uint64(uint32(i32(88384)))+16))
+		t13 := int32(load32(mem, uint64(uint32(i32(88624)))+16))
 		m.t0[uint(t13)].(func(int32))(t12)
 		mem = m.memory
 		t14 := int32(load32(mem, uint64(uint32(v0))+180))
-		t15 := int32(load32(mem, uint64(uint32(i32(88384)))+16))
+		t15 := int32(load32(mem, uint64(uint32(i32(88624)))+16))
 		m.t0[uint(t15)].(func(int32))(t14)
 		mem = m.memory
 		{
@@ -2756,7 +2756,7 @@ func (m *Module) _redisFree(v0 int32) {
 		}
 	l3:
 		memory_fill(mem, uint32(v0), i32(255), uint32(i32(204)))
-		t21 := int32(load32(mem, uint64(uint32(i32(88384)))+16))
+		t21 := int32(load32(mem, uint64(uint32(i32(88624)))+16))
 		m.t0[uint(t21)].(func(int32))(v0)
 	}
 }
@@ -2768,7 +2768,7 @@ func (m *Module) _redisConnectWithOptions(v0 int32) int32 {
 	mem := m.memory
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(i32(88384)))+4))
+			t1 := int32(load32(mem, uint64(uint32(i32(88624)))+4))
 			t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(204))
 			mem = m.memory
 			v2 = t2
@@ -2779,11 +2779,11 @@ func (m *Module) _redisConnectWithOptions(v0 int32) int32 {
 			goto l1
 		}
 	l0:
-		store32(mem, uint32(v2), uint32(i32(88456)))
+		store32(mem, uint32(v2), uint32(i32(88696)))
 		t3 := m._sdsempty()
 		mem = m.memory
 		store32(mem, uint64(uint32(v2))+144, uint32(t3))
-		t4 := m._redisReaderCreateWithFunctions(i32(88428))
+		t4 := m._redisReaderCreateWithFunctions(i32(88668))
 		mem = m.memory
 		v3 = t4
 		store32(mem, uint64(uint32(v2))+136, uint32(i32(-1)))
@@ -2929,9 +2929,9 @@ func (m *Module) _redisConnectWithOptions(v0 int32) int32 {
 			l11:
 				store32(mem, uint64(uint32(v2))+4, uint32(i32(5)))
 				mem[uint64(uint32(v2))+21] = byte(i32(0))
-				t19 := int64(load64(mem, uint64(uint32(i32(0)))+17193))
+				t19 := int64(load64(mem, uint64(uint32(i32(0)))+17443))
 				store64(mem, uint64(uint32(v2))+8, uint64(t19))
-				t20 := int64(load64(mem, uint64(uint32(i32(0)))+17198))
+				t20 := int64(load64(mem, uint64(uint32(i32(0)))+17448))
 				store64(mem, uint32(v2+i32(13)), uint64(t20))
 				goto l1
 			}
@@ -3157,9 +3157,9 @@ func (m *Module) _redisBufferWrite(v0, v1 int32) int32 {
 	l16:
 		store32(mem, uint64(uint32(v0))+4, uint32(i32(5)))
 		mem[uint32(v0+i32(21))] = byte(i32(0))
-		t27 := int64(load64(mem, uint64(uint32(i32(0)))+17193))
+		t27 := int64(load64(mem, uint64(uint32(i32(0)))+17443))
 		store64(mem, uint64(uint32(v0))+8, uint64(t27))
-		t28 := int64(load64(mem, uint64(uint32(i32(0)))+17198))
+		t28 := int64(load64(mem, uint64(uint32(i32(0)))+17448))
 		store64(mem, uint32(v0+i32(13)), uint64(t28))
 	}
 l8:
@@ -3384,9 +3384,9 @@ func (m *Module) _redisAppendFormattedCommand(v0, v1, v2 int32) int32 {
 		}
 		store32(mem, uint64(uint32(v0))+4, uint32(i32(5)))
 		mem[uint32(v0+i32(21))] = byte(i32(0))
-		t2 := int64(load64(mem, uint64(uint32(i32(0)))+17193))
+		t2 := int64(load64(mem, uint64(uint32(i32(0)))+17443))
 		store64(mem, uint64(uint32(v0))+8, uint64(t2))
-		t3 := int64(load64(mem, uint64(uint32(i32(0)))+17198))
+		t3 := int64(load64(mem, uint64(uint32(i32(0)))+17448))
 		store64(mem, uint32(v0+i32(13)), uint64(t3))
 		return i32(-1)
 	}
@@ -3397,7 +3397,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 	t0 := int32(load32(mem, uint32(v0)))
 	v3 = t0
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(88384)))+4))
+		t1 := int32(load32(mem, uint64(uint32(i32(88624)))+4))
 		t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v4 = t2
@@ -3418,7 +3418,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 				if v3 != i32(14) {
 					goto l1
 				}
-				t4 := int32(load32(mem, uint64(uint32(i32(0)))+88384))
+				t4 := int32(load32(mem, uint64(uint32(i32(0)))+88624))
 				t5 := m.t0[uint(t4)].(func(int32) int32)(v2 + i32(-3))
 				mem = m.memory
 				v3 = t5
@@ -3437,7 +3437,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 				goto l4
 			}
 		l2:
-			t10 := int32(load32(mem, uint64(uint32(i32(0)))+88384))
+			t10 := int32(load32(mem, uint64(uint32(i32(0)))+88624))
 			t11 := m.t0[uint(t10)].(func(int32) int32)(v2 + i32(1))
 			mem = m.memory
 			v3 = t11
@@ -3477,10 +3477,10 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 l0:
 	return i32(0)
 l1:
-	m.___assert_fail(i32(55133), i32(51799), i32(137), i32(29913))
+	m.___assert_fail(i32(55323), i32(51989), i32(137), i32(30163))
 	panic("unreachable")
 l6:
-	m.___assert_fail(i32(56654), i32(51799), i32(164), i32(29913))
+	m.___assert_fail(i32(56844), i32(51989), i32(164), i32(30163))
 	panic("unreachable")
 }
 func (m *Module) _createArrayObject(v0, v1 int32) int32 {
@@ -3490,7 +3490,7 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 	v2 = t0
 	v3 = i32(0)
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(88384)))+4))
+		t1 := int32(load32(mem, uint64(uint32(i32(88624)))+4))
 		t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v4 = t2
@@ -3502,7 +3502,7 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 			goto l1
 		}
 		if uint32(v1) < uint32(i32(0x40000000)) {
-			t3 := int32(load32(mem, uint64(uint32(i32(88384)))+4))
+			t3 := int32(load32(mem, uint64(uint32(i32(88624)))+4))
 			t4 := m.t0[uint(t3)].(func(int32, int32) int32)(v1, i32(4))
 			mem = m.memory
 			t5 := v4
@@ -3547,14 +3547,14 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 l0:
 	return v3
 l4:
-	m.___assert_fail(i32(56654), i32(51799), i32(196), i32(29842))
+	m.___assert_fail(i32(56844), i32(51989), i32(196), i32(30092))
 	panic("unreachable")
 }
 func (m *Module) _createIntegerObject(v0 int32, v1 int64) int32 {
 	var v2, v3, v4 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(88384)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(88624)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v2 = t1
@@ -3585,7 +3585,7 @@ func (m *Module) _createIntegerObject(v0 int32, v1 int64) int32 {
 l0:
 	return v2
 l1:
-	m.___assert_fail(i32(56654), i32(51799), i32(216), i32(29860))
+	m.___assert_fail(i32(56844), i32(51989), i32(216), i32(30110))
 	panic("unreachable")
 }
 func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
@@ -3596,7 +3596,7 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 		if v3 == i32(-1) {
 			goto l0
 		}
-		t0 := int32(load32(mem, uint64(uint32(i32(88384)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(88624)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v5 = t1
@@ -3605,7 +3605,7 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 		}
 		store64(mem, uint64(uint32(v5))+16, math.Float64bits(v1))
 		store32(mem, uint32(v5), uint32(i32(7)))
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+88384))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+88624))
 		t3 := m.t0[uint(t2)].(func(int32) int32)(v3 + i32(1))
 		mem = m.memory
 		t4 := v5
@@ -3648,14 +3648,14 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 l0:
 	return v4
 l3:
-	m.___assert_fail(i32(56654), i32(51799), i32(253), i32(29932))
+	m.___assert_fail(i32(56844), i32(51989), i32(253), i32(30182))
 	panic("unreachable")
 }
 func (m *Module) _createNilObject(v0 int32) int32 {
 	var v1, v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(88384)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(88624)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v1 = t1
@@ -3685,14 +3685,14 @@ func (m *Module) _createNilObject(v0 int32) int32 {
 l0:
 	return v1
 l1:
-	m.___assert_fail(i32(56654), i32(51799), i32(271), i32(29897))
+	m.___assert_fail(i32(56844), i32(51989), i32(271), i32(30147))
 	panic("unreachable")
 }
 func (m *Module) _createBoolObject(v0, v1 int32) int32 {
 	var v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(88384)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(88624)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v2 = t1
@@ -3728,14 +3728,14 @@ func (m *Module) _createBoolObject(v0, v1 int32) int32 {
 l0:
 	return v2
 l1:
-	m.___assert_fail(i32(56654), i32(51799), i32(291), i32(29880))
+	m.___assert_fail(i32(56844), i32(51989), i32(291), i32(30130))
 	panic("unreachable")
 }
 func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 	var v1, v2, v3, v4 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(88384)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(88624)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(184))
 		mem = m.memory
 		v1 = t1
@@ -3751,7 +3751,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 			if v2 == 0 {
 				goto l1
 			}
-			t4 := int32(load32(mem, uint64(uint32(i32(88384)))+4))
+			t4 := int32(load32(mem, uint64(uint32(i32(88624)))+4))
 			t5 := m.t0[uint(t4)].(func(int32, int32) int32)(i32(9), i32(4))
 			mem = m.memory
 			t6 := v1
@@ -3767,7 +3767,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 				}
 			l3:
 				{
-					t8 := int32(load32(mem, uint64(uint32(i32(88384)))+4))
+					t8 := int32(load32(mem, uint64(uint32(i32(88624)))+4))
 					t9 := m.t0[uint(t8)].(func(int32, int32) int32)(i32(1), i32(32))
 					mem = m.memory
 					v3 = t9
@@ -3827,7 +3827,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 					goto l6
 				}
 				t19 := int32(load32(mem, uint32(v2)))
-				t20 := int32(load32(mem, uint64(uint32(i32(88384)))+16))
+				t20 := int32(load32(mem, uint64(uint32(i32(88624)))+16))
 				m.t0[uint(t20)].(func(int32))(t19)
 				mem = m.memory
 				{
@@ -3841,7 +3841,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 					{
 						t22 := int32(load32(mem, uint64(uint32(v1))+160))
 						t23 := int32(load32(mem, uint32(t22+v2)))
-						t24 := int32(load32(mem, uint64(uint32(i32(88384)))+16))
+						t24 := int32(load32(mem, uint64(uint32(i32(88624)))+16))
 						m.t0[uint(t24)].(func(int32))(t23)
 						mem = m.memory
 						v2 = v2 + i32(4)
@@ -3857,7 +3857,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 				v2 = t26
 			}
 		l6:
-			t27 := int32(load32(mem, uint64(uint32(i32(88384)))+16))
+			t27 := int32(load32(mem, uint64(uint32(i32(88624)))+16))
 			m.t0[uint(t27)].(func(int32))(v2)
 			mem = m.memory
 		}
@@ -3865,7 +3865,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 		t28 := int32(load32(mem, uint64(uint32(v1))+132))
 		m._sdsfree(t28)
 		mem = m.memory
-		t29 := int32(load32(mem, uint64(uint32(i32(88384)))+16))
+		t29 := int32(load32(mem, uint64(uint32(i32(88624)))+16))
 		m.t0[uint(t29)].(func(int32))(v1)
 	}
 l0:
@@ -3910,7 +3910,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 					goto l3
 				}
 				t5 := int32(load32(mem, uint32(v1)))
-				t6 := int32(load32(mem, uint64(uint32(i32(88384)))+16))
+				t6 := int32(load32(mem, uint64(uint32(i32(88624)))+16))
 				m.t0[uint(t6)].(func(int32))(t5)
 				mem = m.memory
 				{
@@ -3924,7 +3924,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 					{
 						t8 := int32(load32(mem, uint64(uint32(v0))+160))
 						t9 := int32(load32(mem, uint32(t8+v1)))
-						t10 := int32(load32(mem, uint64(uint32(i32(88384)))+16))
+						t10 := int32(load32(mem, uint64(uint32(i32(88624)))+16))
 						m.t0[uint(t10)].(func(int32))(t9)
 						mem = m.memory
 						v1 = v1 + i32(4)
@@ -3940,7 +3940,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 				v1 = t12
 			}
 		l3:
-			t13 := int32(load32(mem, uint64(uint32(i32(88384)))+16))
+			t13 := int32(load32(mem, uint64(uint32(i32(88624)))+16))
 			m.t0[uint(t13)].(func(int32))(v1)
 			mem = m.memory
 		}
@@ -3948,7 +3948,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 		t14 := int32(load32(mem, uint64(uint32(v0))+132))
 		m._sdsfree(t14)
 		mem = m.memory
-		t15 := int32(load32(mem, uint64(uint32(i32(88384)))+16))
+		t15 := int32(load32(mem, uint64(uint32(i32(88624)))+16))
 		m.t0[uint(t15)].(func(int32))(v0)
 	}
 }
@@ -4093,9 +4093,9 @@ func (m *Module) _redisReaderFeed(v0, v1, v2 int32) int32 {
 		v3 = i32(-1)
 		store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 		mem[uint32(v0+i32(17))] = byte(i32(0))
-		t26 := int64(load64(mem, uint64(uint32(i32(0)))+17193))
+		t26 := int64(load64(mem, uint64(uint32(i32(0)))+17443))
 		store64(mem, uint64(uint32(v0))+4, uint64(t26))
-		t27 := int64(load64(mem, uint64(uint32(i32(0)))+17198))
+		t27 := int64(load64(mem, uint64(uint32(i32(0)))+17448))
 		store64(mem, uint32(v0+i32(9)), uint64(t27))
 	}
 l0:
@@ -4133,9 +4133,9 @@ l0:
 	store64(mem, uint64(uint32(v0))+132, uint64(i64(0)))
 	store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 	mem[uint32(v0+i32(17))] = byte(i32(0))
-	t4 := int64(load64(mem, uint64(uint32(i32(0)))+17193))
+	t4 := int64(load64(mem, uint64(uint32(i32(0)))+17443))
 	store64(mem, uint64(uint32(v0))+4, uint64(t4))
-	t5 := int64(load64(mem, uint64(uint32(i32(0)))+17198))
+	t5 := int64(load64(mem, uint64(uint32(i32(0)))+17448))
 	store64(mem, uint32(v0+i32(9)), uint64(t5))
 }
 func (m *Module) _redisReaderGetReply(v0, v1 int32) int32 {
@@ -4229,7 +4229,7 @@ l0:
 												goto l34
 											}
 										l31:
-											m.___assert_fail(i32(56450), i32(51963), i32(649), i32(41632))
+											m.___assert_fail(i32(56640), i32(52153), i32(649), i32(41822))
 											mem = m.memory
 											panic("unreachable")
 										}
@@ -4296,37 +4296,37 @@ l0:
 													fallthrough
 												case 27:
 													store32(mem, uint64(uint32(v2))+48, uint32(v5))
-													_ = m._snprintf(v2+i32(392), i32(8), i32(74563), v2+i32(48))
+													_ = m._snprintf(v2+i32(392), i32(8), i32(74753), v2+i32(48))
 													mem = m.memory
 													goto l28
 												case 3:
-													t17 := int32(mem[uint64(uint32(i32(0)))+74404])
+													t17 := int32(mem[uint64(uint32(i32(0)))+74594])
 													mem[uint32(v2+i32(396))] = byte(t17)
-													t18 := int32(load32(mem, uint64(uint32(i32(0)))+74400))
+													t18 := int32(load32(mem, uint64(uint32(i32(0)))+74590))
 													store32(mem, uint64(uint32(v2))+392, uint32(t18))
 													goto l28
 												case 6:
-													t19 := int32(mem[uint64(uint32(i32(0)))+74399])
+													t19 := int32(mem[uint64(uint32(i32(0)))+74589])
 													mem[uint32(v2+i32(396))] = byte(t19)
-													t20 := int32(load32(mem, uint64(uint32(i32(0)))+74395))
+													t20 := int32(load32(mem, uint64(uint32(i32(0)))+74585))
 													store32(mem, uint64(uint32(v2))+392, uint32(t20))
 													goto l28
 												case 2:
-													t21 := int32(mem[uint64(uint32(i32(0)))+74315])
+													t21 := int32(mem[uint64(uint32(i32(0)))+74505])
 													mem[uint32(v2+i32(396))] = byte(t21)
-													t22 := int32(load32(mem, uint64(uint32(i32(0)))+74311))
+													t22 := int32(load32(mem, uint64(uint32(i32(0)))+74501))
 													store32(mem, uint64(uint32(v2))+392, uint32(t22))
 													goto l28
 												case 0:
-													t23 := int32(mem[uint64(uint32(i32(0)))+74583])
+													t23 := int32(mem[uint64(uint32(i32(0)))+74773])
 													mem[uint32(v2+i32(396))] = byte(t23)
-													t24 := int32(load32(mem, uint64(uint32(i32(0)))+74579))
+													t24 := int32(load32(mem, uint64(uint32(i32(0)))+74769))
 													store32(mem, uint64(uint32(v2))+392, uint32(t24))
 													goto l28
 												case 1:
-													t25 := int32(mem[uint64(uint32(i32(0)))+74578])
+													t25 := int32(mem[uint64(uint32(i32(0)))+74768])
 													mem[uint32(v2+i32(396))] = byte(t25)
-													t26 := int32(load32(mem, uint64(uint32(i32(0)))+74574))
+													t26 := int32(load32(mem, uint64(uint32(i32(0)))+74764))
 													store32(mem, uint64(uint32(v2))+392, uint32(t26))
 													goto l28
 												}
@@ -4335,16 +4335,16 @@ l0:
 													goto l29
 												}
 												store32(mem, uint64(uint32(v2))+16, uint32(v5))
-												_ = m._snprintf(v2+i32(392), i32(8), i32(74569), v2+i32(16))
+												_ = m._snprintf(v2+i32(392), i32(8), i32(74759), v2+i32(16))
 												mem = m.memory
 												goto l28
 											l29:
 												store32(mem, uint64(uint32(v2))+32, uint32(v5&i32(255)))
-												_ = m._snprintf(v2+i32(392), i32(8), i32(74302), v2+i32(32))
+												_ = m._snprintf(v2+i32(392), i32(8), i32(74492), v2+i32(32))
 												mem = m.memory
 											l28:
 												store32(mem, uint32(v2), uint32(v2+i32(392)))
-												_ = m._snprintf(v2+i32(64), i32(128), i32(43894), v2)
+												_ = m._snprintf(v2+i32(64), i32(128), i32(44084), v2)
 												mem = m.memory
 												{
 													t30 := int32(load32(mem, uint32(v6)))
@@ -4477,11 +4477,11 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(21))] = byte(i32(0))
-												t225 := int64(load64(mem, uint64(uint32(i32(0)))+43632))
+												t225 := int64(load64(mem, uint64(uint32(i32(0)))+43822))
 												store64(mem, uint32(v8), uint64(t225))
-												t226 := int64(load64(mem, uint64(uint32(i32(0)))+43640))
+												t226 := int64(load64(mem, uint64(uint32(i32(0)))+43830))
 												store64(mem, uint32(v8+i32(8)), uint64(t226))
-												t227 := int32(mem[uint64(uint32(i32(0)))+43648])
+												t227 := int32(mem[uint64(uint32(i32(0)))+43838])
 												mem[uint32(v8+i32(16))] = byte(t227)
 												goto l1
 											case 1:
@@ -4533,9 +4533,9 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint64(uint32(v0))+17] = byte(i32(0))
-												t197 := int64(load64(mem, uint64(uint32(i32(0)))+0xaaaf))
+												t197 := int64(load64(mem, uint64(uint32(i32(0)))+43885))
 												store64(mem, uint32(v8), uint64(t197))
-												t198 := int64(load64(mem, uint64(uint32(i32(0)))+43700))
+												t198 := int64(load64(mem, uint64(uint32(i32(0)))+43890))
 												store64(mem, uint32(v8+i32(5)), uint64(t198))
 												goto l1
 											case 4:
@@ -4548,10 +4548,10 @@ l0:
 														default:
 															goto l98
 														case 0:
-															t210 := m._strcasecmp(v2+i32(64), i32(43438))
+															t210 := m._strcasecmp(v2+i32(64), i32(43628))
 															mem = m.memory
 															if t210 != 0 {
-																t212 := m._strcasecmp(v2+i32(64), i32(41398))
+																t212 := m._strcasecmp(v2+i32(64), i32(41588))
 																mem = m.memory
 																if t212 != 0 {
 																	goto l98
@@ -4562,10 +4562,10 @@ l0:
 															v22 = math.Float64frombits(0x7ff0000000000000)
 															goto l100
 														case 1:
-															t211 := m._strcasecmp(v2+i32(64), i32(43437))
+															t211 := m._strcasecmp(v2+i32(64), i32(43627))
 															mem = m.memory
 															if t211 != 0 {
-																t213 := m._strcasecmp(v2+i32(64), i32(41397))
+																t213 := m._strcasecmp(v2+i32(64), i32(41587))
 																mem = m.memory
 																if t213 != 0 {
 																	goto l98
@@ -4594,7 +4594,7 @@ l0:
 															}
 														}
 													l102:
-														m.___redisReaderSetError(v0, i32(4), i32(43733))
+														m.___redisReaderSetError(v0, i32(4), i32(43923))
 														mem = m.memory
 														goto l4
 													}
@@ -4645,13 +4645,13 @@ l0:
 												store64(mem, uint64(uint32(v0))+132, uint64(i64(0)))
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(29))] = byte(i32(0))
-												t206 := int64(load64(mem, uint64(uint32(i32(0)))+47551))
+												t206 := int64(load64(mem, uint64(uint32(i32(0)))+47741))
 												store64(mem, uint32(v8), uint64(t206))
-												t207 := int64(load64(mem, uint64(uint32(i32(0)))+47559))
+												t207 := int64(load64(mem, uint64(uint32(i32(0)))+47749))
 												store64(mem, uint32(v8+i32(8)), uint64(t207))
-												t208 := int64(load64(mem, uint64(uint32(i32(0)))+47567))
+												t208 := int64(load64(mem, uint64(uint32(i32(0)))+47757))
 												store64(mem, uint32(v8+i32(16)), uint64(t208))
-												t209 := int32(mem[uint64(uint32(i32(0)))+47575])
+												t209 := int32(mem[uint64(uint32(i32(0)))+47765])
 												mem[uint32(v8+i32(24))] = byte(t209)
 												goto l4
 											case 5:
@@ -4661,7 +4661,7 @@ l0:
 													}
 													t180 := int32(int8(mem[uint32(v17)]))
 													v5 = t180
-													t181 := m._memchr(i32(56886), v5, i32(5))
+													t181 := m._memchr(i32(57076), v5, i32(5))
 													mem = m.memory
 													if t181 != 0 {
 														v15 = i32(8)
@@ -4718,9 +4718,9 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(18))] = byte(i32(0))
-												t186 := int64(load64(mem, uint64(uint32(i32(0)))+0xaaa0))
+												t186 := int64(load64(mem, uint64(uint32(i32(0)))+43870))
 												store64(mem, uint32(v8), uint64(t186))
-												t187 := int64(load64(mem, uint64(uint32(i32(0)))+0xaaa6))
+												t187 := int64(load64(mem, uint64(uint32(i32(0)))+43876))
 												store64(mem, uint32(v8+i32(6)), uint64(t187))
 												goto l1
 											default:
@@ -4778,9 +4778,9 @@ l0:
 														v3 = i32(-1)
 														store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 														mem[uint32(v0+i32(20))] = byte(i32(0))
-														t54 := int64(load64(mem, uint64(uint32(i32(0)))+43663))
+														t54 := int64(load64(mem, uint64(uint32(i32(0)))+43853))
 														store64(mem, uint32(v8), uint64(t54))
-														t55 := int64(load64(mem, uint64(uint32(i32(0)))+43671))
+														t55 := int64(load64(mem, uint64(uint32(i32(0)))+43861))
 														store64(mem, uint32(v8+i32(8)), uint64(t55))
 														goto l1
 													}
@@ -4947,7 +4947,7 @@ l0:
 															v4 = i32(-1)
 															store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 															store32(mem, uint32(v0), uint32(i32(4)))
-															memory_copy(mem, uint32(v8), uint32(i32(65873)), uint32(i32(75)))
+															memory_copy(mem, uint32(v8), uint32(i32(66063)), uint32(i32(75)))
 															mem[uint64(uint32(v0))+79] = byte(i32(0))
 															goto l50
 														}
@@ -5000,9 +5000,9 @@ l0:
 													v4 = i32(-1)
 													store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 													mem[uint64(uint32(v0))+17] = byte(i32(0))
-													t106 := int64(load64(mem, uint64(uint32(i32(0)))+17193))
+													t106 := int64(load64(mem, uint64(uint32(i32(0)))+17443))
 													store64(mem, uint32(v8), uint64(t106))
-													t107 := int64(load64(mem, uint64(uint32(i32(0)))+17198))
+													t107 := int64(load64(mem, uint64(uint32(i32(0)))+17448))
 													store64(mem, uint32(v8+i32(5)), uint64(t107))
 													goto l50
 												}
@@ -5050,7 +5050,7 @@ l0:
 														v21 = int64(v17)
 														if t116 != v21 {
 															if v20 <= v21 {
-																m.___assert_fail(i32(30577), i32(51963), i32(259), i32(42386))
+																m.___assert_fail(i32(30827), i32(52153), i32(259), i32(42576))
 																mem = m.memory
 																panic("unreachable")
 															}
@@ -5103,13 +5103,13 @@ l0:
 											v4 = i32(-1)
 											store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 											mem[uint64(uint32(v0))+35] = byte(i32(0))
-											t82 := int64(load64(mem, uint64(uint32(i32(0)))+47641))
+											t82 := int64(load64(mem, uint64(uint32(i32(0)))+47831))
 											store64(mem, uint32(v8), uint64(t82))
-											t83 := int64(load64(mem, uint64(uint32(i32(0)))+47649))
+											t83 := int64(load64(mem, uint64(uint32(i32(0)))+47839))
 											store64(mem, uint32(v9), uint64(t83))
-											t84 := int64(load64(mem, uint64(uint32(i32(0)))+47657))
+											t84 := int64(load64(mem, uint64(uint32(i32(0)))+47847))
 											store64(mem, uint32(v11), uint64(t84))
-											t85 := int64(load64(mem, uint64(uint32(i32(0)))+47664))
+											t85 := int64(load64(mem, uint64(uint32(i32(0)))+47854))
 											store64(mem, uint32(v12), uint64(t85))
 											goto l50
 										}
@@ -5143,11 +5143,11 @@ l0:
 										v4 = i32(-1)
 										store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 										mem[uint64(uint32(v0))+26] = byte(i32(0))
-										t74 := int64(load64(mem, uint64(uint32(i32(0)))+42624))
+										t74 := int64(load64(mem, uint64(uint32(i32(0)))+42814))
 										store64(mem, uint32(v8), uint64(t74))
-										t75 := int64(load64(mem, uint64(uint32(i32(0)))+42632))
+										t75 := int64(load64(mem, uint64(uint32(i32(0)))+42822))
 										store64(mem, uint32(v9), uint64(t75))
-										t76 := int64(load64(mem, uint64(uint32(i32(0)))+42638))
+										t76 := int64(load64(mem, uint64(uint32(i32(0)))+42828))
 										store64(mem, uint32(v10), uint64(t76))
 										goto l50
 									}
@@ -5180,7 +5180,7 @@ l0:
 										}
 										t119 := v3
 										v4 = v5 + i32(9)
-										t120 := int32(load32(mem, uint64(uint32(i32(88384)))+8))
+										t120 := int32(load32(mem, uint64(uint32(i32(88624)))+8))
 										t121 := m.t0[uint(t120)].(func(int32, int32) int32)(t119, v4<<2)
 										mem = m.memory
 										v3 = t121
@@ -5194,7 +5194,7 @@ l0:
 										}
 									l73:
 										{
-											t123 := int32(load32(mem, uint64(uint32(i32(88384)))+4))
+											t123 := int32(load32(mem, uint64(uint32(i32(88624)))+4))
 											t124 := m.t0[uint(t123)].(func(int32, int32) int32)(i32(1), i32(32))
 											mem = m.memory
 											v3 = t124
@@ -5288,9 +5288,9 @@ l0:
 								v4 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint64(uint32(v0))+17] = byte(i32(0))
-								t142 := int64(load64(mem, uint64(uint32(i32(0)))+17193))
+								t142 := int64(load64(mem, uint64(uint32(i32(0)))+17443))
 								store64(mem, uint32(v8), uint64(t142))
-								t143 := int64(load64(mem, uint64(uint32(i32(0)))+17198))
+								t143 := int64(load64(mem, uint64(uint32(i32(0)))+17448))
 								store64(mem, uint32(v8+i32(5)), uint64(t143))
 								goto l50
 							}
@@ -5338,11 +5338,11 @@ l0:
 								v4 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint64(uint32(v0))+25] = byte(i32(0))
-								t151 := int64(load64(mem, uint64(uint32(i32(0)))+42602))
+								t151 := int64(load64(mem, uint64(uint32(i32(0)))+42792))
 								store64(mem, uint32(v8), uint64(t151))
-								t152 := int64(load64(mem, uint64(uint32(i32(0)))+42610))
+								t152 := int64(load64(mem, uint64(uint32(i32(0)))+42800))
 								store64(mem, uint32(v9), uint64(t152))
-								t153 := int64(load64(mem, uint64(uint32(i32(0)))+42615))
+								t153 := int64(load64(mem, uint64(uint32(i32(0)))+42805))
 								store64(mem, uint32(v8+i32(13)), uint64(t153))
 								goto l50
 							}
@@ -5396,13 +5396,13 @@ l0:
 								v4 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint64(uint32(v0))+34] = byte(i32(0))
-								t161 := int64(load64(mem, uint64(uint32(i32(0)))+47610))
+								t161 := int64(load64(mem, uint64(uint32(i32(0)))+47800))
 								store64(mem, uint32(v8), uint64(t161))
-								t162 := int64(load64(mem, uint64(uint32(i32(0)))+47618))
+								t162 := int64(load64(mem, uint64(uint32(i32(0)))+47808))
 								store64(mem, uint32(v9), uint64(t162))
-								t163 := int64(load64(mem, uint64(uint32(i32(0)))+47626))
+								t163 := int64(load64(mem, uint64(uint32(i32(0)))+47816))
 								store64(mem, uint32(v11), uint64(t163))
-								t164 := int64(load64(mem, uint64(uint32(i32(0)))+47632))
+								t164 := int64(load64(mem, uint64(uint32(i32(0)))+47822))
 								store64(mem, uint32(v13), uint64(t164))
 								goto l50
 							}
@@ -5503,7 +5503,7 @@ l0:
 						}
 						goto l88
 					l67:
-						m.___assert_fail(i32(56526), i32(51963), i32(254), i32(42386))
+						m.___assert_fail(i32(56716), i32(52153), i32(254), i32(42576))
 						mem = m.memory
 						panic("unreachable")
 					l39:
@@ -5547,11 +5547,11 @@ l0:
 								v3 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint32(v0+i32(27))] = byte(i32(0))
-								t237 := int64(load64(mem, uint64(uint32(i32(0)))+43709))
+								t237 := int64(load64(mem, uint64(uint32(i32(0)))+43899))
 								store64(mem, uint32(v8), uint64(t237))
-								t238 := int64(load64(mem, uint64(uint32(i32(0)))+43717))
+								t238 := int64(load64(mem, uint64(uint32(i32(0)))+43907))
 								store64(mem, uint32(v8+i32(8)), uint64(t238))
-								t239 := int64(load64(mem, uint64(uint32(i32(0)))+0xaacc))
+								t239 := int64(load64(mem, uint64(uint32(i32(0)))+43914))
 								store64(mem, uint32(v8+i32(15)), uint64(t239))
 								goto l1
 							default:
@@ -5609,9 +5609,9 @@ l0:
 						v3 = i32(-1)
 						store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 						mem[uint64(uint32(v0))+17] = byte(i32(0))
-						t249 := int64(load64(mem, uint64(uint32(i32(0)))+17193))
+						t249 := int64(load64(mem, uint64(uint32(i32(0)))+17443))
 						store64(mem, uint32(v8), uint64(t249))
-						t250 := int64(load64(mem, uint64(uint32(i32(0)))+17198))
+						t250 := int64(load64(mem, uint64(uint32(i32(0)))+17448))
 						store64(mem, uint32(v8+i32(5)), uint64(t250))
 						goto l1
 					}
@@ -5668,7 +5668,7 @@ l0:
 				goto l88
 			l114:
 				if v20 <= v21 {
-					m.___assert_fail(i32(30577), i32(51963), i32(259), i32(42386))
+					m.___assert_fail(i32(30827), i32(52153), i32(259), i32(42576))
 					panic("unreachable")
 				}
 				store64(mem, uint64(uint32(v4))+8, uint64(i64(-1)))
@@ -5773,7 +5773,7 @@ l1:
 	m.___stack_pointer = v2 + i32(400)
 	return v3
 l113:
-	m.___assert_fail(i32(56526), i32(51963), i32(254), i32(42386))
+	m.___assert_fail(i32(56716), i32(52153), i32(254), i32(42576))
 	panic("unreachable")
 }
 func (m *Module) _string2ll(v0, v1, v2 int32) int32 {
@@ -5949,7 +5949,7 @@ func (m *Module) _moveToNextTask(v0 int32) {
 		return
 	l3:
 		if v5 <= v6 {
-			m.___assert_fail(i32(30577), i32(51963), i32(259), i32(42386))
+			m.___assert_fail(i32(30827), i32(52153), i32(259), i32(42576))
 			panic("unreachable")
 		}
 		store64(mem, uint64(uint32(v4))+8, uint64(i64(-1)))
@@ -5958,7 +5958,7 @@ func (m *Module) _moveToNextTask(v0 int32) {
 	}
 	return
 l2:
-	m.___assert_fail(i32(56526), i32(51963), i32(254), i32(42386))
+	m.___assert_fail(i32(56716), i32(52153), i32(254), i32(42576))
 	panic("unreachable")
 }
 func (m *Module) ___redisReaderSetError(v0, v1, v2 int32) {
@@ -6043,14 +6043,14 @@ l0:
 			p4 = t3
 		}
 		v3 = p4
-		t5 := int32(load32(mem, uint32(v3<<2+i32(75176))))
+		t5 := int32(load32(mem, uint32(v3<<2+i32(75364))))
 		v4 = t5
 		v5 = t2 + v4 + i32(1)
 		if uint32(v5) <= uint32(v1) {
 			goto l1
 		}
 		v2 = i32(0)
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+88384))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+88624))
 		t7 := m.t0[uint(t6)].(func(int32) int32)(v5)
 		mem = m.memory
 		v6 = t7
@@ -6111,7 +6111,7 @@ func (m *Module) _sdsempty() int32 {
 	var v0, v1 int32
 	v0 = i32(0)
 	{
-		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+88384))
+		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+88624))
 		t1 := m.t0[uint(t0)].(func(int32) int32)(i32(4))
 		v1 = t1
 		if v1 == 0 {
@@ -6137,11 +6137,11 @@ func (m *Module) _sdsfree(v0 int32) {
 			if uint32(v2) > uint32(i32(4)) {
 				goto l1
 			}
-			t1 := int32(load32(mem, uint32(v2<<2+i32(75196))))
+			t1 := int32(load32(mem, uint32(v2<<2+i32(75384))))
 			v1 = t1
 		}
 	l1:
-		t2 := int32(load32(mem, uint64(uint32(i32(88384)))+16))
+		t2 := int32(load32(mem, uint64(uint32(i32(88624)))+16))
 		m.t0[uint(t2)].(func(int32))(v0 + v1)
 	}
 }
@@ -6236,7 +6236,7 @@ l4:
 			if uint32(v4) > uint32(i32(4)) {
 				goto l12
 			}
-			t13 := int32(load32(mem, uint32(v4<<2+i32(75196))))
+			t13 := int32(load32(mem, uint32(v4<<2+i32(75384))))
 			v5 = t13
 		}
 	l12:
@@ -6307,7 +6307,7 @@ l4:
 				if v4 != v9 {
 					goto l19
 				}
-				t17 := int32(load32(mem, uint64(uint32(i32(88384)))+8))
+				t17 := int32(load32(mem, uint64(uint32(i32(88624)))+8))
 				t18 := m.t0[uint(t17)].(func(int32, int32) int32)(v1, v10)
 				mem = m.memory
 				v0 = t18
@@ -6321,7 +6321,7 @@ l4:
 			}
 		l19:
 			v3 = i32(0)
-			t20 := int32(load32(mem, uint64(uint32(i32(0)))+88384))
+			t20 := int32(load32(mem, uint64(uint32(i32(0)))+88624))
 			t21 := m.t0[uint(t20)].(func(int32) int32)(v10)
 			mem = m.memory
 			v4 = t21
@@ -6330,7 +6330,7 @@ l4:
 			}
 			v3 = v4 + v7
 			memory_copy(mem, uint32(v3), uint32(v0), uint32(v2+i32(1)))
-			t22 := int32(load32(mem, uint64(uint32(i32(88384)))+16))
+			t22 := int32(load32(mem, uint64(uint32(i32(88624)))+16))
 			m.t0[uint(t22)].(func(int32))(v1)
 			mem = m.memory
 			mem[uint32(v3+i32(-1))] = byte(v9)
@@ -7011,7 +7011,7 @@ l15:
 					goto l0
 				}
 				store32(mem, uint64(uint32(v3))+64, uint32(v8))
-				t3 := m._rlk_append(v1, v2, i32(71515), v3+i32(64))
+				t3 := m._rlk_append(v1, v2, i32(71705), v3+i32(64))
 				mem = m.memory
 				if t3 == 0 {
 					goto l2
@@ -7062,9 +7062,9 @@ l15:
 					if v15 == 0 {
 						goto l5
 					}
-					p12 := i32(74963)
+					p12 := i32(75153)
 					if v10 == i32(6) {
-						p12 = i32(74950)
+						p12 = i32(75140)
 					}
 					v19 = p12
 					v20 = v13 + i32(32)
@@ -7081,12 +7081,12 @@ l15:
 						t14 := int32(load32(mem, uint32(v10)))
 						store32(mem, uint64(uint32(v3))+52, uint32(t14))
 						t16 := v3
-						p15 := i32(74755)
+						p15 := i32(74945)
 						if v8 != 0 {
 							p15 = v19
 						}
 						store32(mem, uint64(uint32(t16))+48, uint32(p15))
-						t17 := m._rlk_append(v1, v2, i32(35032), v3+i32(48))
+						t17 := m._rlk_append(v1, v2, i32(35178), v3+i32(48))
 						mem = m.memory
 						v18 = v18 & t17
 						v8 = v8 + i32(1)
@@ -7114,7 +7114,7 @@ l15:
 						goto l8
 					}
 					store32(mem, uint64(uint32(v3))+32, uint32(v9-v8))
-					t20 := m._rlk_append(v1, v2, i32(44491), v3+i32(32))
+					t20 := m._rlk_append(v1, v2, i32(44681), v3+i32(32))
 					mem = m.memory
 					v18 = v18 & t20
 				}
@@ -7136,7 +7136,7 @@ l15:
 					t22 := m._redlock_vote_name(v9)
 					mem = m.memory
 					store32(mem, uint64(uint32(v3))+16, uint32(t22))
-					t23 := m._rlk_append(v1, v2, i32(36430), v3+i32(16))
+					t23 := m._rlk_append(v1, v2, i32(36576), v3+i32(16))
 					mem = m.memory
 					v18 = v18 & t23
 				}
@@ -7151,7 +7151,7 @@ l15:
 					}
 					t24 := int32(load32(mem, uint32(v14)))
 					store32(mem, uint32(v3), uint32(t24))
-					t25 := m._rlk_append(v1, v2, i32(36430), v3)
+					t25 := m._rlk_append(v1, v2, i32(36576), v3)
 					mem = m.memory
 					if t25 != 0 {
 						goto l12
@@ -7202,7 +7202,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				goto l1
 			}
 		l0:
-			t1 := m._rlk_error(v6, i32(-1), i32(40260), i32(0))
+			t1 := m._rlk_error(v6, i32(-1), i32(40450), i32(0))
 			mem = m.memory
 			v3 = t1
 			goto l2
@@ -7248,7 +7248,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				goto l5
 			}
 			store32(mem, uint32(v7), uint32(i32(32)))
-			t12 := m._rlk_error(v6, i32(-1), i32(34329), v7)
+			t12 := m._rlk_error(v6, i32(-1), i32(34475), v7)
 			v3 = t12
 			goto l2
 		}
@@ -7276,7 +7276,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 		{
 			t2 := int32(load32(mem, uint64(uint32(v8))+76))
 			v4 = t2
-			p3 := i32(75740)
+			p3 := i32(75932)
 			if v4 != 0 {
 				p3 = v4
 			}
@@ -7289,7 +7289,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 			if v4 != 0 {
 				goto l1
 			}
-			t7 := m._rlk_error(v7, i32(-2), i32(17179), i32(0))
+			t7 := m._rlk_error(v7, i32(-2), i32(17429), i32(0))
 			mem = m.memory
 			v9 = t7
 			goto l0
@@ -7390,7 +7390,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 					}
 				}
 			l3:
-				t36 := m._rlk_error(v7, i32(-12), i32(32330), i32(0))
+				t36 := m._rlk_error(v7, i32(-12), i32(32580), i32(0))
 				mem = m.memory
 				v9 = t36
 				goto l5
@@ -7452,7 +7452,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 					t49 := m._rlk_identity_write(v4)
 					mem = m.memory
 					store32(mem, uint64(uint32(v4))+272, uint32(t49))
-					t50 := m._rlk_format_key(v9, i32(41109), i32(19), i32(0))
+					t50 := m._rlk_format_key(v9, i32(41299), i32(19), i32(0))
 					mem = m.memory
 					t51 := m._rlk_calloc(v4, t50+i32(1))
 					mem = m.memory
@@ -7472,13 +7472,13 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 					}
 				}
 			l8:
-				t55 := m._rlk_error(v7, i32(-2), i32(17179), i32(0))
+				t55 := m._rlk_error(v7, i32(-2), i32(17429), i32(0))
 				mem = m.memory
 				v9 = t55
 				goto l5
 			}
 		l9:
-			_ = m._rlk_format_key(v9, i32(41109), i32(19), v1)
+			_ = m._rlk_format_key(v9, i32(41299), i32(19), v1)
 			mem = m.memory
 			store32(mem, uint64(uint32(v4))+236, uint32(i32(0)))
 			t57 := v4
@@ -7488,9 +7488,9 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 			store64(mem, uint64(uint32(v4))+184, uint64(t58))
 			v3 = v4 + i32(280)
 			t60 := v3
-			p59 := i32(75752)
+			p59 := i32(75944)
 			if v12 != 0 {
-				p59 = i32(75804)
+				p59 = i32(75996)
 			}
 			t61 := int32(load32(mem, uint64(uint32(v2))+4))
 			t62 := int64(load64(mem, uint64(uint32(v8))+168))
@@ -7634,7 +7634,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 				if t85 != 0 {
 					goto l16
 				}
-				t86 := m._rlk_error(v7, i32(-2), i32(17179), i32(0))
+				t86 := m._rlk_error(v7, i32(-2), i32(17429), i32(0))
 				mem = m.memory
 				v9 = t86
 				goto l5
@@ -7664,7 +7664,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 				goto l18
 			}
 			store32(mem, uint32(v8), uint32(v8+i32(176)))
-			m._rlk_warn(v4+i32(58224), i32(6), i64(0), i32(75173), i32(36432), v8)
+			m._rlk_warn(v4+i32(58224), i32(6), i64(0), i32(75363), i32(36578), v8)
 			mem = m.memory
 		}
 	l18:
@@ -8288,7 +8288,7 @@ func (m *Module) _redlock_client_close(v0, v1, v2 int32) int32 {
 			{
 				t0 := int32(mem[uint32(v0+i32(78698))])
 				if t0 != 0 {
-					m.___assert_fail(i32(74405), i32(51869), i32(186), i32(44354))
+					m.___assert_fail(i32(74595), i32(52059), i32(186), i32(44544))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -8433,205 +8433,208 @@ l0:
 	return v5
 }
 func (m *Module) _assign(v0, v1, v2, v3, v4 int32) int32 {
-	var v5, v6, v7, v8, v9, v10, v11, v12, v13, v14, v15 int32
+	var v5, v6, v7, v8, v9, v10, v11, v12, v13, v14, v15, v16 int32
 	t0 := m.___stack_pointer
-	v5 = t0 - i32(704)
+	v5 = t0 - i32(4800)
 	m.___stack_pointer = v5
-	t1 := m._strlen(v3)
-	v6 = t1 + i32(1)
-	v7 = i32(0)
+	v6 = i32(0)
 	mem := m.memory
+	mem[uint64(uint32(v5))+176] = byte(i32(0))
+	memory_zero(mem, uint32(v5+i32(48)), uint32(i32(128)))
+	t1 := m._strlen(v5 + i32(176))
+	mem = m.memory
+	v7 = t1
+	t2 := m._strlen(v3)
+	mem = m.memory
+	t3 := int32(load32(mem, uint64(uint32(v1))+4))
+	v8 = t2 + v7*t3 + i32(1)
 	{
-		t2 := int32(load32(mem, uint32(v0+i32(344))))
-		v8 = t2
-		if v8 == 0 {
+		t4 := int32(load32(mem, uint32(v0+i32(344))))
+		v9 = t4
+		if v9 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(v0))+73736))
-		v9 = t3 + i32(6936)
-		v7 = i32(0)
+		t5 := int32(load32(mem, uint64(uint32(v0))+73736))
+		v7 = t5 + i32(6936)
+		v6 = i32(0)
 	l2:
 		{
-			t4 := int32(load32(mem, uint32(v9)))
-			v10 = t4
+			t6 := int32(load32(mem, uint32(v7)))
+			v10 = t6
 			if v10 == 0 {
 				goto l1
 			}
-			t5 := m._strlen(v10)
+			t7 := m._strlen(v10)
 			mem = m.memory
-			v7 = v7 + t5 + i32(1)
+			v6 = v6 + t7 + i32(1)
 		}
 	l1:
-		v9 = v9 + i32(12832)
-		v8 = v8 + i32(-1)
-		if v8 != 0 {
+		v7 = v7 + i32(12832)
+		v9 = v9 + i32(-1)
+		if v9 != 0 {
 			goto l2
 		}
 	}
 l0:
-	t6 := m._rlk_calloc(v0, v6+v7)
-	mem = m.memory
-	v11 = t6
-	memory_zero(mem, uint32(v5+i32(48)), uint32(i32(128)))
 	{
 		{
+			t8 := m._rlk_calloc(v0, v6+v8)
+			mem = m.memory
+			v11 = t8
 			if v11 != 0 {
 				goto l3
 			}
-			t7 := m._rlk_error(v4, i32(-2), i32(17179), i32(0))
+			t9 := m._rlk_error(v4, i32(-2), i32(17429), i32(0))
 			mem = m.memory
-			v6 = t7
+			v12 = t9
 			goto l4
 		}
 	l3:
-		t8 := m.___stpcpy(v11, v3)
-		mem = m.memory
-		v12 = t8
 		{
 			{
-				t9 := m._strchr(v11, i32(10))
+				t10 := m._strchr(v3, i32(10))
 				mem = m.memory
-				v8 = t9
-				if v8 != 0 {
-					v9 = i32(1)
+				v9 = t10
+				if v9 != 0 {
+					v7 = i32(1)
 				l7:
 					{
-						v9 = v9 + i32(1)
-						t10 := m._strchr(v8+i32(1), i32(10))
+						v7 = v7 + i32(1)
+						t11 := m._strchr(v9+i32(1), i32(10))
 						mem = m.memory
-						v8 = t10
-						if v8 != 0 {
+						v9 = t11
+						if v9 != 0 {
 							goto l7
 						}
 					}
-					if uint32(v9) < uint32(i32(2)) {
+					if uint32(v7) < uint32(i32(2)) {
 						goto l6
 					}
 					{
-						t11 := int32(load32(mem, uint64(uint32(v1))+4))
-						v13 = t11
+						t12 := int32(load32(mem, uint64(uint32(v1))+4))
+						v13 = t12
 						if v13 != 0 {
 							goto l8
 						}
-						v7 = i32(0)
+						v6 = i32(0)
 						v10 = i32(0)
 						goto l9
 					}
 				l8:
-					v7 = v13 & i32(3)
+					v6 = v13 & i32(3)
 					v14 = v13 + i32(-1)
 					if uint32(v14) >= uint32(i32(3)) {
 						goto l10
 					}
 					v10 = i32(0)
-					v6 = i32(0)
+					v12 = i32(0)
 					goto l11
 				l10:
-					v8 = v1 + i32(15548)
+					v9 = v1 + i32(15548)
 					v15 = v13 & i32(-4)
 					v10 = i32(0)
-					v6 = i32(0)
+					v12 = i32(0)
 				l12:
 					{
-						t12 := int32(load32(mem, uint32(v8+i32(-13856))))
-						t13 := v10
-						var p14 int32
-						if t12 == 0 {
-							p14 = 1
+						t13 := int32(load32(mem, uint32(v9+i32(-13856))))
+						t14 := v10
+						var p15 int32
+						if t13 == 0 {
+							p15 = 1
 						}
-						t15 := int32(load32(mem, uint32(v8+i32(-6928))))
-						t16 := t13 + p14
-						var p17 int32
-						if t15 == 0 {
-							p17 = 1
+						t16 := int32(load32(mem, uint32(v9+i32(-6928))))
+						t17 := t14 + p15
+						var p18 int32
+						if t16 == 0 {
+							p18 = 1
 						}
-						t18 := int32(load32(mem, uint32(v8)))
-						t19 := t16 + p17
-						var p20 int32
-						if t18 == 0 {
-							p20 = 1
+						t19 := int32(load32(mem, uint32(v9)))
+						t20 := t17 + p18
+						var p21 int32
+						if t19 == 0 {
+							p21 = 1
 						}
-						t21 := int32(load32(mem, uint32(v8+i32(6928))))
-						t22 := t19 + p20
-						var p23 int32
-						if t21 == 0 {
-							p23 = 1
+						t22 := int32(load32(mem, uint32(v9+i32(6928))))
+						t23 := t20 + p21
+						var p24 int32
+						if t22 == 0 {
+							p24 = 1
 						}
-						v10 = t22 + p23
-						v8 = v8 + i32(27712)
-						t24 := v15
-						v6 = v6 + i32(4)
-						if t24 != v6 {
+						v10 = t23 + p24
+						v9 = v9 + i32(27712)
+						t25 := v15
+						v12 = v12 + i32(4)
+						if t25 != v12 {
 							goto l12
 						}
 					}
 				l11:
-					if v7 == 0 {
+					if v6 == 0 {
 						goto l13
 					}
-					v8 = v6*i32(6928) + v1 + i32(1692)
+					v9 = v12*i32(6928) + v1 + i32(1692)
 				l14:
 					{
-						t25 := int32(load32(mem, uint32(v8)))
-						t26 := v10
-						var p27 int32
-						if t25 == 0 {
-							p27 = 1
+						t26 := int32(load32(mem, uint32(v9)))
+						t27 := v10
+						var p28 int32
+						if t26 == 0 {
+							p28 = 1
 						}
-						v10 = t26 + p27
-						v8 = v8 + i32(6928)
-						v7 = v7 + i32(-1)
-						if v7 != 0 {
+						v10 = t27 + p28
+						v9 = v9 + i32(6928)
+						v6 = v6 + i32(-1)
+						if v6 != 0 {
 							goto l14
 						}
 					}
 				l13:
-					if v10 == v9 {
+					if v10 == v7 {
 						goto l6
 					}
 					v10 = v13 & i32(3)
 					if uint32(v14) >= uint32(i32(3)) {
 						goto l15
 					}
-					v7 = i32(0)
 					v6 = i32(0)
+					v12 = i32(0)
 					goto l16
 				l15:
-					v8 = v1 + i32(15548)
+					v9 = v1 + i32(15548)
 					v15 = v13 & i32(-4)
-					v7 = i32(0)
 					v6 = i32(0)
+					v12 = i32(0)
 				l17:
 					{
-						t28 := int32(load32(mem, uint32(v8+i32(-13856))))
-						t29 := v7
-						var p30 int32
-						if t28 == 0 {
-							p30 = 1
+						t29 := int32(load32(mem, uint32(v9+i32(-13856))))
+						t30 := v6
+						var p31 int32
+						if t29 == 0 {
+							p31 = 1
 						}
-						t31 := int32(load32(mem, uint32(v8+i32(-6928))))
-						t32 := t29 + p30
-						var p33 int32
-						if t31 == 0 {
-							p33 = 1
+						t32 := int32(load32(mem, uint32(v9+i32(-6928))))
+						t33 := t30 + p31
+						var p34 int32
+						if t32 == 0 {
+							p34 = 1
 						}
-						t34 := int32(load32(mem, uint32(v8)))
-						t35 := t32 + p33
-						var p36 int32
-						if t34 == 0 {
-							p36 = 1
+						t35 := int32(load32(mem, uint32(v9)))
+						t36 := t33 + p34
+						var p37 int32
+						if t35 == 0 {
+							p37 = 1
 						}
-						t37 := int32(load32(mem, uint32(v8+i32(6928))))
-						t38 := t35 + p36
-						var p39 int32
-						if t37 == 0 {
-							p39 = 1
+						t38 := int32(load32(mem, uint32(v9+i32(6928))))
+						t39 := t36 + p37
+						var p40 int32
+						if t38 == 0 {
+							p40 = 1
 						}
-						v7 = t38 + p39
-						v8 = v8 + i32(27712)
-						t40 := v15
-						v6 = v6 + i32(4)
-						if t40 != v6 {
+						v6 = t39 + p40
+						v9 = v9 + i32(27712)
+						t41 := v15
+						v12 = v12 + i32(4)
+						if t41 != v12 {
 							goto l17
 						}
 					}
@@ -8639,24 +8642,24 @@ l0:
 					if v10 == 0 {
 						goto l18
 					}
-					v8 = v6*i32(6928) + v1 + i32(1692)
+					v9 = v12*i32(6928) + v1 + i32(1692)
 				l19:
 					{
-						t41 := int32(load32(mem, uint32(v8)))
-						t42 := v7
-						var p43 int32
-						if t41 == 0 {
-							p43 = 1
+						t42 := int32(load32(mem, uint32(v9)))
+						t43 := v6
+						var p44 int32
+						if t42 == 0 {
+							p44 = 1
 						}
-						v7 = t42 + p43
-						v8 = v8 + i32(6928)
+						v6 = t43 + p44
+						v9 = v9 + i32(6928)
 						v10 = v10 + i32(-1)
 						if v10 != 0 {
 							goto l19
 						}
 					}
 				l18:
-					v6 = v13 & i32(3)
+					v12 = v13 & i32(3)
 					if uint32(v14) >= uint32(i32(3)) {
 						goto l20
 					}
@@ -8664,219 +8667,231 @@ l0:
 					v15 = i32(0)
 					goto l21
 				l20:
-					v8 = v1 + i32(15548)
+					v9 = v1 + i32(15548)
 					v14 = v13 & i32(-4)
 					v10 = i32(0)
 					v15 = i32(0)
 				l22:
 					{
-						t44 := int32(load32(mem, uint32(v8+i32(-13856))))
-						t45 := v10
-						var p46 int32
-						if t44 == 0 {
-							p46 = 1
+						t45 := int32(load32(mem, uint32(v9+i32(-13856))))
+						t46 := v10
+						var p47 int32
+						if t45 == 0 {
+							p47 = 1
 						}
-						t47 := int32(load32(mem, uint32(v8+i32(-6928))))
-						t48 := t45 + p46
-						var p49 int32
-						if t47 == 0 {
-							p49 = 1
+						t48 := int32(load32(mem, uint32(v9+i32(-6928))))
+						t49 := t46 + p47
+						var p50 int32
+						if t48 == 0 {
+							p50 = 1
 						}
-						t50 := int32(load32(mem, uint32(v8)))
-						t51 := t48 + p49
-						var p52 int32
-						if t50 == 0 {
-							p52 = 1
+						t51 := int32(load32(mem, uint32(v9)))
+						t52 := t49 + p50
+						var p53 int32
+						if t51 == 0 {
+							p53 = 1
 						}
-						t53 := int32(load32(mem, uint32(v8+i32(6928))))
-						t54 := t51 + p52
-						var p55 int32
-						if t53 == 0 {
-							p55 = 1
+						t54 := int32(load32(mem, uint32(v9+i32(6928))))
+						t55 := t52 + p53
+						var p56 int32
+						if t54 == 0 {
+							p56 = 1
 						}
-						v10 = t54 + p55
-						v8 = v8 + i32(27712)
-						t56 := v14
+						v10 = t55 + p56
+						v9 = v9 + i32(27712)
+						t57 := v14
 						v15 = v15 + i32(4)
-						if t56 != v15 {
+						if t57 != v15 {
 							goto l22
 						}
 					}
 				l21:
-					if v6 == 0 {
+					if v12 == 0 {
 						goto l9
 					}
-					v8 = v15*i32(6928) + v1 + i32(1692)
+					v9 = v15*i32(6928) + v1 + i32(1692)
 				l23:
 					{
-						t57 := int32(load32(mem, uint32(v8)))
-						t58 := v10
-						var p59 int32
-						if t57 == 0 {
-							p59 = 1
+						t58 := int32(load32(mem, uint32(v9)))
+						t59 := v10
+						var p60 int32
+						if t58 == 0 {
+							p60 = 1
 						}
-						v10 = t58 + p59
-						v8 = v8 + i32(6928)
-						v6 = v6 + i32(-1)
-						if v6 != 0 {
+						v10 = t59 + p60
+						v9 = v9 + i32(6928)
+						v12 = v12 + i32(-1)
+						if v12 != 0 {
 							goto l23
 						}
 					}
 				l9:
-					store32(mem, uint64(uint32(v5))+36, uint32(v7))
-					store32(mem, uint64(uint32(v5))+32, uint32(v9))
-					t61 := v5
-					p60 := i32(75173)
+					store32(mem, uint64(uint32(v5))+36, uint32(v6))
+					store32(mem, uint64(uint32(v5))+32, uint32(v7))
+					t62 := v5
+					p61 := i32(75363)
 					if uint32(v10) < uint32(v13) {
-						p60 = i32(47311)
+						p61 = i32(47501)
 					}
-					store32(mem, uint64(uint32(t61))+40, uint32(p60))
-					t62 := m._rlk_error(v4, i32(-1), i32(34638), v5+i32(32))
+					store32(mem, uint64(uint32(t62))+40, uint32(p61))
+					t63 := m._rlk_error(v4, i32(-1), i32(34784), v5+i32(32))
 					mem = m.memory
-					v6 = t62
-					if v6 != 0 {
+					v12 = t63
+					if v12 != 0 {
 						goto l24
 					}
 					goto l25
 				}
-				v9 = i32(1)
+				v7 = i32(1)
 				goto l6
 			}
 		l6:
 			{
-				t63 := int32(load32(mem, uint64(uint32(v1))+4))
-				v7 = t63
-				if v7 == 0 {
+				t64 := int32(load32(mem, uint64(uint32(v1))+4))
+				v6 = t64
+				if v6 == 0 {
 					goto l26
 				}
-				v8 = v1 + i32(900)
+				v9 = v1 + i32(900)
 				v10 = v1 + i32(221712)
 			l28:
 				{
-					t64 := int32(mem[uint32(v8+i32(-512))])
-					if t64 != 0 {
-						goto l27
-					}
-					t65 := int32(mem[uint32(v8)])
+					t65 := int32(mem[uint32(v9+i32(-512))])
 					if t65 != 0 {
 						goto l27
 					}
-					v8 = v8 + i32(6928)
+					t66 := int32(mem[uint32(v9)])
+					if t66 != 0 {
+						goto l27
+					}
+					v9 = v9 + i32(6928)
 					v10 = v10 + i32(1)
-					v7 = v7 + i32(-1)
-					if v7 != 0 {
+					v6 = v6 + i32(-1)
+					if v6 != 0 {
 						goto l28
 					}
 					goto l26
 				}
 			l27:
-				t66 := int32(mem[uint32(v10)])
-				store32(mem, uint64(uint32(v5))+16, uint32(t66))
-				t67 := m._rlk_error(v4, i32(-1), i32(41650), v5+i32(16))
+				t67 := int32(mem[uint32(v10)])
+				store32(mem, uint64(uint32(v5))+16, uint32(t67))
+				t68 := m._rlk_error(v4, i32(-1), i32(41840), v5+i32(16))
 				mem = m.memory
-				v6 = t67
-				if v6 != 0 {
+				v12 = t68
+				if v12 != 0 {
 					goto l24
 				}
 			}
 		l26:
-			v13 = v1 + i32(16)
-			v8 = i32(0)
-			var p68 int32
-			if v9 != i32(1) {
-				p68 = 1
+			v16 = v1 + i32(16)
+			v9 = i32(0)
+			var p69 int32
+			if v7 != i32(1) {
+				p69 = 1
 			}
-			v15 = p68
-			v14 = v11
+			v14 = p69
+			v13 = v11
+			v15 = v3
 		l35:
 			{
-				t69 := int32(load32(mem, uint64(uint32(v1))+4))
-				if uint32(v8) >= uint32(t69) {
+				t70 := int32(load32(mem, uint64(uint32(v1))+4))
+				if uint32(v9) >= uint32(t70) {
 					goto l25
 				}
 				{
 					{
-						if v8 == 0 {
+						if v9 == 0 {
 							goto l29
 						}
-						if v15 != 0 {
+						if v14 != 0 {
 							goto l29
 						}
-						t70 := int32(load32(mem, uint64(uint32(v5))+48))
-						store32(mem, uint32(v5+i32(48)+v8<<2), uint32(t70))
-						v6 = i32(0)
+						t71 := int32(load32(mem, uint64(uint32(v5))+48))
+						store32(mem, uint32(v5+i32(48)+v9<<2), uint32(t71))
+						v12 = i32(0)
 						goto l30
 					}
 				l29:
 					{
-						v9 = v1 + v8*i32(6928)
-						t71 := int32(load32(mem, uint32(v9+i32(1692))))
-						if t71 == 0 {
+						v7 = v1 + v9*i32(6928)
+						t72 := int32(load32(mem, uint32(v7+i32(1692))))
+						if t72 == 0 {
 							goto l31
 						}
-						v6 = i32(0)
+						v12 = i32(0)
 						v10 = i32(0)
-						if v8 == 0 {
+						if v9 == 0 {
 							goto l32
 						}
-						v7 = v9 + i32(16)
+						v6 = v7 + i32(16)
 						v10 = i32(0)
-						v9 = v13
+						v7 = v16
 					l33:
 						{
-							t72 := m._rlk_url_same_group(v9, v7)
+							t73 := m._rlk_url_same_group(v7, v6)
 							mem = m.memory
-							if t72 != 0 {
+							if t73 != 0 {
 								goto l32
 							}
-							v9 = v9 + i32(6928)
-							t73 := v8
+							v7 = v7 + i32(6928)
+							t74 := v9
 							v10 = v10 + i32(1)
-							if t73 != v10 {
+							if t74 != v10 {
 								goto l33
 							}
 						}
-						v10 = v8
+						v10 = v9
 					l32:
-						t74 := int32(load32(mem, uint32(v5+i32(48)+v10<<2)))
-						store32(mem, uint32(v5+i32(48)+v8<<2), uint32(t74))
+						t75 := int32(load32(mem, uint32(v5+i32(48)+v10<<2)))
+						store32(mem, uint32(v5+i32(48)+v9<<2), uint32(t75))
 						goto l30
 					}
 				l31:
-					v9 = v5 + i32(48) + v8<<2
-					store32(mem, uint32(v9), uint32(v14))
-					v6 = i32(0)
-					t75 := m._strcspn(v14, i32(75169))
+					store32(mem, uint32(v5+i32(48)+v9<<2), uint32(v13))
+					t76 := int32(mem[uint32(v15)])
+					t78 := v13
+					p77 := v5 + i32(176)
+					if t76 == i32(47) {
+						p77 = i32(75363)
+					}
+					t79 := m.___stpcpy(t78, p77)
 					mem = m.memory
-					v10 = v14 + t75
-					mem[uint32(v10)] = byte(i32(0))
-					t76 := int32(load32(mem, uint32(v9)))
-					t77 := v5 + i32(688)
-					v7 = t76
-					t78 := m._rlk_credentials_file_read(t77, v7)
+					v7 = t79
+					t80 := m._strcspn(v15, i32(75359))
 					mem = m.memory
-					v9 = t78
-					m._rlk_credentials_file_drop(v5 + i32(688))
+					t81 := v7
+					t82 := v15
+					v10 = t80
+					memory_copy(mem, uint32(t81), uint32(t82), uint32(v10))
+					v12 = i32(0)
+					mem[uint32(v7+v10)] = byte(i32(0))
+					t83 := m._rlk_credentials_file_read(v5+i32(4784), v7)
+					mem = m.memory
+					v6 = t83
+					m._rlk_credentials_file_drop(v5 + i32(4784))
 					mem = m.memory
 					{
-						if v9 == 0 {
+						if v6 == 0 {
 							goto l34
 						}
-						t79 := m._rlk_path_shown(v5+i32(176), v7)
+						t84 := m._rlk_path_shown(v5+i32(4272), v7)
 						mem = m.memory
-						v7 = t79
-						store32(mem, uint64(uint32(v5))+4, uint32(v9))
-						store32(mem, uint32(v5), uint32(v7))
-						t80 := m._rlk_error(v4, i32(-1), i32(36120), v5)
+						v12 = t84
+						store32(mem, uint64(uint32(v5))+4, uint32(v6))
+						store32(mem, uint32(v5), uint32(v12))
+						t85 := m._rlk_error(v4, i32(-1), i32(36266), v5)
 						mem = m.memory
-						v6 = t80
+						v12 = t85
 					}
 				l34:
-					v14 = v10 + i32(1)
+					t86 := v7
+					v10 = v10 + i32(1)
+					v13 = t86 + v10
+					v15 = v15 + v10
 				}
 			l30:
-				v8 = v8 + i32(1)
-				if v6 == 0 {
+				v9 = v9 + i32(1)
+				if v12 == 0 {
 					goto l35
 				}
 			}
@@ -8887,88 +8902,88 @@ l0:
 		goto l4
 	l25:
 		{
-			t81 := int32(load32(mem, uint64(uint32(v0))+344))
-			v7 = t81
-			if v7 == 0 {
+			t87 := int32(load32(mem, uint64(uint32(v0))+344))
+			v6 = t87
+			if v6 == 0 {
 				goto l36
 			}
-			v10 = v12 + i32(1)
-			v8 = i32(0)
-			v9 = i32(6936)
+			v10 = v11 + v8
+			v9 = i32(0)
+			v7 = i32(6936)
 		l38:
 			{
-				t82 := int32(load32(mem, uint64(uint32(v0))+73736))
-				v6 = t82 + v9
-				t83 := int32(load32(mem, uint32(v6)))
-				v15 = t83
+				t88 := int32(load32(mem, uint64(uint32(v0))+73736))
+				v12 = t88 + v7
+				t89 := int32(load32(mem, uint32(v12)))
+				v15 = t89
 				if v15 == 0 {
 					goto l37
 				}
-				store32(mem, uint32(v6), uint32(v10))
-				t84 := m.___stpcpy(v10, v15)
+				store32(mem, uint32(v12), uint32(v10))
+				t90 := m.___stpcpy(v10, v15)
 				mem = m.memory
-				v10 = t84 + i32(1)
-				t85 := int32(load32(mem, uint64(uint32(v0))+344))
-				v7 = t85
+				v10 = t90 + i32(1)
+				t91 := int32(load32(mem, uint64(uint32(v0))+344))
+				v6 = t91
 			}
 		l37:
-			v9 = v9 + i32(12832)
-			v8 = v8 + i32(1)
-			if uint32(v8) < uint32(v7) {
+			v7 = v7 + i32(12832)
+			v9 = v9 + i32(1)
+			if uint32(v9) < uint32(v6) {
 				goto l38
 			}
 		}
 	l36:
 		{
-			t86 := int32(load32(mem, uint64(uint32(v1))+4))
-			v9 = t86
-			if v9 == 0 {
+			t92 := int32(load32(mem, uint64(uint32(v1))+4))
+			v7 = t92
+			if v7 == 0 {
 				goto l39
 			}
-			v14 = v9 & i32(1)
-			t87 := int32(load32(mem, uint64(uint32(v0))+73736))
-			v6 = t87
-			v8 = i32(0)
-			if v9 == i32(1) {
+			v14 = v7 & i32(1)
+			t93 := int32(load32(mem, uint64(uint32(v0))+73736))
+			v12 = t93
+			v9 = i32(0)
+			if v7 == i32(1) {
 				goto l40
 			}
-			v15 = v9 & i32(-2)
-			v8 = i32(0)
-			v9 = v5 + i32(48)
+			v15 = v7 & i32(-2)
+			v9 = i32(0)
+			v7 = v5 + i32(48)
 			v10 = v2
 		l44:
 			{
-				t88 := int32(load32(mem, uint32(v9)))
-				v1 = t88
-				v7 = v8
+				t94 := int32(load32(mem, uint32(v7)))
+				v1 = t94
+				v6 = v9
 				{
 					if v2 == 0 {
 						goto l41
 					}
-					t89 := int32(load32(mem, uint32(v10)))
-					v7 = t89
+					t95 := int32(load32(mem, uint32(v10)))
+					v6 = t95
 				}
 			l41:
-				store32(mem, uint64(uint32(v6+v7*i32(12832)))+6936, uint32(v1))
-				t90 := int32(load32(mem, uint32(v9+i32(4))))
-				v7 = t90
+				store32(mem, uint64(uint32(v12+v6*i32(12832)))+6936, uint32(v1))
+				t96 := int32(load32(mem, uint32(v7+i32(4))))
+				v6 = t96
 				{
 					if v2 != 0 {
 						goto l42
 					}
-					v1 = v8 + i32(1)
+					v1 = v9 + i32(1)
 					goto l43
 				l42:
-					t91 := int32(load32(mem, uint32(v10+i32(4))))
-					v1 = t91
+					t97 := int32(load32(mem, uint32(v10+i32(4))))
+					v1 = t97
 				}
 			l43:
-				store32(mem, uint64(uint32(v6+v1*i32(12832)))+6936, uint32(v7))
+				store32(mem, uint64(uint32(v12+v1*i32(12832)))+6936, uint32(v6))
 				v10 = v10 + i32(8)
-				v9 = v9 + i32(8)
-				t92 := v15
-				v8 = v8 + i32(2)
-				if t92 != v8 {
+				v7 = v7 + i32(8)
+				t98 := v15
+				v9 = v9 + i32(2)
+				if t98 != v9 {
 					goto l44
 				}
 			}
@@ -8976,57 +8991,57 @@ l0:
 			if v14 == 0 {
 				goto l39
 			}
-			t93 := v5 + i32(48)
-			v10 = v8 << 2
-			t94 := int32(load32(mem, uint32(t93+v10)))
-			v9 = t94
+			t99 := v5 + i32(48)
+			v10 = v9 << 2
+			t100 := int32(load32(mem, uint32(t99+v10)))
+			v7 = t100
 			{
 				if v2 == 0 {
 					goto l45
 				}
-				t95 := int32(load32(mem, uint32(v2+v10)))
-				v8 = t95
+				t101 := int32(load32(mem, uint32(v2+v10)))
+				v9 = t101
 			}
 		l45:
-			store32(mem, uint64(uint32(v6+v8*i32(12832)))+6936, uint32(v9))
+			store32(mem, uint64(uint32(v12+v9*i32(12832)))+6936, uint32(v7))
 		}
 	l39:
-		t96 := int32(load32(mem, uint64(uint32(v0))+73780))
-		m._rlk_free(v0, t96)
+		t102 := int32(load32(mem, uint64(uint32(v0))+73780))
+		m._rlk_free(v0, t102)
 		mem = m.memory
 		store32(mem, uint64(uint32(v0))+73780, uint32(v11))
-		v6 = i32(0)
-		v9 = i32(0)
+		v12 = i32(0)
+		v7 = i32(0)
 		{
-			t97 := m._strchr(v3, i32(10))
+			t103 := m._strchr(v3, i32(10))
 			mem = m.memory
-			v8 = t97
-			if v8 == 0 {
+			v9 = t103
+			if v9 == 0 {
 				goto l46
 			}
-			v9 = i32(1)
+			v7 = i32(1)
 		l47:
 			{
-				v9 = v9 + i32(1)
-				t98 := m._strchr(v8+i32(1), i32(10))
+				v7 = v7 + i32(1)
+				t104 := m._strchr(v9+i32(1), i32(10))
 				mem = m.memory
-				v8 = t98
-				if v8 != 0 {
+				v9 = t104
+				if v9 != 0 {
 					goto l47
 				}
 			}
-			var p99 int32
-			if uint32(v9) > uint32(i32(1)) {
-				p99 = 1
+			var p105 int32
+			if uint32(v7) > uint32(i32(1)) {
+				p105 = 1
 			}
-			v9 = p99
+			v7 = p105
 		}
 	l46:
-		mem[uint32(v0+i32(73784))] = byte(v9)
+		mem[uint32(v0+i32(73784))] = byte(v7)
 	}
 l4:
-	m.___stack_pointer = v5 + i32(704)
-	return v6
+	m.___stack_pointer = v5 + i32(4800)
+	return v12
 }
 func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 	var v5, v6, v7, v8, v9, v10, v11, v12, v13 int32
@@ -9096,7 +9111,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 						l8:
 							{
 								{
-									t9 := m._strcspn(v8, i32(75169))
+									t9 := m._strcspn(v8, i32(75359))
 									mem = m.memory
 									v7 = t9
 									if v7 != v13 {
@@ -9149,7 +9164,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 			if v6&i32(255) == 0 {
 				goto l2
 			}
-			t19 := m._rlk_error(v4, i32(-1), i32(28488), i32(0))
+			t19 := m._rlk_error(v4, i32(-1), i32(28738), i32(0))
 			mem = m.memory
 			v6 = t19
 			goto l10
@@ -9188,7 +9203,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 		l12:
 			t24 := int32(mem[uint32(v13)])
 			store32(mem, uint32(v5), uint32(t24))
-			t25 := m._rlk_error(v4, i32(-1), i32(41650), v5)
+			t25 := m._rlk_error(v4, i32(-1), i32(41840), v5)
 			mem = m.memory
 			v6 = t25
 			if v6 != 0 {
@@ -9352,7 +9367,7 @@ func (m *Module) _rlk_drain_strerror(v0, v1 int32) int32 {
 		if t1 != 0 {
 			goto l0
 		}
-		return i32(50684)
+		return i32(50874)
 	}
 l0:
 	t2 := m._redlock_strerror(v1)
@@ -9420,8 +9435,8 @@ func (m *Module) _rlk_error_code_from_text(v0 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		v2 = i32(75216)
-		v1 = i32(42422)
+		v2 = i32(75408)
+		v1 = i32(42612)
 	l2:
 		{
 			t1 := m._strstr(v0, v1)
@@ -9435,7 +9450,7 @@ func (m *Module) _rlk_error_code_from_text(v0 int32) int32 {
 				goto l2
 			}
 		}
-		v2 = i32(75544)
+		v2 = i32(75736)
 	l1:
 		t3 := int32(load32(m.memory, uint64(uint32(v2))+4))
 		v1 = t3
@@ -9460,51 +9475,51 @@ func (m *Module) _rlk_error_code_from_text(v0 int32) int32 {
 		if v1 != i32(1) {
 			goto l0
 		}
-		v2 = i32(75552)
+		v2 = i32(75744)
 		{
-			t6 := m._strstr(v0, i32(50257))
+			t6 := m._strstr(v0, i32(50447))
 			if t6 != 0 {
 				goto l5
 			}
-			v2 = i32(75560)
-			t7 := m._strstr(v0, i32(50238))
+			v2 = i32(75752)
+			t7 := m._strstr(v0, i32(50428))
 			if t7 != 0 {
 				goto l5
 			}
-			v2 = i32(75568)
-			t8 := m._strstr(v0, i32(47299))
+			v2 = i32(75760)
+			t8 := m._strstr(v0, i32(47489))
 			if t8 != 0 {
 				goto l5
 			}
-			v2 = i32(75576)
-			t9 := m._strstr(v0, i32(51009))
+			v2 = i32(75768)
+			t9 := m._strstr(v0, i32(51199))
 			if t9 != 0 {
 				goto l5
 			}
-			v2 = i32(75584)
-			t10 := m._strstr(v0, i32(47484))
+			v2 = i32(75776)
+			t10 := m._strstr(v0, i32(47674))
 			if t10 != 0 {
 				goto l5
 			}
-			v2 = i32(75592)
-			t11 := m._strstr(v0, i32(27830))
+			v2 = i32(75784)
+			t11 := m._strstr(v0, i32(28080))
 			if t11 != 0 {
 				goto l5
 			}
-			v2 = i32(75600)
-			t12 := m._strstr(v0, i32(33248))
+			v2 = i32(75792)
+			t12 := m._strstr(v0, i32(33498))
 			if t12 != 0 {
 				goto l5
 			}
-			v2 = i32(75608)
-			t13 := m._strstr(v0, i32(50587))
+			v2 = i32(75800)
+			t13 := m._strstr(v0, i32(50777))
 			if t13 != 0 {
 				goto l5
 			}
-			t14 := m._strstr(v0, i32(50048))
-			p15 := i32(75624)
+			t14 := m._strstr(v0, i32(50238))
+			p15 := i32(75816)
 			if t14 != 0 {
-				p15 = i32(75616)
+				p15 = i32(75808)
 			}
 			v2 = p15
 		}
@@ -9611,74 +9626,51 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 			if v3 == 0 {
 				goto l5
 			}
-			v8 = i32(0)
-			v5 = i32(24)
-			v7 = i32(75368)
-		l9:
+			v5 = i32(0)
+			v7 = i32(0)
+		l7:
 			{
 				t13 := int32(load32(mem, uint64(uint32(v1))+8))
-				v9 = t13
-				v10 = v9 + v5
-				t14 := int32(load32(mem, uint32(v10+i32(-20))))
+				v8 = t13 + v5
+				t14 := int32(load32(mem, uint32(v8+i32(4))))
 				if uint32(t14) < uint32(i32(2)) {
 					goto l6
 				}
-				v3 = v10 + i32(-24)
-				{
-					{
-						v11 = v9 + i32(-74344)
-						if v11 == 0 {
-							goto l7
-						}
-						t15 := int32(load32(mem, uint64(uint32(v1))+80))
-						if v9+i32(4224) != t15 {
-							goto l7
-						}
-						t16 := int32(load32(mem, uint32(v11+v7)))
-						v9 = t16
-						goto l8
-					}
-				l7:
-					t17 := int32(load32(mem, uint32(v10)))
-					t18 := m._rlk_error_code_from_text(t17)
-					mem = m.memory
-					v9 = t18
-				}
-			l8:
-				m._rlk_causes_add(v2+i32(24), v3, v9)
+				t15 := m._code_of(v1, v7)
 				mem = m.memory
-				t19 := int32(load32(mem, uint32(v1)))
-				v3 = t19
+				m._rlk_causes_add(v2+i32(24), v8, t15)
+				mem = m.memory
+				t16 := int32(load32(mem, uint32(v1)))
+				v3 = t16
 			}
 		l6:
-			v7 = v7 + i32(4)
 			v5 = v5 + i32(32)
-			v8 = v8 + i32(1)
-			if uint32(v8) < uint32(v3) {
-				goto l9
+			v7 = v7 + i32(1)
+			if uint32(v7) < uint32(v3) {
+				goto l7
 			}
-			t20 := int32(load32(mem, uint32(v0)))
-			v5 = t20
+			t17 := int32(load32(mem, uint32(v0)))
+			v5 = t17
 		}
 	l5:
 		{
 			if v5 != i32(-16) {
-				goto l10
+				goto l8
 			}
-			t21 := int32(load32(mem, uint64(uint32(v1))+84))
-			v7 = t21
+			t18 := int32(load32(mem, uint64(uint32(v1))+84))
+			v7 = t18
 			if v7 == 0 {
-				goto l10
+				goto l8
 			}
-			t22 := m._strcspn(v7, i32(75169))
+			t19 := m._strcspn(v7, i32(75359))
 			mem = m.memory
-			m._finish(v0, v2+i32(24), i32(74947), v7, t22)
+			m._finish(v0, v2+i32(24), i32(75137), v7, t19)
 			mem = m.memory
 			goto l0
 		}
-	l10:
-		t23 := int32(load32(mem, uint32(v6*i32(12)+i32(75636))))
-		v7 = t23
+	l8:
+		t20 := int32(load32(mem, uint32(v6*i32(12)+i32(75828))))
+		v7 = t20
 		{
 			{
 				{
@@ -9686,266 +9678,317 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 						{
 							if v4 == 0 {
 								if uint32(v6+i32(-3)) < uint32(i32(2)) {
-									goto l17
+									goto l15
 								}
 								if v5 != i32(-5) {
-									goto l20
+									goto l18
 								}
-								goto l17
+								goto l15
 							}
 							{
 								{
 									if v6 == i32(8) {
-										goto l12
+										goto l10
 									}
-									v8 = v6 + i32(-3)
-									var p24 int32
-									if uint32(v8) > uint32(i32(1)) {
-										p24 = 1
+									v3 = v6 + i32(-3)
+									var p21 int32
+									if uint32(v3) > uint32(i32(1)) {
+										p21 = 1
 									}
-									var p25 int32
+									var p22 int32
 									if v5 != i32(-5) {
-										p25 = 1
+										p22 = 1
 									}
-									if p24&p25 != 0 {
-										goto l13
+									if p21&p22 != 0 {
+										goto l11
 									}
-									t26 := int32(load32(mem, uint64(uint32(v2))+24))
-									if t26 != 0 {
-										goto l13
+									t23 := int32(load32(mem, uint64(uint32(v2))+24))
+									if t23 != 0 {
+										goto l11
 									}
 								}
-							l12:
-								t27 := m._rlk_short_ttl_slow_answer_us(v4, v1)
+							l10:
+								t24 := m._rlk_short_ttl_slow_answer_us(v4, v1)
 								mem = m.memory
-								v5 = t27
+								v5 = t24
 								if v5 != 0 {
-									t47 := int32(load32(mem, uint32(v4+i32(78608))))
-									store32(mem, uint64(uint32(v2))+20, uint32(t47))
-									t48 := int32(uint32(v5) / uint32(i32(1000)))
-									store32(mem, uint64(uint32(v2))+16, uint32(t48))
-									_ = m._rlk_append(v0+i32(4), i32(1024), i32(32025), v2+i32(16))
+									t44 := int32(load32(mem, uint32(v4+i32(78608))))
+									store32(mem, uint64(uint32(v2))+20, uint32(t44))
+									t45 := int32(uint32(v5) / uint32(i32(1000)))
+									store32(mem, uint64(uint32(v2))+16, uint32(t45))
+									_ = m._rlk_append(v0+i32(4), i32(1024), i32(32275), v2+i32(16))
 									mem = m.memory
-									t50 := m._rlk_next_step(i32(56))
+									t47 := m._rlk_next_step(i32(56))
 									mem = m.memory
-									v7 = t50
-									goto l20
+									v7 = t47
+									goto l18
 								}
-								v8 = v6 + i32(-3)
-								t28 := int32(load32(mem, uint32(v0)))
-								v5 = t28
+								v3 = v6 + i32(-3)
+								t25 := int32(load32(mem, uint32(v0)))
+								v5 = t25
 							}
-						l13:
-							if uint32(v8) < uint32(i32(2)) {
-								goto l15
+						l11:
+							if uint32(v3) < uint32(i32(2)) {
+								goto l13
 							}
 							if v5 != i32(-5) {
 								v5 = v5 + i32(9)
 								if uint32(v5) > uint32(i32(5)) {
-									goto l20
+									goto l18
 								}
 								if i32_shl(i32(1), v5)&i32(41) == 0 {
-									goto l20
+									goto l18
 								}
-								t40 := int32(load32(mem, uint64(uint32(v1))+68))
-								if t40 == 0 {
-									goto l20
+								t37 := int32(load32(mem, uint64(uint32(v1))+68))
+								if t37 == 0 {
+									goto l18
 								}
 								{
-									t41 := int32(load32(mem, uint32(v4+i32(364))))
-									t42 := int32(load32(mem, uint32(v4+i32(78612))))
-									v1 = t42 ^ i32(-1)
-									v5 = t41 & v1
+									t38 := int32(load32(mem, uint32(v4+i32(364))))
+									t39 := int32(load32(mem, uint32(v4+i32(78612))))
+									v1 = t39 ^ i32(-1)
+									v5 = t38 & v1
 									v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
 									v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
-									t43 := int32(mem[uint32(v4+i32(372))])
-									if uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) < uint32(t43) {
-										goto l24
+									t40 := int32(mem[uint32(v4+i32(372))])
+									if uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) < uint32(t40) {
+										goto l22
 									}
-									t44 := int32(load32(mem, uint32(v4+i32(368))))
-									v5 = t44
+									t41 := int32(load32(mem, uint32(v4+i32(368))))
+									v5 = t41
 									if v5 == 0 {
-										goto l20
+										goto l18
 									}
 									v5 = v5 & v1
 									v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
 									v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
-									t45 := int32(mem[uint32(v4+i32(373))])
-									if uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) >= uint32(t45) {
+									t42 := int32(mem[uint32(v4+i32(373))])
+									if uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) >= uint32(t42) {
+										goto l18
+									}
+								}
+							l22:
+								_ = m._rlk_append(v0+i32(4), i32(1024), i32(33100), i32(0))
+								mem = m.memory
+								v7 = i32(42632)
+								goto l23
+							}
+						l13:
+							t26 := int32(load32(mem, uint64(uint32(v1))+88))
+							if t26 == i32(-4) {
+								goto l15
+							}
+							t27 := int32(load32(mem, uint32(v1)))
+							v9 = t27
+							if v9 != 0 {
+								v10 = v9 & i32(1)
+								t28 := int32(load32(mem, uint64(uint32(v1))+8))
+								v11 = t28
+								if v9 != i32(1) {
+									v7 = v11 + i32(36)
+									v12 = v9 & i32(-2)
+									v3 = i32(0)
+									v8 = i32(0)
+									v5 = i32(0)
+								l21:
+									{
+										t29 := int32(load32(mem, uint32(v7)))
+										v6 = t29
+										var p30 int32
+										if v6 == i32(1) {
+											p30 = 1
+										}
+										v13 = v5 + i32(1)
+										t31 := int32(load32(mem, uint32(v7+i32(-32))))
+										t32 := i32_shl(p30, v13)
+										v14 = t31
+										var p33 int32
+										if v14 == i32(1) {
+											p33 = 1
+										}
+										v8 = t32 | (i32_shl(p33, v5) | v8)
+										var p34 int32
+										if v6 == 0 {
+											p34 = 1
+										}
+										t35 := i32_shl(p34, v13)
+										var p36 int32
+										if v14 == 0 {
+											p36 = 1
+										}
+										v3 = t35 | (i32_shl(p36, v5) | v3)
+										v7 = v7 + i32(64)
+										v5 = v5 + i32(2)
+										if v5 != v12 {
+											goto l21
+										}
 										goto l20
 									}
 								}
-							l24:
-								_ = m._rlk_append(v0+i32(4), i32(1024), i32(32850), i32(0))
-								mem = m.memory
-								v7 = i32(42442)
-								goto l25
-							}
-						l15:
-							t29 := int32(load32(mem, uint64(uint32(v1))+88))
-							if t29 == i32(-4) {
-								goto l17
-							}
-							t30 := int32(load32(mem, uint32(v1)))
-							v12 = t30
-							if v12 != 0 {
-								v13 = v12 & i32(1)
-								t31 := int32(load32(mem, uint64(uint32(v1))+8))
-								v14 = t31
-								if v12 != i32(1) {
-									v7 = v14 + i32(36)
-									v6 = v12 & i32(-2)
-									v8 = i32(0)
-									v9 = i32(0)
-									v5 = i32(0)
-								l23:
-									{
-										t32 := int32(load32(mem, uint32(v7)))
-										v10 = t32
-										var p33 int32
-										if v10 == i32(1) {
-											p33 = 1
-										}
-										v3 = v5 + i32(1)
-										t34 := int32(load32(mem, uint32(v7+i32(-32))))
-										t35 := i32_shl(p33, v3)
-										v11 = t34
-										var p36 int32
-										if v11 == i32(1) {
-											p36 = 1
-										}
-										v9 = t35 | (i32_shl(p36, v5) | v9)
-										var p37 int32
-										if v10 == 0 {
-											p37 = 1
-										}
-										t38 := i32_shl(p37, v3)
-										var p39 int32
-										if v11 == 0 {
-											p39 = 1
-										}
-										v8 = t38 | (i32_shl(p39, v5) | v8)
-										v7 = v7 + i32(64)
-										v5 = v5 + i32(2)
-										if v5 != v6 {
-											goto l23
-										}
-										goto l22
-									}
-								}
+								v3 = i32(0)
 								v8 = i32(0)
-								v9 = i32(0)
 								v5 = i32(0)
-								goto l22
+								goto l20
 							}
-							v9 = i32(0)
 							v8 = i32(0)
-							goto l19
-						}
-					l22:
-						if v13 == 0 {
-							goto l19
-						}
-						t51 := int32(load32(mem, uint64(uint32(v14+v5<<5))+4))
-						v7 = t51
-						var p52 int32
-						if v7 == i32(1) {
-							p52 = 1
-						}
-						v9 = i32_shl(p52, v5) | v9
-						var p53 int32
-						if v7 == 0 {
-							p53 = 1
-						}
-						v8 = i32_shl(p53, v5) | v8
-					}
-				l19:
-					t54 := int32(load32(mem, uint64(uint32(v1))+76))
-					v7 = t54
-					if v7 == 0 {
-						goto l17
-					}
-					v10 = v8 | v9
-					t55 := int32(load32(mem, uint64(uint32(v1))+80))
-					v5 = t55 + i32(12)
-				l26:
-					{
-						t56 := int32(load32(mem, uint32(v5)))
-						v9 = t56 & v10
-						v9 = v9 - int32(uint32(v9)>>1)&i32(0x55555555)
-						v9 = int32(uint32(v9)>>2)&i32(0x33333333) + v9&i32(0x33333333)
-						t57 := int32(load32(mem, uint32(v5+i32(-8))))
-						if uint32(int32(uint32((int32(uint32(v9)>>4)+v9)&i32(252645135)*i32(16843009))>>24)) < uint32(t57) {
+							v3 = i32(0)
 							goto l17
+						}
+					l20:
+						if v10 == 0 {
+							goto l17
+						}
+						t48 := int32(load32(mem, uint64(uint32(v11+v5<<5))+4))
+						v7 = t48
+						var p49 int32
+						if v7 == i32(1) {
+							p49 = 1
+						}
+						v8 = i32_shl(p49, v5) | v8
+						var p50 int32
+						if v7 == 0 {
+							p50 = 1
+						}
+						v3 = i32_shl(p50, v5) | v3
+					}
+				l17:
+					t51 := int32(load32(mem, uint64(uint32(v1))+76))
+					v7 = t51
+					if v7 == 0 {
+						goto l15
+					}
+					v6 = v3 | v8
+					t52 := int32(load32(mem, uint64(uint32(v1))+80))
+					v5 = t52 + i32(12)
+				l24:
+					{
+						t53 := int32(load32(mem, uint32(v5)))
+						v8 = t53 & v6
+						v8 = v8 - int32(uint32(v8)>>1)&i32(0x55555555)
+						v8 = int32(uint32(v8)>>2)&i32(0x33333333) + v8&i32(0x33333333)
+						t54 := int32(load32(mem, uint32(v5+i32(-8))))
+						if uint32(int32(uint32((int32(uint32(v8)>>4)+v8)&i32(252645135)*i32(16843009))>>24)) < uint32(t54) {
+							goto l15
 						}
 						v5 = v5 + i32(16)
 						v7 = v7 + i32(-1)
 						if v7 != 0 {
-							goto l26
+							goto l24
 						}
 					}
-					if v12 == 0 {
-						goto l17
+					if v9 == 0 {
+						goto l15
 					}
 					v5 = i32(0)
-				l28:
+				l26:
 					{
-						if i32_shr_u(v8, v5)&i32(1) == 0 {
-							goto l27
+						if i32_shr_u(v3, v5)&i32(1) == 0 {
+							goto l25
 						}
-						t58 := m._rlk_report_pending(v4, v5, v2+i32(1184))
+						t55 := m._rlk_report_pending(v4, v5, v2+i32(1184))
 						mem = m.memory
-						m._rlk_causes_add(v2+i32(24), v2+i32(1184), t58)
+						m._rlk_causes_add(v2+i32(24), v2+i32(1184), t55)
 						mem = m.memory
-						t59 := int32(load32(mem, uint64(uint32(v1))+76))
-						if t59 == 0 {
-							goto l17
+						t56 := int32(load32(mem, uint64(uint32(v1))+76))
+						if t56 == 0 {
+							goto l15
 						}
-						t60 := int32(load32(mem, uint32(v1)))
-						v12 = t60
+						t57 := int32(load32(mem, uint32(v1)))
+						v9 = t57
 					}
-				l27:
+				l25:
 					v5 = v5 + i32(1)
-					if uint32(v5) < uint32(v12) {
-						goto l28
+					if uint32(v5) < uint32(v9) {
+						goto l26
 					}
 				}
-			l17:
-				t61 := m._rlk_causes_choose_step(v2 + i32(24))
+			l15:
+				t58 := m._rlk_causes_choose_step(v2 + i32(24))
 				mem = m.memory
-				v7 = t61
+				v7 = t58
 			}
-		l20:
+		l18:
 			if v7 == 0 {
-				goto l29
+				goto l27
 			}
-		l25:
-			t62 := m._strlen(v7)
+		l23:
+			t59 := m._strlen(v7)
 			mem = m.memory
-			m._finish(v0, v2+i32(24), i32(74768), v7, t62)
+			m._finish(v0, v2+i32(24), i32(74958), v7, t59)
 			mem = m.memory
 			goto l0
 		}
-	l29:
+	l27:
 		{
 			v5 = v0 + i32(4)
-			t63 := m._strlen(v5)
+			t60 := m._strlen(v5)
 			mem = m.memory
-			v1 = t63
+			v1 = t60
 			if uint32(v1) > uint32(i32(1023)) {
-				goto l30
+				goto l28
 			}
 			m._rlk_causes_write(v2+i32(24), v0+v1+i32(4), i32(1024)-v1)
 			mem = m.memory
 		}
-	l30:
-		store32(mem, uint64(uint32(v2))+8, uint32(i32(75173)))
+	l28:
+		store32(mem, uint64(uint32(v2))+8, uint32(i32(75363)))
 		store32(mem, uint64(uint32(v2))+4, uint32(i32(0)))
-		store32(mem, uint32(v2), uint32(i32(75173)))
-		_ = m._rlk_append(v5, i32(1024), i32(34362), v2)
+		store32(mem, uint32(v2), uint32(i32(75363)))
+		_ = m._rlk_append(v5, i32(1024), i32(34508), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(1216)
+}
+func (m *Module) _code_of(v0, v1 int32) int32 {
+	var v2 int32
+	mem := m.memory
+	{
+		{
+			if v0 == 0 {
+				goto l0
+			}
+			t0 := int32(load32(mem, uint32(v0)))
+			if t0 == 0 {
+				goto l0
+			}
+			t1 := int32(load32(mem, uint64(uint32(v0))+8))
+			v2 = t1
+			t2 := int32(load32(mem, uint64(uint32(v0))+80))
+			if v2+i32(4224) == t2 {
+				t5 := int32(load32(mem, uint64(uint32(v2+v1<<5))+24))
+				v0 = t5
+				v2 = v2 + i32(-74344)
+				if v2 == 0 {
+					goto l2
+				}
+				{
+					t6 := int32(load32(mem, uint32(v2+v1<<2+i32(75368))))
+					v2 = t6
+					switch v2 + i32(-2) {
+					case 0, 3, 5, 7, 9, 12, 29, 55, 57:
+						v1 = i32(63)
+						t7 := m._strstr(v0, i32(31331))
+						if t7 != 0 {
+							goto l5
+						}
+						fallthrough
+					default:
+						v1 = v2
+					}
+				}
+			l5:
+				return v1
+			}
+		}
+	l0:
+		t3 := int32(load32(mem, uint64(uint32(v0))+8))
+		t4 := int32(load32(mem, uint64(uint32(t3+v1<<5))+24))
+		v0 = t4
+		goto l2
+	}
+l2:
+	t8 := m._rlk_error_code_from_text(v0)
+	return t8
 }
 func (m *Module) _finish(v0, v1, v2, v3, v4 int32) {
 	var v5, v6, v7, v8 int32
@@ -9985,7 +10028,7 @@ l1:
 	store32(mem, uint64(uint32(v5))+8, uint32(v3))
 	store32(mem, uint64(uint32(v5))+4, uint32(v4))
 	store32(mem, uint32(v5), uint32(v2))
-	_ = m._rlk_append(v6, i32(1024), i32(34362), v5)
+	_ = m._rlk_append(v6, i32(1024), i32(34508), v5)
 	m.___stack_pointer = v5 + i32(16)
 }
 func (m *Module) _rlk_explain_as(v0, v1, v2, v3, v4 int32) {
@@ -10028,9 +10071,9 @@ func (m *Module) _rlk_explain_as(v0, v1, v2, v3, v4 int32) {
 					if t2&i32(192) == i32(128) {
 						goto l5
 					}
-					t3 := int32(load32(mem, uint64(uint32(i32(0)))+74195))
+					t3 := int32(load32(mem, uint64(uint32(i32(0)))+74385))
 					store32(mem, uint32(v6+i32(3)), uint32(t3))
-					t4 := int32(load32(mem, uint64(uint32(i32(0)))+74192))
+					t4 := int32(load32(mem, uint64(uint32(i32(0)))+74382))
 					store32(mem, uint32(v6), uint32(t4))
 					v8 = v0 + i32(10)
 					v7 = v3
@@ -10053,9 +10096,9 @@ func (m *Module) _rlk_explain_as(v0, v1, v2, v3, v4 int32) {
 			}
 		l3:
 			v3 = i32(0)
-			t6 := int32(load32(mem, uint64(uint32(i32(0)))+74195))
+			t6 := int32(load32(mem, uint64(uint32(i32(0)))+74385))
 			store32(mem, uint32(v6+i32(3)), uint32(t6))
-			t7 := int32(load32(mem, uint64(uint32(i32(0)))+74192))
+			t7 := int32(load32(mem, uint64(uint32(i32(0)))+74382))
 			store32(mem, uint32(v6), uint32(t7))
 			v8 = v0 + i32(10)
 			if v7 == 0 {
@@ -10091,23 +10134,23 @@ func (m *Module) _rlk_explain_as(v0, v1, v2, v3, v4 int32) {
 		v3 = v7
 	l8:
 		t12 := v8
-		p11 := i32(74946)
+		p11 := i32(75136)
 		if uint32(v3) < uint32(v2) {
-			p11 = i32(74943)
+			p11 = i32(75133)
 		}
 		_ = m._strcpy(t12, p11)
 		mem = m.memory
 	}
 l1:
 	store32(mem, uint32(v5), uint32(v4))
-	_ = m._rlk_append(v6, i32(1024), i32(36432), v5)
+	_ = m._rlk_append(v6, i32(1024), i32(36578), v5)
 l0:
 	m.___stack_pointer = v5 + i32(16)
 }
 func (m *Module) _rlk_explain(v0, v1, v2, v3, v4, v5 int32) int32 {
 	var v6, v7, v8 int32
 	var v9 int64
-	var v10, v11, v12, v13, v14, v15, v16, v17, v18 int32
+	var v10, v11, v12, v13, v14 int32
 	t0 := m.___stack_pointer
 	v6 = t0 - i32(112)
 	m.___stack_pointer = v6
@@ -10165,7 +10208,7 @@ l0:
 		if v0 == 0 {
 			goto l2
 		}
-		m._rlk_explain_as(v0, v2, v3, v4, i32(75173))
+		m._rlk_explain_as(v0, v2, v3, v4, i32(75363))
 		mem = m.memory
 		t8 := int32(load32(mem, uint32(v0)))
 		v2 = t8
@@ -10175,7 +10218,7 @@ l0:
 				t9 := m._redlock_strerror(i32(-8))
 				mem = m.memory
 				store32(mem, uint64(uint32(v6))+64, uint32(t9))
-				_ = m._rlk_append(v0+i32(4), i32(1024), i32(36432), v6+i32(64))
+				_ = m._rlk_append(v0+i32(4), i32(1024), i32(36578), v6+i32(64))
 				mem = m.memory
 				if v5 != 0 {
 					goto l6
@@ -10183,7 +10226,7 @@ l0:
 				goto l7
 			default:
 				v1 = v0 + i32(4)
-				v3 = i32(40617)
+				v3 = i32(40807)
 				switch v2 + i32(7) {
 				case 7:
 					goto l10
@@ -10193,13 +10236,13 @@ l0:
 					v3 = t11
 					goto l10
 				case 0:
-					v3 = i32(27543)
+					v3 = i32(27793)
 				}
 			l10:
 				store32(mem, uint64(uint32(v6))+48, uint32(v3))
-				t12 := int32(load32(mem, uint32(v7*i32(12)+i32(75632))))
+				t12 := int32(load32(mem, uint32(v7*i32(12)+i32(75824))))
 				store32(mem, uint64(uint32(v6))+52, uint32(t12))
-				_ = m._rlk_append(v1, i32(1024), i32(35613), v6+i32(48))
+				_ = m._rlk_append(v1, i32(1024), i32(35759), v6+i32(48))
 				mem = m.memory
 				if v5 != 0 {
 					goto l6
@@ -10220,7 +10263,7 @@ l0:
 							goto l12
 						}
 						store64(mem, uint64(uint32(v6))+96, uint64(v9))
-						_ = m._rlk_append(v0+i32(4), i32(1024), i32(31853), v6+i32(96))
+						_ = m._rlk_append(v0+i32(4), i32(1024), i32(32103), v6+i32(96))
 						mem = m.memory
 						if v5 != 0 {
 							goto l6
@@ -10239,7 +10282,7 @@ l0:
 						if t16 == 0 {
 							goto l12
 						}
-						v3 = i32(29281)
+						v3 = i32(29531)
 						t17 := int32(load32(mem, uint64(uint32(v5))+88))
 						if t17 != i32(-4) {
 							goto l12
@@ -10253,7 +10296,7 @@ l0:
 						if t18 == 0 {
 							goto l12
 						}
-						v3 = i32(46531)
+						v3 = i32(46721)
 						t19 := int32(load32(mem, uint64(uint32(v5))+88))
 						if t19 == i32(-4) {
 							goto l15
@@ -10263,7 +10306,7 @@ l0:
 					t20 := m._rlk_drain_strerror(v1, v2)
 					mem = m.memory
 					store32(mem, uint64(uint32(v6))+80, uint32(t20))
-					_ = m._rlk_append(v0+i32(4), i32(1024), i32(36432), v6+i32(80))
+					_ = m._rlk_append(v0+i32(4), i32(1024), i32(36578), v6+i32(80))
 					mem = m.memory
 					if v5 == 0 {
 						goto l7
@@ -10276,8 +10319,7 @@ l0:
 			}
 		l6:
 			t23 := int32(load32(mem, uint32(v5)))
-			v10 = t23
-			if v10 == 0 {
+			if t23 == 0 {
 				goto l7
 			}
 			if v4 == i32(-5) {
@@ -10288,187 +10330,157 @@ l0:
 			}
 		l16:
 			t24 := int32(load32(mem, uint32(v0)))
-			v11 = t24
-			v12 = i32(0)
-			v2 = i32(24)
-			v13 = i32(75368)
-			v3 = i32(1)
+			v10 = t24
 			t25 := int32(load32(mem, uint64(uint32(v5))+80))
-			v14 = t25
-			v15 = v14
+			v11 = t25
+			v2 = i32(0)
+			v3 = i32(4)
 			v8 = i32(0)
-		l20:
+			v1 = i32(0)
+		l17:
 			{
 				t26 := int32(load32(mem, uint64(uint32(v5))+8))
-				v1 = t26
-				v16 = v1 + v2
-				t27 := int32(load32(mem, uint32(v16+i32(-20))))
-				var p28 int32
+				t27 := int32(load32(mem, uint32(t26+v3)))
+				t28 := v8
+				var p29 int32
 				if t27 == i32(7) {
-					p28 = 1
+					p29 = 1
 				}
-				v17 = p28
-				{
-					{
-						v18 = v1 + i32(-74344)
-						if v18 == 0 {
-							goto l17
-						}
-						if v1+i32(4224) != v15 {
-							goto l17
-						}
-						t29 := int32(load32(mem, uint32(v18+v13)))
-						v1 = t29
-						goto l18
-					}
-				l17:
-					t30 := int32(load32(mem, uint32(v16)))
-					t31 := m._rlk_error_code_from_text(t30)
-					mem = m.memory
-					v1 = t31
-					t32 := int32(load32(mem, uint32(v5)))
-					v10 = t32
+				v8 = t28 | p29
+				t30 := m._code_of(v5, v2)
+				mem = m.memory
+				t31 := v1
+				var p32 int32
+				if t30 == i32(55) {
+					p32 = 1
 				}
-			l18:
-				v12 = v12 | v17
-				t33 := v8
-				var p34 int32
-				if v1 == i32(55) {
-					p34 = 1
+				v1 = t31 | p32
+				v3 = v3 + i32(32)
+				v2 = v2 + i32(1)
+				t33 := int32(load32(mem, uint32(v5)))
+				if uint32(v2) < uint32(t33) {
+					goto l17
 				}
-				v8 = t33 | p34
-				{
-					if uint32(v3) >= uint32(v10) {
-						goto l19
-					}
-					v13 = v13 + i32(4)
-					v3 = v3 + i32(1)
-					v2 = v2 + i32(32)
-					t35 := int32(load32(mem, uint64(uint32(v5))+80))
-					v15 = t35
-					goto l20
-				}
-			l19:
 			}
 			{
 				{
-					t36 := int32(load32(mem, uint64(uint32(v5))+76))
-					v13 = t36
-					if v13 == 0 {
-						goto l21
+					t34 := int32(load32(mem, uint64(uint32(v5))+76))
+					v12 = t34
+					if v12 == 0 {
+						goto l18
 					}
-					v17 = v13 & i32(1)
-					if v13 != i32(1) {
-						goto l22
+					v13 = v12 & i32(1)
+					if v12 != i32(1) {
+						goto l19
 					}
 					v3 = i32(0)
-					goto l23
-				l22:
-					v1 = v13 & i32(-2)
+					goto l20
+				l19:
+					v14 = v12 & i32(-2)
 					v3 = i32(0)
-					v2 = v14
-				l24:
+					v2 = v11
+				l21:
 					{
-						t37 := int32(load32(mem, uint32(v2+i32(4))))
-						t38 := int32(load32(mem, uint32(v2)))
-						t39 := v8
-						var p40 int32
-						if uint32(t37) > uint32(int32(uint32(t38)>>1)+i32(1)) {
-							p40 = 1
+						t35 := int32(load32(mem, uint32(v2+i32(4))))
+						t36 := int32(load32(mem, uint32(v2)))
+						t37 := v1
+						var p38 int32
+						if uint32(t35) > uint32(int32(uint32(t36)>>1)+i32(1)) {
+							p38 = 1
 						}
-						t41 := int32(load32(mem, uint32(v2+i32(20))))
-						t42 := int32(load32(mem, uint32(v2+i32(16))))
-						t43 := t39 | p40
-						var p44 int32
-						if uint32(t41) > uint32(int32(uint32(t42)>>1)+i32(1)) {
-							p44 = 1
+						t39 := int32(load32(mem, uint32(v2+i32(20))))
+						t40 := int32(load32(mem, uint32(v2+i32(16))))
+						t41 := t37 | p38
+						var p42 int32
+						if uint32(t39) > uint32(int32(uint32(t40)>>1)+i32(1)) {
+							p42 = 1
 						}
-						v8 = t43 | p44
+						v1 = t41 | p42
 						v2 = v2 + i32(32)
-						t45 := v1
+						t43 := v14
 						v3 = v3 + i32(2)
-						if t45 != v3 {
-							goto l24
+						if t43 != v3 {
+							goto l21
 						}
 					}
-				l23:
+				l20:
 					{
-						if v17 == 0 {
-							goto l25
+						if v13 == 0 {
+							goto l22
 						}
-						t46 := v8
-						v2 = v14 + v3<<4
-						t47 := int32(load32(mem, uint64(uint32(v2))+4))
-						t48 := int32(load32(mem, uint32(v2)))
-						var p49 int32
-						if uint32(t47) > uint32(int32(uint32(t48)>>1)+i32(1)) {
-							p49 = 1
+						t44 := v1
+						v2 = v11 + v3<<4
+						t45 := int32(load32(mem, uint64(uint32(v2))+4))
+						t46 := int32(load32(mem, uint32(v2)))
+						var p47 int32
+						if uint32(t45) > uint32(int32(uint32(t46)>>1)+i32(1)) {
+							p47 = 1
 						}
-						v8 = t46 | p49
+						v1 = t44 | p47
 					}
-				l25:
+				l22:
 					{
-						if v11 != i32(-5) {
-							goto l26
+						if v10 != i32(-5) {
+							goto l23
 						}
-						if v13 != i32(2) {
-							goto l26
+						if v12 != i32(2) {
+							goto l23
 						}
-						t50 := int32(load32(mem, uint32(v14+i32(24))))
-						v2 = t50
-						t51 := int32(load32(mem, uint64(uint32(v14))+8))
-						v3 = t51
-						t52 := int64(load64(mem, uint32(v14)))
-						v9 = t52
-						t53 := int64(load64(mem, uint64(uint32(v14))+16))
-						store64(mem, uint32(v6+i32(32)), uint64(t53))
+						t48 := int32(load32(mem, uint32(v11+i32(24))))
+						v2 = t48
+						t49 := int32(load32(mem, uint64(uint32(v11))+8))
+						v3 = t49
+						t50 := int64(load64(mem, uint32(v11)))
+						v9 = t50
+						t51 := int64(load64(mem, uint64(uint32(v11))+16))
+						store64(mem, uint32(v6+i32(32)), uint64(t51))
 						store64(mem, uint64(uint32(v6))+20, uint64(v9))
 						store32(mem, uint64(uint32(v6))+28, uint32(v2))
 						store32(mem, uint64(uint32(v6))+16, uint32(v3))
-						_ = m._rlk_append(v0+i32(4), i32(1024), i32(66112), v6+i32(16))
+						_ = m._rlk_append(v0+i32(4), i32(1024), i32(66302), v6+i32(16))
 						mem = m.memory
-						if v8&i32(1) != 0 {
-							goto l27
+						if v1&i32(1) != 0 {
+							goto l24
 						}
-						goto l28
+						goto l25
 					}
-				l26:
-					if v8&i32(1) == 0 {
-						goto l28
+				l23:
+					if v1&i32(1) == 0 {
+						goto l25
 					}
-					goto l27
+					goto l24
 				}
-			l21:
-				if v8&i32(1) != 0 {
-					goto l27
+			l18:
+				if v1&i32(1) != 0 {
+					goto l24
 				}
-			l28:
+			l25:
 				;
-				var p55 int32
-				if v11 != i32(-5) {
-					p55 = 1
+				var p53 int32
+				if v10 != i32(-5) {
+					p53 = 1
 				}
-				if (p55|v12)&i32(1) != 0 {
+				if (p53|v8)&i32(1) != 0 {
 					goto l7
 				}
-				t56 := int32(load32(mem, uint64(uint32(v5))+76))
-				if t56 != i32(1) {
+				t54 := int32(load32(mem, uint64(uint32(v5))+76))
+				if t54 != i32(1) {
 					goto l7
 				}
-				t57 := int32(load32(mem, uint32(v14)))
-				v2 = t57
+				t55 := int32(load32(mem, uint32(v11)))
+				v2 = t55
 				if uint32(v2) < uint32(i32(2)) {
 					goto l7
 				}
-				t58 := int32(load32(mem, uint64(uint32(v14))+4))
-				v3 = t58
+				t56 := int32(load32(mem, uint64(uint32(v11))+4))
+				v3 = t56
 				store32(mem, uint64(uint32(v6))+4, uint32(v2))
 				store32(mem, uint32(v6), uint32(v3))
-				_ = m._rlk_append(v0+i32(4), i32(1024), i32(66682), v6)
+				_ = m._rlk_append(v0+i32(4), i32(1024), i32(66872), v6)
 				goto l7
 			}
-		l27:
-			_ = m._rlk_append(v0+i32(4), i32(1024), i32(66487), i32(0))
+		l24:
+			_ = m._rlk_append(v0+i32(4), i32(1024), i32(66677), i32(0))
 		}
 	l7:
 		if v4|v7 == 0 {
@@ -10840,25 +10852,25 @@ func (m *Module) _rlk_mark_write(v0 int32, v1 int64) {
 	t0 := v0
 	v2 = int32(v1)
 	mem := m.memory
-	t1 := int32(mem[uint32(v2&i32(15)+i32(27227))])
+	t1 := int32(mem[uint32(v2&i32(15)+i32(27477))])
 	mem[uint64(uint32(t0))+9] = byte(t1)
-	t2 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(27227))])
+	t2 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(27477))])
 	mem[uint64(uint32(v0))+2] = byte(t2)
-	t3 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(27227))])
+	t3 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(27477))])
 	mem[uint64(uint32(v0))+8] = byte(t3)
-	t4 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(27227))])
+	t4 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(27477))])
 	mem[uint64(uint32(v0))+7] = byte(t4)
-	t5 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(27227))])
+	t5 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(27477))])
 	mem[uint64(uint32(v0))+6] = byte(t5)
-	t6 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(27227))])
+	t6 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(27477))])
 	mem[uint64(uint32(v0))+5] = byte(t6)
-	t7 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(27227))])
+	t7 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(27477))])
 	mem[uint64(uint32(v0))+4] = byte(t7)
-	t8 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(27227))])
+	t8 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(27477))])
 	mem[uint64(uint32(v0))+3] = byte(t8)
-	t9 := int32(mem[uint32(int32(int64(uint64(v1)>>32))&i32(15)+i32(27227))])
+	t9 := int32(mem[uint32(int32(int64(uint64(v1)>>32))&i32(15)+i32(27477))])
 	mem[uint64(uint32(v0))+1] = byte(t9)
-	t10 := int32(mem[uint32(int32(int64(uint64(v1)>>36))&i32(15)+i32(27227))])
+	t10 := int32(mem[uint32(int32(int64(uint64(v1)>>36))&i32(15)+i32(27477))])
 	mem[uint32(v0)] = byte(t10)
 }
 func (m *Module) _rlk_identity_write(v0 int32) int32 {
@@ -10894,16 +10906,16 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 					goto l1
 				}
 				store32(mem, uint64(uint32(v1))+112, uint32(v4))
-				_ = m._snprintf(v1+i32(256), i32(33), i32(27338), v1+i32(112))
+				_ = m._snprintf(v1+i32(256), i32(33), i32(27588), v1+i32(112))
 				mem = m.memory
 				goto l2
 			}
 		l1:
-			t9 := m._fopen(i32(48382), i32(44608))
+			t9 := m._fopen(i32(48572), i32(44798))
 			mem = m.memory
 			v5 = t9
 			store32(mem, uint64(uint32(v1))+160, uint32(v4))
-			_ = m._snprintf(v1+i32(256), i32(33), i32(27338), v1+i32(160))
+			_ = m._snprintf(v1+i32(256), i32(33), i32(27588), v1+i32(160))
 			mem = m.memory
 			if v5 == 0 {
 				goto l2
@@ -10917,7 +10929,7 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				}
 				store32(mem, uint64(uint32(v1))+148, uint32(v1+i32(572)))
 				store32(mem, uint64(uint32(v1))+144, uint32(v1+i32(176)))
-				t12 := m._sscanf(v1+i32(576), i32(59392), v1+i32(144))
+				t12 := m._sscanf(v1+i32(576), i32(59582), v1+i32(144))
 				mem = m.memory
 				if t12 != i32(2) {
 					goto l4
@@ -10928,7 +10940,7 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				}
 			}
 			store32(mem, uint64(uint32(v1))+128, uint32(v1+i32(176)))
-			_ = m._snprintf(v1+i32(256), i32(33), i32(36432), v1+i32(128))
+			_ = m._snprintf(v1+i32(256), i32(33), i32(36578), v1+i32(128))
 			mem = m.memory
 		l3:
 			_ = m._fclose(v5)
@@ -10957,51 +10969,51 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				p18 = v5 + i32(1)
 			}
 			store32(mem, uint64(uint32(t19))+100, uint32(p18))
-			_ = m._snprintf(v1+i32(176), i32(65), i32(34403), v1+i32(96))
+			_ = m._snprintf(v1+i32(176), i32(65), i32(34549), v1+i32(96))
 			mem = m.memory
 		}
 	l6:
 		t21 := m._getpid()
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+80, uint32(t21))
-		_ = m._snprintf(v1+i32(576), i32(24), i32(50000), v1+i32(80))
+		_ = m._snprintf(v1+i32(576), i32(24), i32(50190), v1+i32(80))
 		mem = m.memory
 		t23 := int32(load32(mem, uint64(uint32(v0))+188))
 		t24 := m.___stpcpy(v3, t23)
 		mem = m.memory
 		v5 = t24
-		store32(mem, uint64(uint32(v1))+64, uint32(i32(27849)))
-		t25 := m._sprintf(v5, i32(59114), v1+i32(64))
+		store32(mem, uint64(uint32(v1))+64, uint32(i32(28099)))
+		t25 := m._sprintf(v5, i32(59304), v1+i32(64))
 		mem = m.memory
-		t26 := m._rlk_percent_write(v5+t25, v1+i32(304), i32(64), i32(66068))
+		t26 := m._rlk_percent_write(v5+t25, v1+i32(304), i32(64), i32(66258))
 		mem = m.memory
 		v5 = t26
-		store32(mem, uint64(uint32(v1))+48, uint32(i32(50009)))
-		t27 := m._sprintf(v5, i32(59114), v1+i32(48))
+		store32(mem, uint64(uint32(v1))+48, uint32(i32(50199)))
+		t27 := m._sprintf(v5, i32(59304), v1+i32(48))
 		mem = m.memory
-		t28 := m._rlk_percent_write(v5+t27, v1+i32(576), i32(24), i32(66068))
+		t28 := m._rlk_percent_write(v5+t27, v1+i32(576), i32(24), i32(66258))
 		mem = m.memory
 		v5 = t28
-		store32(mem, uint64(uint32(v1))+32, uint32(i32(39532)))
-		t29 := m._sprintf(v5, i32(59114), v1+i32(32))
+		store32(mem, uint64(uint32(v1))+32, uint32(i32(39678)))
+		t29 := m._sprintf(v5, i32(59304), v1+i32(32))
 		mem = m.memory
-		t30 := m._rlk_percent_write(v5+t29, v1+i32(256), i32(32), i32(66068))
+		t30 := m._rlk_percent_write(v5+t29, v1+i32(256), i32(32), i32(66258))
 		mem = m.memory
 		v5 = t30
-		store32(mem, uint64(uint32(v1))+16, uint32(i32(36537)))
-		t31 := m._sprintf(v5, i32(59114), v1+i32(16))
+		store32(mem, uint64(uint32(v1))+16, uint32(i32(36683)))
+		t31 := m._sprintf(v5, i32(59304), v1+i32(16))
 		mem = m.memory
 		t33 := v5 + t31
 		p32 := v1 + i32(176)
 		if v2 != 0 {
 			p32 = v2
 		}
-		t34 := m._rlk_percent_write(t33, p32, i32(64), i32(66068))
+		t34 := m._rlk_percent_write(t33, p32, i32(64), i32(66258))
 		mem = m.memory
 		v5 = t34
 		store32(mem, uint64(uint32(v1))+4, uint32(v0+i32(73800)))
 		store32(mem, uint32(v1), uint32(i32(10)))
-		_ = m._sprintf(v5, i32(34369), v1)
+		_ = m._sprintf(v5, i32(34515), v1)
 	}
 l0:
 	m.___stack_pointer = v1 + i32(1600)
@@ -11012,17 +11024,17 @@ func (m *Module) _rlk_asked_write(v0 int32, v1 int64) {
 	t0 := v0
 	v2 = int32(v1)
 	mem := m.memory
-	t1 := int32(mem[uint32(v2&i32(15)+i32(27227))])
+	t1 := int32(mem[uint32(v2&i32(15)+i32(27477))])
 	mem[uint64(uint32(t0))+5] = byte(t1)
-	t2 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(27227))])
+	t2 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(27477))])
 	mem[uint64(uint32(v0))+4] = byte(t2)
-	t3 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(27227))])
+	t3 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(27477))])
 	mem[uint64(uint32(v0))+3] = byte(t3)
-	t4 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(27227))])
+	t4 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(27477))])
 	mem[uint64(uint32(v0))+2] = byte(t4)
-	t5 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(27227))])
+	t5 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(27477))])
 	mem[uint64(uint32(v0))+1] = byte(t5)
-	t6 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(27227))])
+	t6 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(27477))])
 	mem[uint32(v0)] = byte(t6)
 }
 func (m *Module) _rlk_client_refusal(v0 int32) int32 {
@@ -11405,7 +11417,7 @@ l3:
 	store64(mem, uint64(uint32(v0))+104, uint64(i64(0)))
 	_ = m._uv_idle_start(v0+i32(88), i32(32))
 }
-func (m *Module) fn135(v0 int32) {
+func (m *Module) fn136(v0 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint32(v0)))
 	v0 = t0
@@ -12030,7 +12042,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 			if t9 == 0 {
 				goto l4
 			}
-			t10 := m._strstr(v14, i32(65033))
+			t10 := m._strstr(v14, i32(65223))
 			mem = m.memory
 			if t10 != 0 {
 				goto l4
@@ -12041,7 +12053,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 				goto l4
 			}
 			store32(mem, uint64(uint32(v5))+64, uint32(v11+i32(1)))
-			t12 := m._rlk_error(v4, i32(-1), i32(64613), v5+i32(64))
+			t12 := m._rlk_error(v4, i32(-1), i32(64803), v5+i32(64))
 			mem = m.memory
 			v6 = t12
 			goto l1
@@ -12059,7 +12071,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 						}
 						memory_zero(mem, uint32(v5+i32(80)), uint32(i32(6928)))
 						v11 = v11 + i32(1)
-						v0 = i32(43269)
+						v0 = i32(43459)
 						goto l6
 					}
 				l5:
@@ -12076,7 +12088,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 						if v0 != 0 {
 							goto l20
 						}
-						t45 := m._rlk_error(v4, i32(-1), i32(27180), i32(0))
+						t45 := m._rlk_error(v4, i32(-1), i32(27430), i32(0))
 						mem = m.memory
 						v6 = t45
 						goto l1
@@ -12088,7 +12100,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 					if v0 != 0 {
 						goto l8
 					}
-					v0 = i32(43269)
+					v0 = i32(43459)
 					goto l6
 				l8:
 					t16 := int32(load32(mem, uint32(v1)))
@@ -12109,7 +12121,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 			l6:
 				store32(mem, uint64(uint32(v5))+52, uint32(v0))
 				store32(mem, uint64(uint32(v5))+48, uint32(v11))
-				t19 := m._rlk_error(v4, i32(-1), i32(35919), v5+i32(48))
+				t19 := m._rlk_error(v4, i32(-1), i32(36065), v5+i32(48))
 				mem = m.memory
 				v6 = t19
 				if v6 != 0 {
@@ -12174,7 +12186,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 										t35 := int32(mem[uint32(v9+v6)])
 										store32(mem, uint64(uint32(v5))+36, uint32(t35))
 										store32(mem, uint64(uint32(v5))+32, uint32(v11))
-										t36 := m._rlk_error(v4, i32(-1), i32(40134), v5+i32(32))
+										t36 := m._rlk_error(v4, i32(-1), i32(40324), v5+i32(32))
 										mem = m.memory
 										v6 = t36
 										if v6 == 0 {
@@ -12185,7 +12197,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 									t27 := int32(mem[uint32(v9+v6)])
 									store32(mem, uint64(uint32(v5))+20, uint32(t27))
 									store32(mem, uint64(uint32(v5))+16, uint32(v11))
-									t28 := m._rlk_error(v4, i32(-1), i32(42942), v5+i32(16))
+									t28 := m._rlk_error(v4, i32(-1), i32(43132), v5+i32(16))
 									mem = m.memory
 									v6 = t28
 									if v6 == 0 {
@@ -12196,7 +12208,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 							}
 						l13:
 							store32(mem, uint32(v5), uint32(v11))
-							t24 := m._rlk_error(v4, i32(-1), i32(31106), v5)
+							t24 := m._rlk_error(v4, i32(-1), i32(31356), v5)
 							mem = m.memory
 							v6 = t24
 							if v6 == 0 {
@@ -12274,7 +12286,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 			}
 		}
 	l23:
-		t48 := m._rlk_error(v4, i32(-1), i32(73457), i32(0))
+		t48 := m._rlk_error(v4, i32(-1), i32(73647), i32(0))
 		v6 = t48
 	}
 l1:
@@ -12348,7 +12360,7 @@ func (m *Module) _add_node(v0, v1, v2, v3, v4 int32) int32 {
 						l7:
 							store32(mem, uint64(uint32(v5))+16, uint32(v3))
 							store32(mem, uint64(uint32(v5))+20, uint32(v8+i32(1412)))
-							t21 := m._rlk_error(v4, i32(-1), i32(34268), v5+i32(16))
+							t21 := m._rlk_error(v4, i32(-1), i32(34414), v5+i32(16))
 							mem = m.memory
 							v6 = t21
 							goto l6
@@ -12360,13 +12372,13 @@ func (m *Module) _add_node(v0, v1, v2, v3, v4 int32) int32 {
 						store32(mem, uint64(uint32(v5))+44, uint32(v0+v7*i32(6928)+i32(1412)))
 						store32(mem, uint64(uint32(v5))+40, uint32(v8))
 						t14 := v5
-						p13 := i32(38868)
+						p13 := i32(39014)
 						if v2 != 0 {
-							p13 = i32(40246)
+							p13 = i32(40436)
 						}
 						store32(mem, uint64(uint32(t14))+36, uint32(p13))
 						store32(mem, uint64(uint32(v5))+32, uint32(v3))
-						t15 := m._rlk_error(v4, i32(-1), i32(48223), v5+i32(32))
+						t15 := m._rlk_error(v4, i32(-1), i32(48413), v5+i32(32))
 						mem = m.memory
 						v6 = t15
 						goto l6
@@ -12376,12 +12388,12 @@ func (m *Module) _add_node(v0, v1, v2, v3, v4 int32) int32 {
 				v8 = t4
 				store32(mem, uint32(v5), uint32(i32(32)))
 				t6 := v5
-				p5 := i32(75173)
+				p5 := i32(75363)
 				if uint32(v8) > uint32(i32(1)) {
-					p5 = i32(47881)
+					p5 = i32(48071)
 				}
 				store32(mem, uint64(uint32(t6))+4, uint32(p5))
-				t7 := m._rlk_error(v4, i32(-1), i32(34830), v5)
+				t7 := m._rlk_error(v4, i32(-1), i32(34976), v5)
 				mem = m.memory
 				v6 = t7
 				goto l4
@@ -12894,7 +12906,7 @@ func (m *Module) _rlk_clock_us() int64 {
 	m.___stack_pointer = v0
 	v1 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(85640), v0)
+		t1 := m._clock_gettime(i32(85880), v0)
 		if t1 != 0 {
 			goto l0
 		}
@@ -12923,7 +12935,7 @@ func (m *Module) _now_us(v0 int32) int64 {
 	m.___stack_pointer = v1
 	v2 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(85640), v1)
+		t1 := m._clock_gettime(i32(85880), v1)
 		if t1 != 0 {
 			goto l0
 		}
@@ -12944,7 +12956,7 @@ func (m *Module) _wall_us(v0 int32) int64 {
 	m.___stack_pointer = v1
 	v2 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(85636), v1)
+		t1 := m._clock_gettime(i32(85876), v1)
 		if t1 != 0 {
 			goto l0
 		}
@@ -12986,7 +12998,7 @@ func (m *Module) _token(v0, v1 int32) int32 {
 		t3 := v0
 		v3 = v3 + i32(-8)
 		store32(mem, uint64(uint32(t3))+74336, uint32(v3))
-		_ = m._clock_gettime(i32(85636), v2)
+		_ = m._clock_gettime(i32(85876), v2)
 		mem = m.memory
 		v3 = v0 + v3 + i32(73824)
 		{
@@ -13007,52 +13019,52 @@ func (m *Module) _token(v0, v1 int32) int32 {
 		store64(mem, uint32(v1+i32(8)), uint64(t8))
 		mem[uint64(uint32(v1))+32] = byte(i32(0))
 		t9 := int32(mem[uint32(v3)])
-		t10 := int32(mem[uint32(int32(uint32(t9)>>4)+i32(75856))])
+		t10 := int32(mem[uint32(int32(uint32(t9)>>4)+i32(76048))])
 		mem[uint64(uint32(v1))+16] = byte(t10)
 		t11 := int32(mem[uint32(v3)])
-		t12 := int32(mem[uint32(t11&i32(15)+i32(75856))])
+		t12 := int32(mem[uint32(t11&i32(15)+i32(76048))])
 		mem[uint64(uint32(v1))+17] = byte(t12)
 		t13 := int32(mem[uint64(uint32(v3))+1])
-		t14 := int32(mem[uint32(int32(uint32(t13)>>4)+i32(75856))])
+		t14 := int32(mem[uint32(int32(uint32(t13)>>4)+i32(76048))])
 		mem[uint64(uint32(v1))+18] = byte(t14)
 		t15 := int32(mem[uint64(uint32(v3))+1])
-		t16 := int32(mem[uint32(t15&i32(15)+i32(75856))])
+		t16 := int32(mem[uint32(t15&i32(15)+i32(76048))])
 		mem[uint64(uint32(v1))+19] = byte(t16)
 		t17 := int32(mem[uint64(uint32(v3))+2])
-		t18 := int32(mem[uint32(int32(uint32(t17)>>4)+i32(75856))])
+		t18 := int32(mem[uint32(int32(uint32(t17)>>4)+i32(76048))])
 		mem[uint64(uint32(v1))+20] = byte(t18)
 		t19 := int32(mem[uint64(uint32(v3))+2])
-		t20 := int32(mem[uint32(t19&i32(15)+i32(75856))])
+		t20 := int32(mem[uint32(t19&i32(15)+i32(76048))])
 		mem[uint64(uint32(v1))+21] = byte(t20)
 		t21 := int32(mem[uint64(uint32(v3))+3])
-		t22 := int32(mem[uint32(int32(uint32(t21)>>4)+i32(75856))])
+		t22 := int32(mem[uint32(int32(uint32(t21)>>4)+i32(76048))])
 		mem[uint64(uint32(v1))+22] = byte(t22)
 		t23 := int32(mem[uint64(uint32(v3))+3])
-		t24 := int32(mem[uint32(t23&i32(15)+i32(75856))])
+		t24 := int32(mem[uint32(t23&i32(15)+i32(76048))])
 		mem[uint64(uint32(v1))+23] = byte(t24)
 		t25 := int32(mem[uint64(uint32(v3))+4])
-		t26 := int32(mem[uint32(int32(uint32(t25)>>4)+i32(75856))])
+		t26 := int32(mem[uint32(int32(uint32(t25)>>4)+i32(76048))])
 		mem[uint64(uint32(v1))+24] = byte(t26)
 		t27 := int32(mem[uint64(uint32(v3))+4])
-		t28 := int32(mem[uint32(t27&i32(15)+i32(75856))])
+		t28 := int32(mem[uint32(t27&i32(15)+i32(76048))])
 		mem[uint64(uint32(v1))+25] = byte(t28)
 		t29 := int32(mem[uint64(uint32(v3))+5])
-		t30 := int32(mem[uint32(int32(uint32(t29)>>4)+i32(75856))])
+		t30 := int32(mem[uint32(int32(uint32(t29)>>4)+i32(76048))])
 		mem[uint64(uint32(v1))+26] = byte(t30)
 		t31 := int32(mem[uint64(uint32(v3))+5])
-		t32 := int32(mem[uint32(t31&i32(15)+i32(75856))])
+		t32 := int32(mem[uint32(t31&i32(15)+i32(76048))])
 		mem[uint64(uint32(v1))+27] = byte(t32)
 		t33 := int32(mem[uint64(uint32(v3))+6])
-		t34 := int32(mem[uint32(int32(uint32(t33)>>4)+i32(75856))])
+		t34 := int32(mem[uint32(int32(uint32(t33)>>4)+i32(76048))])
 		mem[uint64(uint32(v1))+28] = byte(t34)
 		t35 := int32(mem[uint64(uint32(v3))+6])
-		t36 := int32(mem[uint32(t35&i32(15)+i32(75856))])
+		t36 := int32(mem[uint32(t35&i32(15)+i32(76048))])
 		mem[uint64(uint32(v1))+29] = byte(t36)
 		t37 := int32(mem[uint64(uint32(v3))+7])
-		t38 := int32(mem[uint32(int32(uint32(t37)>>4)+i32(75856))])
+		t38 := int32(mem[uint32(int32(uint32(t37)>>4)+i32(76048))])
 		mem[uint64(uint32(v1))+30] = byte(t38)
 		t39 := int32(mem[uint64(uint32(v3))+7])
-		t40 := int32(mem[uint32(t39&i32(15)+i32(75856))])
+		t40 := int32(mem[uint32(t39&i32(15)+i32(76048))])
 		mem[uint64(uint32(v1))+31] = byte(t40)
 		store64(mem, uint32(v3), uint64(i64(0)))
 		v4 = i32(1)
@@ -13243,7 +13255,7 @@ l8:
 		v16 = t11
 		v17 = v3 + v10
 		v18 = v17 + i32(74368)
-		store32(mem, uint32(v18), uint32(i32(75173)))
+		store32(mem, uint32(v18), uint32(i32(75363)))
 		v19 = v17 + i32(74360)
 		store64(mem, uint32(v19), uint64(v4))
 		store32(mem, uint32(v17+i32(74352)), uint32(v15))
@@ -13260,7 +13272,7 @@ l8:
 				}
 				store64(mem, uint32(v19), uint64(i64(-1)))
 				v7 = i32(1)
-				v13 = i32(41371)
+				v13 = i32(41561)
 				goto l5
 			}
 		l4:
@@ -13425,248 +13437,108 @@ l11:
 	m.___stack_pointer = v2 + i32(16)
 }
 func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
-	var v5 int32
-	var v6 int64
-	var v7 int32
-	var v8, v9 int64
+	var v5, v6 int32
+	var v7, v8, v9 int64
+	t0 := m.___stack_pointer
+	v5 = t0 - i32(32)
+	m.___stack_pointer = v5
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(v1))+73736))
-	v5 = t0
+	t1 := int32(load32(mem, uint64(uint32(v1))+73736))
+	v6 = t1 + v2*i32(12832)
 	switch v3 + i32(-4) {
 	case 0:
-		t1 := int32(load32(mem, uint64(uint32(v5+v2*i32(12832)))+4))
-		v2 = t1
-		t2 := int32(mem[uint32(v2+i32(692))])
-		v1 = t2
+		t2 := int32(load32(mem, uint64(uint32(v6))+4))
+		v2 = t2
+		t3 := int32(mem[uint32(v2+i32(692))])
+		v1 = t3
 		if v4 != 0 {
 			goto l5
 		}
 		if v1&i32(255) != 0 {
 			goto l5
 		}
-		store32(mem, uint64(uint32(v0))+4, uint32(i32(17146)))
+		store32(mem, uint64(uint32(v0))+4, uint32(i32(17396)))
 		store32(mem, uint32(v0), uint32(i32(1)))
-		return
+		goto l6
 	l5:
 		{
-			t4 := v2
-			p3 := i32(884)
+			t5 := v2
+			p4 := i32(884)
 			if v1&i32(255) != 0 {
-				p3 = i32(688)
+				p4 = i32(688)
 			}
-			v1 = t4 + p3
-			t5 := int32(mem[uint64(uint32(v1))+4])
-			if t5 == 0 {
-				store32(mem, uint64(uint32(v0))+4, uint32(i32(26343)))
+			v1 = t5 + p4
+			t6 := int32(mem[uint64(uint32(v1))+4])
+			if t6 == 0 {
+				store32(mem, uint64(uint32(v0))+4, uint32(i32(26593)))
 				store32(mem, uint32(v0), uint32(i32(10)))
-				return
+				goto l6
 			}
 			store32(mem, uint64(uint32(v0))+4, uint32(v1+i32(4)))
-			t6 := int32(load32(mem, uint32(v1)))
-			store32(mem, uint32(v0), uint32(t6))
-			return
+			t7 := int32(load32(mem, uint32(v1)))
+			store32(mem, uint32(v0), uint32(t7))
+			goto l6
 		}
 	case 2:
-		v1 = v5 + v2*i32(12832)
-		v3 = v1 + i32(4)
-		t7 := m._rlk_clock_us()
+		t8 := int64(load64(mem, uint64(uint32(i32(0)))+76068))
+		store64(mem, uint64(uint32(v5))+8, uint64(t8))
+		m._why_silent(v5+i32(24), v6, v5+i32(8))
 		mem = m.memory
-		v6 = t7
 		{
-			{
-				t8 := int32(load32(mem, uint64(uint32(v1))+4))
-				v1 = t8
-				t9 := int32(load32(mem, uint64(uint32(v1))+688))
-				v4 = t9
-				if v4 == i32(63) {
-					goto l7
-				}
-				if v4 != i32(11) {
-					goto l8
-				}
+			t9 := int32(load32(mem, uint64(uint32(v6))+4))
+			v1 = t9
+			t10 := int32(mem[uint32(v1+i32(692))])
+			t12 := v1
+			p11 := i32(884)
+			if t10 != 0 {
+				p11 = i32(688)
 			}
-		l7:
-			{
-				t10 := int32(mem[uint32(v1+i32(692))])
-				t12 := v1
-				p11 := i32(884)
-				if t10 != 0 {
-					p11 = i32(688)
-				}
-				v1 = t12 + p11
-				t13 := int32(mem[uint64(uint32(v1))+4])
-				if t13 != 0 {
-					v7 = v1 + i32(4)
-					t14 := int32(load32(mem, uint32(v1)))
-					v4 = t14
-					goto l10
-				}
-				v4 = i32(8)
-				v7 = i32(29599)
-				goto l10
-			}
-		l8:
-			v4 = i32(8)
-			v7 = i32(29599)
-			t15 := int64(load64(mem, uint32(v5+v2*i32(12832)+i32(9344))))
-			v8 = v6 - t15
-			p16 := v8
-			if uint64(v8) > uint64(v6) {
-				p16 = i64(0)
-			}
-			if uint64(p16) < uint64(i64(50001)) {
-				goto l10
-			}
-			t17 := int64(load64(mem, uint32(v1+i32(376))))
-			if t17 != i64(0) {
-				goto l10
-			}
-			v1 = v5 + v2*i32(12832)
-			t18 := int32(load32(mem, uint64(uint32(v1))+6940))
-			if t18 == 0 {
-				goto l10
-			}
-			t19 := m._rlk_tls_waits(v1 + i32(7232))
-			mem = m.memory
-			if t19 == 0 {
-				goto l10
-			}
-			t20 := int32(load32(mem, uint32(v5+v2*i32(12832)+i32(1676))))
-			v1 = t20
-			p21 := i32(11)
-			if v1 != 0 {
-				p21 = i32(63)
-			}
-			v4 = p21
-			p22 := i32(28120)
-			if v1 != 0 {
-				p22 = i32(28083)
-			}
-			v7 = p22
-		}
-	l10:
-		{
-			t23 := int32(load32(mem, uint32(v3)))
-			v1 = t23
-			t24 := int32(mem[uint32(v1+i32(692))])
-			t26 := v1
-			p25 := i32(884)
-			if t24 != 0 {
-				p25 = i32(688)
-			}
-			v1 = t26 + p25
-			t27 := int32(mem[uint64(uint32(v1))+4])
-			if t27 == 0 {
-				store32(mem, uint64(uint32(v0))+4, uint32(v7))
-				store32(mem, uint32(v0), uint32(v4))
-				return
+			v1 = t12 + p11
+			t13 := int32(mem[uint64(uint32(v1))+4])
+			if t13 == 0 {
+				t15 := int64(load64(mem, uint64(uint32(v5))+24))
+				store64(mem, uint32(v0), uint64(t15))
+				goto l6
 			}
 			store32(mem, uint64(uint32(v0))+4, uint32(v1+i32(4)))
-			t28 := int32(load32(mem, uint32(v1)))
-			store32(mem, uint32(v0), uint32(t28))
-			return
+			t14 := int32(load32(mem, uint32(v1)))
+			store32(mem, uint32(v0), uint32(t14))
+			goto l6
 		}
 	case 1:
-		t29 := m._rlk_clock_us()
+		t16 := int64(load64(mem, uint64(uint32(i32(0)))+76076))
+		store64(mem, uint64(uint32(v5))+16, uint64(t16))
+		m._why_silent(v0, v6, v5+i32(16))
 		mem = m.memory
-		v6 = t29
-		t30 := int64(load64(mem, uint64(uint32(i32(0)))+75880))
-		v8 = t30
-		{
-			t31 := int32(load32(mem, uint64(uint32(v5+v2*i32(12832)))+4))
-			v1 = t31
-			t32 := int32(load32(mem, uint64(uint32(v1))+688))
-			v3 = t32
-			if v3 == i32(63) {
-				goto l12
-			}
-			if v3 != i32(11) {
-				{
-					t38 := int64(load64(mem, uint32(v5+v2*i32(12832)+i32(9344))))
-					v9 = v6 - t38
-					p39 := v9
-					if uint64(v9) > uint64(v6) {
-						p39 = i64(0)
-					}
-					if uint64(p39) < uint64(i64(50001)) {
-						goto l15
-					}
-					t40 := int64(load64(mem, uint32(v1+i32(376))))
-					if t40 != i64(0) {
-						goto l15
-					}
-					v1 = v5 + v2*i32(12832)
-					t41 := int32(load32(mem, uint64(uint32(v1))+6940))
-					if t41 == 0 {
-						goto l15
-					}
-					t42 := m._rlk_tls_waits(v1 + i32(7232))
-					mem = m.memory
-					if t42 == 0 {
-						goto l15
-					}
-					{
-						t43 := int32(load32(mem, uint32(v5+v2*i32(12832)+i32(1676))))
-						if t43 != 0 {
-							t45 := int64(load64(mem, uint64(uint32(i32(0)))+75896))
-							store64(mem, uint32(v0), uint64(t45))
-							return
-						}
-						t44 := int64(load64(mem, uint64(uint32(i32(0)))+75888))
-						store64(mem, uint32(v0), uint64(t44))
-						return
-					}
-				}
-			l15:
-				store64(mem, uint32(v0), uint64(v8))
-				return
-			}
-		}
-	l12:
-		{
-			t33 := int32(mem[uint32(v1+i32(692))])
-			t35 := v1
-			p34 := i32(884)
-			if t33 != 0 {
-				p34 = i32(688)
-			}
-			v1 = t35 + p34
-			t36 := int32(mem[uint64(uint32(v1))+4])
-			if t36 == 0 {
-				store64(mem, uint32(v0), uint64(v8))
-				return
-			}
-			store32(mem, uint64(uint32(v0))+4, uint32(v1+i32(4)))
-			t37 := int32(load32(mem, uint32(v1)))
-			store32(mem, uint32(v0), uint32(t37))
-			return
-		}
+		goto l6
 	case 3:
-		t46 := v0
-		t47 := v1
-		t48 := v2
+		t17 := v0
+		t18 := v1
+		t19 := v2
 		v3 = v1 + v2*i32(1792) + i32(880)
-		t49 := m._rlk_clock_us()
+		t20 := m._rlk_clock_us()
 		mem = m.memory
-		t50 := v3
-		v6 = t49
-		t51 := m._rlk_early_from_us(t50, v6)
+		t21 := v3
+		v7 = t20
+		t22 := m._rlk_early_from_us(t21, v7)
 		mem = m.memory
-		v8 = t51
-		v9 = v8 - v6
-		p52 := v9
+		v8 = t22
+		v9 = v8 - v7
+		p23 := v9
 		if uint64(v9) > uint64(v8) {
-			p52 = i64(0)
+			p23 = i64(0)
 		}
-		t53 := m._rlk_early_obstacle(v3, v6)
+		t24 := m._rlk_early_obstacle(v3, v7)
 		mem = m.memory
-		m._withheld(t46, t47, t48, p52, t53)
+		m._withheld(t17, t18, t19, p23, t24)
 		mem = m.memory
-		return
+		goto l6
 	default:
-		store32(mem, uint64(uint32(v0))+4, uint32(i32(75173)))
+		store32(mem, uint64(uint32(v0))+4, uint32(i32(75363)))
 		store32(mem, uint32(v0), uint32(i32(0)))
 	}
+l6:
+	m.___stack_pointer = v5 + i32(32)
 }
 func (m *Module) _rlk_report_nodes(v0, v1 int32) {
 	var v2, v3, v4, v5, v6, v7, v8, v9 int32
@@ -13910,7 +13782,7 @@ func (m *Module) _rlk_report_pending(v0, v1, v2 int32) int32 {
 			}
 		l1:
 			v7 = i32(9)
-			v8 = i32(29539)
+			v8 = i32(29789)
 			v9 = i32(0)
 			t9 := int32(load32(mem, uint32(v0+i32(78616))))
 			if t9 != i32(3) {
@@ -13948,6 +13820,91 @@ l2:
 	m.___stack_pointer = v3 + i32(16)
 	return v7
 }
+func (m *Module) _why_silent(v0, v1, v2 int32) {
+	var v3 int32
+	var v4, v5 int64
+	mem := m.memory
+	t0 := int32(load32(mem, uint64(uint32(v1))+4))
+	v3 = t0
+	t1 := m._rlk_clock_us()
+	mem = m.memory
+	v4 = t1
+	t2 := int64(load64(mem, uint32(v1+i32(9344))))
+	v5 = t2
+	{
+		t3 := int32(load32(mem, uint64(uint32(v3))+688))
+		switch t3 + i32(-2) {
+		default:
+			goto l1
+		case 0, 3, 5, 7, 12, 29, 55, 57:
+			t4 := m._strstr(v3+i32(692), i32(31331))
+			mem = m.memory
+			if t4 == 0 {
+				goto l1
+			}
+			fallthrough
+		case 9, 61:
+			t5 := int32(load32(mem, uint64(uint32(v1))+4))
+			v1 = t5
+			t6 := int32(mem[uint32(v1+i32(692))])
+			t8 := v1
+			p7 := i32(884)
+			if t6 != 0 {
+				p7 = i32(688)
+			}
+			v1 = t8 + p7
+			t9 := int32(mem[uint64(uint32(v1))+4])
+			if t9 == 0 {
+				t11 := int64(load64(mem, uint32(v2)))
+				store64(mem, uint32(v0), uint64(t11))
+				return
+			}
+			store32(mem, uint64(uint32(v0))+4, uint32(v1+i32(4)))
+			t10 := int32(load32(mem, uint32(v1)))
+			store32(mem, uint32(v0), uint32(t10))
+			return
+		}
+	}
+l1:
+	{
+		v5 = v4 - v5
+		p12 := v5
+		if uint64(v5) > uint64(v4) {
+			p12 = i64(0)
+		}
+		if uint64(p12) < uint64(i64(50001)) {
+			goto l4
+		}
+		t13 := int32(load32(mem, uint64(uint32(v1))+4))
+		t14 := int64(load64(mem, uint32(t13+i32(376))))
+		if t14 != i64(0) {
+			goto l4
+		}
+		t15 := int32(load32(mem, uint64(uint32(v1))+6940))
+		if t15 == 0 {
+			goto l4
+		}
+		t16 := m._rlk_tls_waits(v1 + i32(7232))
+		mem = m.memory
+		if t16 == 0 {
+			goto l4
+		}
+		{
+			t17 := int32(load32(mem, uint32(v1+i32(1676))))
+			if t17 != 0 {
+				t19 := int64(load64(mem, uint64(uint32(i32(0)))+76096))
+				store64(mem, uint32(v0), uint64(t19))
+				return
+			}
+			t18 := int64(load64(mem, uint64(uint32(i32(0)))+76088))
+			store64(mem, uint32(v0), uint64(t18))
+			return
+		}
+	}
+l4:
+	t20 := int64(load64(mem, uint32(v2)))
+	store64(mem, uint32(v0), uint64(t20))
+}
 func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 	var v5 int32
 	var v6, v7 int64
@@ -13974,7 +13931,7 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			t6 := int64(uint64(v3) / uint64(i64(1000000)))
 			store64(mem, uint64(uint32(v5))+48, uint64(t6+i64(1)))
 			v1 = v1 + v2*i32(96) + i32(75496)
-			_ = m._snprintf(v1, i32(96), i32(36435), v5+i32(48))
+			_ = m._snprintf(v1, i32(96), i32(36581), v5+i32(48))
 			mem = m.memory
 			v8 = i32(62)
 			goto l1
@@ -13999,7 +13956,7 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			t14 := int64(uint64(v3) / uint64(i64(1000000)))
 			store64(mem, uint32(v5), uint64(t14+i64(1)))
 			v1 = v1 + v2*i32(96) + i32(75496)
-			_ = m._snprintf(v1, i32(96), i32(66703), v5)
+			_ = m._snprintf(v1, i32(96), i32(66893), v5)
 			mem = m.memory
 			v8 = i32(51)
 			goto l1
@@ -14027,17 +13984,17 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			goto l3
 		}
 		v8 = i32(53)
-		v14 = i32(41234)
+		v14 = i32(41424)
 		goto l4
 	l3:
-		v9 = i32(66461)
+		v9 = i32(66651)
 		v8 = i32(54)
-		v14 = i32(41278)
+		v14 = i32(41468)
 		switch v4 + i32(-1) {
 		case 0:
 			goto l5
 		case 1:
-			v9 = i32(47450)
+			v9 = i32(47640)
 			v8 = i32(55)
 			goto l5
 		default:
@@ -14048,20 +14005,20 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			v8 = p21
 		}
 	l4:
-		v9 = i32(75173)
+		v9 = i32(75363)
 	l5:
 		store32(mem, uint32(v5+i32(32)), uint32(v9))
 		store32(mem, uint64(uint32(v5))+20, uint32(v14))
 		t22 := int64(uint64(v3) / uint64(i64(1000000)))
 		store64(mem, uint64(uint32(v5))+24, uint64(t22+i64(1)))
 		t24 := v5
-		p23 := i32(74695)
+		p23 := i32(74885)
 		if v13 != 0 {
-			p23 = i32(75173)
+			p23 = i32(75363)
 		}
 		store32(mem, uint64(uint32(t24))+16, uint32(p23))
 		v1 = v1 + v2*i32(96) + i32(75496)
-		_ = m._snprintf(v1, i32(96), i32(0x88dd), v5+i32(16))
+		_ = m._snprintf(v1, i32(96), i32(35183), v5+i32(16))
 		mem = m.memory
 	}
 l1:
@@ -15084,7 +15041,7 @@ func (m *Module) _rlk_set_nodes_check(v0 int32) int32 {
 		if uint64(v4) < uint64(t9) {
 			goto l0
 		}
-		m._rlk_warn(v0+i32(58224), i32(7), i64(0), i32(75173), i32(33084), i32(0))
+		m._rlk_warn(v0+i32(58224), i32(7), i64(0), i32(75363), i32(33334), i32(0))
 	}
 l0:
 	return v2
@@ -15118,12 +15075,12 @@ func (m *Module) _rlk_set_nodes_leave(v0, v1, v2 int32) int32 {
 			case 0:
 				t5 := m._needs_lost_nodes(v1, v5)
 				t7 := v3
-				p6 := i32(75173)
+				p6 := i32(75363)
 				if t5 != 0 {
-					p6 = i32(66313)
+					p6 = i32(66503)
 				}
 				store32(m.memory, uint32(t7), uint32(p6))
-				_ = m._rlk_error(v2, i32(-5), i32(34555), v3)
+				_ = m._rlk_error(v2, i32(-5), i32(34701), v3)
 				t9 := int32(load32(m.memory, uint32(v5+i32(48))))
 				t10 := int32(load32(m.memory, uint64(uint32(v5))+44))
 				m._rlk_report_set(v0, t9|t10, v3+i32(16))
@@ -15134,7 +15091,7 @@ func (m *Module) _rlk_set_nodes_leave(v0, v1, v2 int32) int32 {
 				store32(m.memory, uint32(v2), uint32(i32(-6)))
 				goto l3
 			case 1:
-				_ = m._rlk_error(v2, i32(-6), i32(50453), i32(0))
+				_ = m._rlk_error(v2, i32(-6), i32(50643), i32(0))
 			}
 		}
 	l3:
@@ -15264,12 +15221,12 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 					v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
 					v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
 					store32(mem, uint64(uint32(t20))+16, uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)))
-					t21 := m._rlk_error(v6, i32(-1), i32(28616), v7+i32(16))
+					t21 := m._rlk_error(v6, i32(-1), i32(28866), v7+i32(16))
 					mem = m.memory
 					v1 = t21
 					goto l12
 				case 1:
-					t22 := m._rlk_error(v6, i32(-1), i32(32879), i32(0))
+					t22 := m._rlk_error(v6, i32(-1), i32(33129), i32(0))
 					mem = m.memory
 					v1 = t22
 				}
@@ -15289,7 +15246,7 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				v2 = t23
 				store32(mem, uint64(uint32(v7))+4, uint32(v6+i32(4)))
 				store32(mem, uint32(v7), uint32(v2))
-				_ = m._rlk_error(v6, v1, i32(36138), v7)
+				_ = m._rlk_error(v6, v1, i32(36284), v7)
 				mem = m.memory
 				goto l2
 			}
@@ -15538,11 +15495,11 @@ func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
 			}
 		l1:
 			store32(mem, uint64(uint32(v2))+4, uint32(v0))
-			store32(mem, uint32(v2), uint32(i32(52352)))
+			store32(mem, uint32(v2), uint32(i32(52542)))
 			t13 := int64(uint64(v7+i64(999)) / uint64(i64(1000)))
 			store32(mem, uint64(uint32(v2))+8, uint32(t13))
 			v0 = v3 + v4*i32(96) + i32(75496)
-			_ = m._snprintf(v0, i32(96), i32(31870), v2)
+			_ = m._snprintf(v0, i32(96), i32(32120), v2)
 			mem = m.memory
 			goto l3
 		}
@@ -15562,9 +15519,9 @@ func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
 		t17 := int64(uint64(v8+i64(999)) / uint64(i64(1000)))
 		store32(mem, uint64(uint32(v2))+24, uint32(t17))
 		store32(mem, uint64(uint32(v2))+20, uint32(v0))
-		store32(mem, uint64(uint32(v2))+16, uint32(i32(34408)))
+		store32(mem, uint64(uint32(v2))+16, uint32(i32(34554)))
 		v0 = v3 + v4*i32(96) + i32(75496)
-		_ = m._snprintf(v0, i32(96), i32(31870), v2+i32(16))
+		_ = m._snprintf(v0, i32(96), i32(32120), v2+i32(16))
 		mem = m.memory
 	}
 l3:
@@ -15954,147 +15911,147 @@ l0:
 		if t3 != 0 {
 			goto l1
 		}
-		store32(mem, uint64(uint32(v4))+320, uint32(i32(42088)))
-		store32(mem, uint64(uint32(v4))+324, uint32(i32(65490)))
-		store32(mem, uint64(uint32(v4))+328, uint32(i32(42088)))
-		store32(mem, uint64(uint32(v4))+332, uint32(i32(39119)))
+		store32(mem, uint64(uint32(v4))+320, uint32(i32(42278)))
+		store32(mem, uint64(uint32(v4))+324, uint32(i32(65680)))
+		store32(mem, uint64(uint32(v4))+328, uint32(i32(42278)))
+		store32(mem, uint64(uint32(v4))+332, uint32(i32(39265)))
 		t4 := int64(load64(mem, uint64(uint32(v4))+336))
 		v5 = t4
-		m._put(v4+i32(480), i32(74985), v4+i32(320))
+		m._put(v4+i32(480), i32(75175), v4+i32(320))
 		mem = m.memory
-		m._line(v4+i32(480), i32(42088), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(42278), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+304, uint32(i32(42103)))
-		store32(mem, uint64(uint32(v4))+308, uint32(i32(65748)))
-		store32(mem, uint64(uint32(v4))+312, uint32(i32(42103)))
-		store32(mem, uint64(uint32(v4))+316, uint32(i32(39119)))
+		store32(mem, uint64(uint32(v4))+304, uint32(i32(42293)))
+		store32(mem, uint64(uint32(v4))+308, uint32(i32(65938)))
+		store32(mem, uint64(uint32(v4))+312, uint32(i32(42293)))
+		store32(mem, uint64(uint32(v4))+316, uint32(i32(39265)))
 		t5 := int64(load64(mem, uint64(uint32(v4))+344))
 		v5 = t5
-		m._put(v4+i32(480), i32(74985), v4+i32(304))
+		m._put(v4+i32(480), i32(75175), v4+i32(304))
 		mem = m.memory
-		m._line(v4+i32(480), i32(42103), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(42293), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+300, uint32(i32(39119)))
-		store32(mem, uint64(uint32(v4))+296, uint32(i32(42204)))
-		store32(mem, uint64(uint32(v4))+292, uint32(i32(65392)))
-		store32(mem, uint64(uint32(v4))+288, uint32(i32(42204)))
-		m._put(v4+i32(480), i32(74985), v4+i32(288))
+		store32(mem, uint64(uint32(v4))+300, uint32(i32(39265)))
+		store32(mem, uint64(uint32(v4))+296, uint32(i32(42394)))
+		store32(mem, uint64(uint32(v4))+292, uint32(i32(65582)))
+		store32(mem, uint64(uint32(v4))+288, uint32(i32(42394)))
+		m._put(v4+i32(480), i32(75175), v4+i32(288))
 		mem = m.memory
 		t6 := int64(load64(mem, uint64(uint32(v4))+352))
-		m._line(v4+i32(480), i32(42204), i32(0), i32(40610), i32(49984), t6)
+		m._line(v4+i32(480), i32(42394), i32(0), i32(40800), i32(50174), t6)
 		mem = m.memory
 		t7 := int64(load64(mem, uint64(uint32(v4))+360))
-		m._line(v4+i32(480), i32(42204), i32(0), i32(40610), i32(41511), t7)
+		m._line(v4+i32(480), i32(42394), i32(0), i32(40800), i32(41701), t7)
 		mem = m.memory
 		t8 := int64(load64(mem, uint64(uint32(v4))+368))
-		m._line(v4+i32(480), i32(42204), i32(0), i32(40610), i32(44090), t8)
+		m._line(v4+i32(480), i32(42394), i32(0), i32(40800), i32(44280), t8)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+284, uint32(i32(39119)))
-		store32(mem, uint64(uint32(v4))+280, uint32(i32(42116)))
-		store32(mem, uint64(uint32(v4))+276, uint32(i32(65662)))
-		store32(mem, uint64(uint32(v4))+272, uint32(i32(42116)))
-		m._put(v4+i32(480), i32(74985), v4+i32(272))
+		store32(mem, uint64(uint32(v4))+284, uint32(i32(39265)))
+		store32(mem, uint64(uint32(v4))+280, uint32(i32(42306)))
+		store32(mem, uint64(uint32(v4))+276, uint32(i32(65852)))
+		store32(mem, uint64(uint32(v4))+272, uint32(i32(42306)))
+		m._put(v4+i32(480), i32(75175), v4+i32(272))
 		mem = m.memory
 		t9 := int64(load64(mem, uint64(uint32(v4))+376))
-		m._line(v4+i32(480), i32(42116), i32(0), i32(26721), i32(28936), t9)
+		m._line(v4+i32(480), i32(42306), i32(0), i32(26971), i32(29186), t9)
 		mem = m.memory
 		t10 := int64(load64(mem, uint64(uint32(v4))+384))
-		m._line(v4+i32(480), i32(42116), i32(0), i32(26721), i32(46349), t10)
+		m._line(v4+i32(480), i32(42306), i32(0), i32(26971), i32(46539), t10)
 		mem = m.memory
 		t11 := int64(load64(mem, uint64(uint32(v4))+392))
-		m._line(v4+i32(480), i32(42116), i32(0), i32(26721), i32(32500), t11)
+		m._line(v4+i32(480), i32(42306), i32(0), i32(26971), i32(32750), t11)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+256, uint32(i32(42306)))
-		store32(mem, uint64(uint32(v4))+260, uint32(i32(65612)))
-		store32(mem, uint64(uint32(v4))+264, uint32(i32(42306)))
-		store32(mem, uint64(uint32(v4))+268, uint32(i32(39119)))
+		store32(mem, uint64(uint32(v4))+256, uint32(i32(42496)))
+		store32(mem, uint64(uint32(v4))+260, uint32(i32(65802)))
+		store32(mem, uint64(uint32(v4))+264, uint32(i32(42496)))
+		store32(mem, uint64(uint32(v4))+268, uint32(i32(39265)))
 		t12 := int64(load64(mem, uint64(uint32(v4))+400))
 		v5 = t12
-		m._put(v4+i32(480), i32(74985), v4+i32(256))
+		m._put(v4+i32(480), i32(75175), v4+i32(256))
 		mem = m.memory
-		m._line(v4+i32(480), i32(42306), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(42496), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+240, uint32(i32(42290)))
-		store32(mem, uint64(uint32(v4))+244, uint32(i32(65181)))
-		store32(mem, uint64(uint32(v4))+248, uint32(i32(42290)))
-		store32(mem, uint64(uint32(v4))+252, uint32(i32(39119)))
+		store32(mem, uint64(uint32(v4))+240, uint32(i32(42480)))
+		store32(mem, uint64(uint32(v4))+244, uint32(i32(65371)))
+		store32(mem, uint64(uint32(v4))+248, uint32(i32(42480)))
+		store32(mem, uint64(uint32(v4))+252, uint32(i32(39265)))
 		t13 := int64(load64(mem, uint64(uint32(v4))+408))
 		v5 = t13
-		m._put(v4+i32(480), i32(74985), v4+i32(240))
+		m._put(v4+i32(480), i32(75175), v4+i32(240))
 		mem = m.memory
-		m._line(v4+i32(480), i32(42290), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(42480), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+236, uint32(i32(39119)))
-		store32(mem, uint64(uint32(v4))+232, uint32(i32(42189)))
-		store32(mem, uint64(uint32(v4))+228, uint32(i32(65519)))
-		store32(mem, uint64(uint32(v4))+224, uint32(i32(42189)))
-		m._put(v4+i32(480), i32(74985), v4+i32(224))
+		store32(mem, uint64(uint32(v4))+236, uint32(i32(39265)))
+		store32(mem, uint64(uint32(v4))+232, uint32(i32(42379)))
+		store32(mem, uint64(uint32(v4))+228, uint32(i32(65709)))
+		store32(mem, uint64(uint32(v4))+224, uint32(i32(42379)))
+		m._put(v4+i32(480), i32(75175), v4+i32(224))
 		mem = m.memory
 		t14 := int64(load64(mem, uint64(uint32(v4))+416))
-		m._line(v4+i32(480), i32(42189), i32(0), i32(46499), i32(42401), t14)
+		m._line(v4+i32(480), i32(42379), i32(0), i32(46689), i32(42591), t14)
 		mem = m.memory
 		t15 := int64(load64(mem, uint64(uint32(v4))+424))
-		m._line(v4+i32(480), i32(42189), i32(0), i32(46499), i32(50854), t15)
+		m._line(v4+i32(480), i32(42379), i32(0), i32(46689), i32(51044), t15)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+208, uint32(i32(42232)))
-		store32(mem, uint64(uint32(v4))+212, uint32(i32(65731)))
-		store32(mem, uint64(uint32(v4))+216, uint32(i32(42232)))
-		store32(mem, uint64(uint32(v4))+220, uint32(i32(39119)))
+		store32(mem, uint64(uint32(v4))+208, uint32(i32(42422)))
+		store32(mem, uint64(uint32(v4))+212, uint32(i32(65921)))
+		store32(mem, uint64(uint32(v4))+216, uint32(i32(42422)))
+		store32(mem, uint64(uint32(v4))+220, uint32(i32(39265)))
 		t16 := int64(load64(mem, uint64(uint32(v4))+432))
 		v5 = t16
-		m._put(v4+i32(480), i32(74985), v4+i32(208))
+		m._put(v4+i32(480), i32(75175), v4+i32(208))
 		mem = m.memory
-		m._line(v4+i32(480), i32(42232), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(42422), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+192, uint32(i32(42219)))
-		store32(mem, uint64(uint32(v4))+196, uint32(i32(65453)))
-		store32(mem, uint64(uint32(v4))+200, uint32(i32(42219)))
-		store32(mem, uint64(uint32(v4))+204, uint32(i32(39119)))
+		store32(mem, uint64(uint32(v4))+192, uint32(i32(42409)))
+		store32(mem, uint64(uint32(v4))+196, uint32(i32(65643)))
+		store32(mem, uint64(uint32(v4))+200, uint32(i32(42409)))
+		store32(mem, uint64(uint32(v4))+204, uint32(i32(39265)))
 		t17 := int64(load64(mem, uint64(uint32(v4))+440))
 		v5 = t17
-		m._put(v4+i32(480), i32(74985), v4+i32(192))
+		m._put(v4+i32(480), i32(75175), v4+i32(192))
 		mem = m.memory
-		m._line(v4+i32(480), i32(42219), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(42409), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+176, uint32(i32(32256)))
-		store32(mem, uint64(uint32(v4))+180, uint32(i32(65246)))
-		store32(mem, uint64(uint32(v4))+184, uint32(i32(32256)))
-		store32(mem, uint64(uint32(v4))+188, uint32(i32(47521)))
+		store32(mem, uint64(uint32(v4))+176, uint32(i32(32506)))
+		store32(mem, uint64(uint32(v4))+180, uint32(i32(65436)))
+		store32(mem, uint64(uint32(v4))+184, uint32(i32(32506)))
+		store32(mem, uint64(uint32(v4))+188, uint32(i32(47711)))
 		t18 := int64(load64(mem, uint64(uint32(v4))+448))
 		v5 = t18
-		m._put(v4+i32(480), i32(74985), v4+i32(176))
+		m._put(v4+i32(480), i32(75175), v4+i32(176))
 		mem = m.memory
-		m._line(v4+i32(480), i32(32256), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(32506), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+160, uint32(i32(49935)))
-		store32(mem, uint64(uint32(v4))+164, uint32(i32(65708)))
-		store32(mem, uint64(uint32(v4))+168, uint32(i32(49935)))
-		store32(mem, uint64(uint32(v4))+172, uint32(i32(47521)))
+		store32(mem, uint64(uint32(v4))+160, uint32(i32(50125)))
+		store32(mem, uint64(uint32(v4))+164, uint32(i32(65898)))
+		store32(mem, uint64(uint32(v4))+168, uint32(i32(50125)))
+		store32(mem, uint64(uint32(v4))+172, uint32(i32(47711)))
 		t19 := int64(load64(mem, uint64(uint32(v4))+456))
 		v5 = t19
-		m._put(v4+i32(480), i32(74985), v4+i32(160))
+		m._put(v4+i32(480), i32(75175), v4+i32(160))
 		mem = m.memory
-		m._line(v4+i32(480), i32(49935), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(50125), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+144, uint32(i32(43212)))
-		store32(mem, uint64(uint32(v4))+148, uint32(i32(65045)))
-		store32(mem, uint64(uint32(v4))+152, uint32(i32(43212)))
-		store32(mem, uint64(uint32(v4))+156, uint32(i32(47521)))
+		store32(mem, uint64(uint32(v4))+144, uint32(i32(43402)))
+		store32(mem, uint64(uint32(v4))+148, uint32(i32(65235)))
+		store32(mem, uint64(uint32(v4))+152, uint32(i32(43402)))
+		store32(mem, uint64(uint32(v4))+156, uint32(i32(47711)))
 		t20 := int64(load64(mem, uint64(uint32(v4))+464))
 		v5 = t20
-		m._put(v4+i32(480), i32(74985), v4+i32(144))
+		m._put(v4+i32(480), i32(75175), v4+i32(144))
 		mem = m.memory
-		m._line(v4+i32(480), i32(43212), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(43402), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+128, uint32(i32(30696)))
-		store32(mem, uint64(uint32(v4))+132, uint32(i32(65807)))
-		store32(mem, uint64(uint32(v4))+136, uint32(i32(30696)))
-		store32(mem, uint64(uint32(v4))+140, uint32(i32(47521)))
+		store32(mem, uint64(uint32(v4))+128, uint32(i32(30946)))
+		store32(mem, uint64(uint32(v4))+132, uint32(i32(65997)))
+		store32(mem, uint64(uint32(v4))+136, uint32(i32(30946)))
+		store32(mem, uint64(uint32(v4))+140, uint32(i32(47711)))
 		t21 := int64(load64(mem, uint64(uint32(v4))+472))
 		v5 = t21
-		m._put(v4+i32(480), i32(74985), v4+i32(128))
+		m._put(v4+i32(480), i32(75175), v4+i32(128))
 		mem = m.memory
-		m._line(v4+i32(480), i32(30696), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(30946), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
 		t22 := m._redlock_client_node_count(v0)
 		mem = m.memory
@@ -16102,11 +16059,11 @@ l0:
 		t23 := m._redlock_client_node_count(v0)
 		mem = m.memory
 		v3 = t23
-		store32(mem, uint64(uint32(v4))+112, uint32(i32(40252)))
-		store32(mem, uint64(uint32(v4))+116, uint32(i32(65103)))
-		store32(mem, uint64(uint32(v4))+120, uint32(i32(40252)))
-		store32(mem, uint64(uint32(v4))+124, uint32(i32(47521)))
-		m._put(v4+i32(480), i32(74985), v4+i32(112))
+		store32(mem, uint64(uint32(v4))+112, uint32(i32(40442)))
+		store32(mem, uint64(uint32(v4))+116, uint32(i32(65293)))
+		store32(mem, uint64(uint32(v4))+120, uint32(i32(40442)))
+		store32(mem, uint64(uint32(v4))+124, uint32(i32(47711)))
+		m._put(v4+i32(480), i32(75175), v4+i32(112))
 		mem = m.memory
 		if v3 == 0 {
 			goto l2
@@ -16162,7 +16119,7 @@ l0:
 					v7 = p37
 				}
 			l5:
-				m._line(v4+i32(480), i32(40252), v6, i32(0), i32(0), int64(uint32(v7)))
+				m._line(v4+i32(480), i32(40442), v6, i32(0), i32(0), int64(uint32(v7)))
 				mem = m.memory
 			}
 		l4:
@@ -16172,11 +16129,11 @@ l0:
 				goto l6
 			}
 		}
-		store32(mem, uint64(uint32(v4))+108, uint32(i32(47521)))
-		store32(mem, uint64(uint32(v4))+104, uint32(i32(43943)))
-		store32(mem, uint64(uint32(v4))+100, uint32(i32(65286)))
-		store32(mem, uint64(uint32(v4))+96, uint32(i32(43943)))
-		m._put(v4+i32(480), i32(74985), v4+i32(96))
+		store32(mem, uint64(uint32(v4))+108, uint32(i32(47711)))
+		store32(mem, uint64(uint32(v4))+104, uint32(i32(44133)))
+		store32(mem, uint64(uint32(v4))+100, uint32(i32(65476)))
+		store32(mem, uint64(uint32(v4))+96, uint32(i32(44133)))
+		m._put(v4+i32(480), i32(75175), v4+i32(96))
 		mem = m.memory
 		v2 = i32(0)
 	l9:
@@ -16197,7 +16154,7 @@ l0:
 			l7:
 				t42 := int32(load32(mem, uint64(uint32(v4))+504))
 				t43 := int64(load64(mem, uint64(uint32(v4))+760))
-				m._line(v4+i32(480), i32(43943), t42, i32(0), i32(0), t43)
+				m._line(v4+i32(480), i32(44133), t42, i32(0), i32(0), t43)
 				mem = m.memory
 			}
 		l8:
@@ -16209,11 +16166,11 @@ l0:
 			goto l10
 		}
 	l2:
-		store32(mem, uint64(uint32(v4))+92, uint32(i32(47521)))
-		store32(mem, uint64(uint32(v4))+88, uint32(i32(43943)))
-		store32(mem, uint64(uint32(v4))+84, uint32(i32(65286)))
-		store32(mem, uint64(uint32(v4))+80, uint32(i32(43943)))
-		m._put(v4+i32(480), i32(74985), v4+i32(80))
+		store32(mem, uint64(uint32(v4))+92, uint32(i32(47711)))
+		store32(mem, uint64(uint32(v4))+88, uint32(i32(44133)))
+		store32(mem, uint64(uint32(v4))+84, uint32(i32(65476)))
+		store32(mem, uint64(uint32(v4))+80, uint32(i32(44133)))
+		m._put(v4+i32(480), i32(75175), v4+i32(80))
 		mem = m.memory
 	l10:
 		v6 = i32(0)
@@ -16221,21 +16178,21 @@ l0:
 		{
 			t45 := v4
 			v2 = v6 << 4
-			t46 := int32(load32(mem, uint32(v2+i32(75972))))
+			t46 := int32(load32(mem, uint32(v2+i32(76180))))
 			store32(mem, uint64(uint32(t45))+76, uint32(t46))
-			t47 := int32(load32(mem, uint32(v2+i32(75968))))
+			t47 := int32(load32(mem, uint32(v2+i32(76176))))
 			t48 := v4
 			v3 = t47
 			store32(mem, uint64(uint32(t48))+72, uint32(v3))
-			t49 := int32(load32(mem, uint32(v2+i32(75976))))
+			t49 := int32(load32(mem, uint32(v2+i32(76184))))
 			store32(mem, uint64(uint32(v4))+68, uint32(t49))
 			store32(mem, uint64(uint32(v4))+64, uint32(v3))
-			m._put(v4+i32(480), i32(74985), v4+i32(64))
+			m._put(v4+i32(480), i32(75175), v4+i32(64))
 			mem = m.memory
 			if v1 == 0 {
 				goto l11
 			}
-			v7 = v2 + i32(75980)
+			v7 = v2 + i32(76188)
 			v2 = i32(0)
 		l12:
 			{
@@ -16256,11 +16213,11 @@ l0:
 			if v6 != i32(9) {
 				goto l13
 			}
-			store32(mem, uint64(uint32(v4))+60, uint32(i32(41737)))
-			store32(mem, uint64(uint32(v4))+56, uint32(i32(34182)))
-			store32(mem, uint64(uint32(v4))+52, uint32(i32(65339)))
-			store32(mem, uint64(uint32(v4))+48, uint32(i32(34182)))
-			m._put(v4+i32(480), i32(74985), v4+i32(48))
+			store32(mem, uint64(uint32(v4))+60, uint32(i32(41927)))
+			store32(mem, uint64(uint32(v4))+56, uint32(i32(34328)))
+			store32(mem, uint64(uint32(v4))+52, uint32(i32(65529)))
+			store32(mem, uint64(uint32(v4))+48, uint32(i32(34328)))
+			m._put(v4+i32(480), i32(75175), v4+i32(48))
 			mem = m.memory
 			v8 = v4 + i32(600)
 			v9 = i32(0)
@@ -16280,9 +16237,9 @@ l0:
 							if v2 != i32(19) {
 								goto l14
 							}
-							t57 := int32(mem[uint64(uint32(i32(0)))+43446])
+							t57 := int32(mem[uint64(uint32(i32(0)))+43636])
 							mem[uint64(uint32(v4))+772] = byte(t57)
-							t58 := int32(load32(mem, uint64(uint32(i32(0)))+43442))
+							t58 := int32(load32(mem, uint64(uint32(i32(0)))+43632))
 							store32(mem, uint64(uint32(v4))+768, uint32(t58))
 							goto l15
 						}
@@ -16293,12 +16250,12 @@ l0:
 						v6 = t60
 						store32(mem, uint64(uint32(t59))+32, uint32(v6))
 						store32(mem, uint64(uint32(v4))+36, uint32(v7-v6*i32(1000000)))
-						_ = m._snprintf(v4+i32(768), i32(24), i32(27342), v4+i32(32))
+						_ = m._snprintf(v4+i32(768), i32(24), i32(27592), v4+i32(32))
 						mem = m.memory
 					}
 				l15:
 					t62 := int32(load32(mem, uint64(uint32(v4))+504))
-					m._line(v4+i32(480), i32(29722), t62, i32(47493), v4+i32(768), v5)
+					m._line(v4+i32(480), i32(29972), t62, i32(47683), v4+i32(768), v5)
 					mem = m.memory
 					v3 = v3 + i32(8)
 					v2 = v2 + i32(1)
@@ -16306,7 +16263,7 @@ l0:
 						goto l16
 					}
 				}
-				m._put(v4+i32(480), i32(41482), i32(0))
+				m._put(v4+i32(480), i32(41672), i32(0))
 				mem = m.memory
 				t63 := int32(load32(mem, uint64(uint32(v4))+504))
 				m._put_labels(v4+i32(480), t63, i32(0), i32(0))
@@ -16318,10 +16275,10 @@ l0:
 				v11 = t66
 				store64(mem, uint64(uint32(t65))+16, uint64(v11))
 				store64(mem, uint64(uint32(v4))+24, uint64(v10-v11*i64(1000000)))
-				m._put(v4+i32(480), i32(74966), v4+i32(16))
+				m._put(v4+i32(480), i32(75156), v4+i32(16))
 				mem = m.memory
 				t67 := int32(load32(mem, uint64(uint32(v4))+504))
-				m._line(v4+i32(480), i32(0x6eee), t67, i32(0), i32(0), v5)
+				m._line(v4+i32(480), i32(28648), t67, i32(0), i32(0), v5)
 				mem = m.memory
 				v9 = v9 + i32(1)
 				if v9 != v1 {
@@ -16335,11 +16292,11 @@ l0:
 				goto l13
 			}
 		}
-		store32(mem, uint64(uint32(v4))+12, uint32(i32(41737)))
-		store32(mem, uint64(uint32(v4))+8, uint32(i32(34182)))
-		store32(mem, uint64(uint32(v4))+4, uint32(i32(65339)))
-		store32(mem, uint32(v4), uint32(i32(34182)))
-		m._put(v4+i32(480), i32(74985), v4)
+		store32(mem, uint64(uint32(v4))+12, uint32(i32(41927)))
+		store32(mem, uint64(uint32(v4))+8, uint32(i32(34328)))
+		store32(mem, uint64(uint32(v4))+4, uint32(i32(65529)))
+		store32(mem, uint32(v4), uint32(i32(34328)))
+		m._put(v4+i32(480), i32(75175), v4)
 		mem = m.memory
 	}
 l1:
@@ -16416,7 +16373,7 @@ func (m *Module) _line(v0, v1, v2, v3, v4 int32, v5 int64) {
 			p6 = v8
 		}
 		v8 = p6
-		memory_copy(mem, uint32(t5), uint32(i32(52369)), uint32(v8))
+		memory_copy(mem, uint32(t5), uint32(i32(52559)), uint32(v8))
 		t7 := int32(load32(mem, uint32(v0)))
 		t8 := int32(load32(mem, uint64(uint32(v0))+8))
 		mem[uint32(t7+(t8+v8))] = byte(i32(0))
@@ -16467,7 +16424,7 @@ l1:
 	m._put_labels(v0, v2, v3, v4)
 	mem = m.memory
 	store64(mem, uint32(v6), uint64(v5))
-	m._put(v0, i32(74979), v6)
+	m._put(v0, i32(75169), v6)
 	m.___stack_pointer = v6 + i32(16)
 }
 func (m *Module) _put_labels(v0, v1, v2, v3 int32) {
@@ -16477,15 +16434,15 @@ func (m *Module) _put_labels(v0, v1, v2, v3 int32) {
 	m.___stack_pointer = v4
 	mem := m.memory
 	store32(mem, uint32(v4+i32(20)), uint32(v3))
-	store32(mem, uint32(v4), uint32(i32(28936)))
+	store32(mem, uint32(v4), uint32(i32(29186)))
 	store32(mem, uint64(uint32(v4))+16, uint32(v2))
 	store32(mem, uint64(uint32(v4))+12, uint32(v1))
-	store32(mem, uint64(uint32(v4))+8, uint32(i32(47977)))
+	store32(mem, uint64(uint32(v4))+8, uint32(i32(48167)))
 	t1 := int32(load32(mem, uint64(uint32(v0))+12))
 	t2 := v4
 	v5 = t1
 	store32(mem, uint64(uint32(t2))+4, uint32(v5))
-	v6 = i32(16949)
+	v6 = i32(17199)
 	v1 = i32(0)
 l10:
 	{
@@ -16575,7 +16532,7 @@ l10:
 				p31 = v2
 			}
 			v2 = p31
-			memory_copy(mem, uint32(t30), uint32(i32(74587)), uint32(v2))
+			memory_copy(mem, uint32(t30), uint32(i32(74777)), uint32(v2))
 			t32 := int32(load32(mem, uint32(v0)))
 			t33 := int32(load32(mem, uint64(uint32(v0))+8))
 			mem[uint32(t32+(t33+v2))] = byte(i32(0))
@@ -16673,7 +16630,7 @@ l10:
 				p63 = 1
 			}
 			v2 = p63
-			memory_copy(mem, uint32(t62), uint32(i32(74588)), uint32(v2))
+			memory_copy(mem, uint32(t62), uint32(i32(74778)), uint32(v2))
 			t64 := int32(load32(mem, uint32(v0)))
 			t65 := int32(load32(mem, uint64(uint32(v0))+8))
 			mem[uint32(t64+(t65+v2))] = byte(i32(0))
@@ -16688,7 +16645,7 @@ l10:
 			p68 = v2
 		}
 		store32(mem, uint64(uint32(t67))+8, uint32(p68))
-		v6 = i32(66074)
+		v6 = i32(66264)
 	}
 l0:
 	{
@@ -16723,9 +16680,9 @@ l9:
 		}
 		t76 := int32(load32(mem, uint32(v0)))
 		t78 := t76 + v1
-		p77 := i32(74964)
+		p77 := i32(75154)
 		if v3 != 0 {
-			p77 = i32(74590)
+			p77 = i32(74780)
 		}
 		t79 := v2
 		v1 = v6 + (v1 ^ i32(-1))
@@ -16810,7 +16767,7 @@ func (m *Module) _put_value(v0, v1 int32) {
 					if v5&i32(192) != i32(128) {
 						goto l1
 					}
-					t3 := int32(mem[uint32(v8<<3+i32(75937))])
+					t3 := int32(mem[uint32(v8<<3+i32(76145))])
 					v5 = v5&i32(63) | v3&(t3^i32(255))<<6
 					if v6 != 0 {
 						goto l8
@@ -16841,7 +16798,7 @@ func (m *Module) _put_value(v0, v1 int32) {
 				if uint32(v5) > uint32(i32(1114111)) {
 					goto l1
 				}
-				t6 := int32(load32(mem, uint32(v8<<3+i32(75940))))
+				t6 := int32(load32(mem, uint32(v8<<3+i32(76148))))
 				if uint32(v5) < uint32(t6) {
 					goto l1
 				}
@@ -16895,9 +16852,9 @@ func (m *Module) _put_value(v0, v1 int32) {
 				}
 				mem[uint64(uint32(v2))+13] = byte(i32(120))
 				store16(mem, uint64(uint32(v2))+11, uint16(i32(23644)))
-				t22 := int32(mem[uint32(v3&i32(15)+i32(75904))])
+				t22 := int32(mem[uint32(v3&i32(15)+i32(76112))])
 				mem[uint64(uint32(v2))+15] = byte(t22)
-				t23 := int32(mem[uint32(int32(uint32(v3)>>4)+i32(75904))])
+				t23 := int32(mem[uint32(int32(uint32(v3)>>4)+i32(76112))])
 				mem[uint64(uint32(v2))+14] = byte(t23)
 				{
 					t24 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -16931,14 +16888,14 @@ func (m *Module) _put_value(v0, v1 int32) {
 				goto l13
 			}
 		l11:
-			v6 = i32(41408)
+			v6 = i32(41598)
 			switch v3 {
 			case 0:
 				goto l13
 			default:
-				p34 := i32(52809)
+				p34 := i32(52999)
 				if v8 == i32(34) {
-					p34 = i32(74584)
+					p34 = i32(74774)
 				}
 				v6 = p34
 				fallthrough
@@ -16993,14 +16950,14 @@ func (m *Module) _rlk_tls_warn_if_unused(v0, v1 int32) {
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(1056)
 	m.___stack_pointer = v2
-	v3 = i32(32146)
+	v3 = i32(32396)
 	mem := m.memory
 	{
 		t1 := int32(mem[uint64(uint32(v0))+73789])
 		if t1 != 0 {
 			goto l0
 		}
-		v3 = i32(46810)
+		v3 = i32(47000)
 		t2 := int32(load32(mem, uint32(v0+i32(204))))
 		if t2 != 0 {
 			goto l0
@@ -17008,7 +16965,7 @@ func (m *Module) _rlk_tls_warn_if_unused(v0, v1 int32) {
 		t3 := int32(load32(mem, uint32(v0+i32(208))))
 		p4 := i32(0)
 		if t3 != 0 {
-			p4 = i32(46779)
+			p4 = i32(46969)
 		}
 		v3 = p4
 	}
@@ -17022,7 +16979,7 @@ l0:
 			goto l1
 		}
 		store32(mem, uint64(uint32(v2))+16, uint32(v3))
-		_ = m._rlk_error(v2+i32(24), i32(0), i32(50131), v2+i32(16))
+		_ = m._rlk_error(v2+i32(24), i32(0), i32(50321), v2+i32(16))
 		mem = m.memory
 		if v1 == 0 {
 			goto l2
@@ -17031,7 +16988,7 @@ l0:
 		mem = m.memory
 	l2:
 		store32(mem, uint32(v2), uint32(v2+i32(24)|i32(4)))
-		m._rlk_warn(v0+i32(58224), i32(4), i64(0), v3, i32(36432), v2)
+		m._rlk_warn(v0+i32(58224), i32(4), i64(0), v3, i32(36578), v2)
 	}
 l1:
 	m.___stack_pointer = v2 + i32(1056)
@@ -17089,7 +17046,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 					goto l4
 				}
 				v5 = i32(0)
-				v6 = i32(83152)
+				v6 = i32(83392)
 			l7:
 				{
 					t8 := m._rlk_option_text(v5, v7)
@@ -17109,7 +17066,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 							if t10 != 0 {
 								goto l6
 							}
-							t11 := m._strstr(v4, i32(74736))
+							t11 := m._strstr(v4, i32(74926))
 							mem = m.memory
 							if t11 == 0 {
 								goto l5
@@ -17123,12 +17080,12 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 						v5 = t13
 						store32(mem, uint64(uint32(v3))+16, uint32(v6))
 						t15 := v3
-						p14 := i32(30538)
+						p14 := i32(30788)
 						if v5 != 0 {
-							p14 = i32(56206)
+							p14 = i32(56396)
 						}
 						store32(mem, uint64(uint32(t15))+20, uint32(p14))
-						_ = m._snprintf(v3+i32(32), i32(1024), i32(35533), v3+i32(16))
+						_ = m._snprintf(v3+i32(32), i32(1024), i32(35679), v3+i32(16))
 						mem = m.memory
 						goto l4
 					}
@@ -17148,7 +17105,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 				goto l8
 			}
 			store32(mem, uint32(v3), uint32(v3+i32(32)))
-			t17 := m._rlk_error(v2, v8, i32(36432), v3)
+			t17 := m._rlk_error(v2, v8, i32(36578), v3)
 			mem = m.memory
 			v9 = t17
 			goto l8
@@ -17249,7 +17206,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 		if v7&i32(1) == 0 {
 			goto l8
 		}
-		t32 := m._rlk_error(v2, i32(-1), i32(40640), i32(0))
+		t32 := m._rlk_error(v2, i32(-1), i32(40830), i32(0))
 		v9 = t32
 	}
 l8:
@@ -17299,7 +17256,7 @@ func (m *Module) _rlk_tls_check_change(v0, v1, v2, v3 int32) int32 {
 			}
 			t5 := int32(mem[uint32(v1+v6+i32(221712))])
 			store32(mem, uint32(v4), uint32(t5))
-			t6 := m._rlk_error(v3, i32(-1), i32(46162), v4)
+			t6 := m._rlk_error(v3, i32(-1), i32(46352), v4)
 			mem = m.memory
 			v8 = t6
 			goto l4
@@ -17400,7 +17357,7 @@ func (m *Module) _rlk_tls_check_change(v0, v1, v2, v3 int32) int32 {
 		if v9&i32(1) == 0 {
 			goto l4
 		}
-		t21 := m._rlk_error(v3, i32(-1), i32(40640), i32(0))
+		t21 := m._rlk_error(v3, i32(-1), i32(40830), i32(0))
 		v8 = t21
 	}
 l4:
@@ -17435,7 +17392,7 @@ func (m *Module) _rlk_environment_warning(v0, v1 int32) int32 {
 	v3 = i32(0)
 	mem := m.memory
 	mem[uint32(v0)] = byte(i32(0))
-	v4 = i32(83152)
+	v4 = i32(83392)
 l7:
 	{
 		t1 := int32(load32(mem, uint32(v4+i32(4))))
@@ -17485,13 +17442,13 @@ l7:
 			mem = m.memory
 			t9 := v2
 			v5 = t8
-			p10 := i32(75173)
+			p10 := i32(75363)
 			if v5 != 0 {
-				p10 = i32(74963)
+				p10 = i32(75153)
 			}
 			store32(mem, uint64(uint32(t9))+48, uint32(p10))
 			store32(mem, uint64(uint32(v2))+52, uint32(v2+i32(128)))
-			_ = m._snprintf(v0+v5, i32(640)-v5, i32(35032), v2+i32(48))
+			_ = m._snprintf(v0+v5, i32(640)-v5, i32(35178), v2+i32(48))
 			mem = m.memory
 		}
 	l1:
@@ -17507,7 +17464,7 @@ l7:
 		if t14 == 0 {
 			goto l0
 		}
-		t15 := m._memcmp(v2+i32(64), i32(54501), i32(15))
+		t15 := m._memcmp(v2+i32(64), i32(54691), i32(15))
 		mem = m.memory
 		if t15 == 0 {
 			goto l0
@@ -17524,7 +17481,7 @@ l7:
 				goto l4
 			}
 			store32(mem, uint64(uint32(v2))+32, uint32(v5))
-			_ = m._snprintf(v2+i32(192), i32(32), i32(31688), v2+i32(32))
+			_ = m._snprintf(v2+i32(192), i32(32), i32(31938), v2+i32(32))
 			mem = m.memory
 			v5 = v2 + i32(192)
 		}
@@ -17561,13 +17518,13 @@ l7:
 		mem = m.memory
 		t24 := v2
 		v5 = t23
-		p25 := i32(75173)
+		p25 := i32(75363)
 		if v5 != 0 {
-			p25 = i32(74963)
+			p25 = i32(75153)
 		}
 		store32(mem, uint64(uint32(t24))+16, uint32(p25))
 		store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(64)))
-		_ = m._snprintf(v0+v5, i32(640)-v5, i32(35032), v2+i32(16))
+		_ = m._snprintf(v0+v5, i32(640)-v5, i32(35178), v2+i32(16))
 		mem = m.memory
 	}
 l0:
@@ -17589,14 +17546,14 @@ l0:
 		t28 := m._strlen(v0)
 		mem = m.memory
 		v4 = t28
-		store32(mem, uint64(uint32(v2))+4, uint32(i32(51194)))
+		store32(mem, uint64(uint32(v2))+4, uint32(i32(51384)))
 		t30 := v2
-		p29 := i32(75173)
+		p29 := i32(75363)
 		if v4 != 0 {
-			p29 = i32(74947)
+			p29 = i32(75137)
 		}
 		store32(mem, uint32(t30), uint32(p29))
-		_ = m._snprintf(v0+v4, i32(640)-v4, i32(35032), v2)
+		_ = m._snprintf(v0+v4, i32(640)-v4, i32(35178), v2)
 	}
 l9:
 	m.___stack_pointer = v2 + i32(368)
@@ -17609,7 +17566,7 @@ func (m *Module) _look_up(v0, v1 int32) int32 {
 	m.___stack_pointer = v2
 	mem := m.memory
 	store32(mem, uint32(v2), uint32(v1))
-	_ = m._snprintf(v0, i32(64), i32(35177), v2)
+	_ = m._snprintf(v0, i32(64), i32(35323), v2)
 	mem = m.memory
 	v1 = v0
 l2:
@@ -17681,7 +17638,7 @@ func (m *Module) _redlock_options_init_sized(v0, v1 int32) {
 		if uint32(v1) < uint32(i32(136)) {
 			p0 = v1
 		}
-		memory_copy(mem, uint32(t1), uint32(i32(84592)), uint32(p0))
+		memory_copy(mem, uint32(t1), uint32(i32(84832)), uint32(p0))
 		store32(mem, uint32(v0), uint32(v1))
 	}
 }
@@ -17730,7 +17687,7 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 	v2 = t0 - i32(176)
 	m.___stack_pointer = v2
 	v3 = i32(0)
-	v4 = i32(83152)
+	v4 = i32(83392)
 	mem := m.memory
 	{
 	l3:
@@ -17745,7 +17702,7 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 			memory_zero(mem, uint32(v0), uint32(i32(128)))
 			store32(mem, uint64(uint32(v0))+128, uint32(v1))
 			store32(mem, uint64(uint32(v2))+32, uint32(v2+i32(48)))
-			_ = m._snprintf(v0, i32(128), i32(36432), v2+i32(32))
+			_ = m._snprintf(v0, i32(128), i32(36578), v2+i32(32))
 			mem = m.memory
 			store32(mem, uint64(uint32(v0))+132, uint32(v3))
 			goto l1
@@ -17776,13 +17733,13 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 				goto l2
 			}
 			store32(mem, uint64(uint32(v2))+16, uint32(v5))
-			_ = m._snprintf(v2+i32(48), i32(128), i32(31960), v2+i32(16))
+			_ = m._snprintf(v2+i32(48), i32(128), i32(32210), v2+i32(16))
 			mem = m.memory
 			memory_zero(mem, uint32(v0), uint32(i32(128)))
-			t11 := int32(load32(mem, uint64(uint32(i32(83152)))+360))
+			t11 := int32(load32(mem, uint64(uint32(i32(83392)))+360))
 			store32(mem, uint64(uint32(v0))+128, uint32(t11))
 			store32(mem, uint32(v2), uint32(v2+i32(48)))
-			_ = m._snprintf(v0, i32(128), i32(36432), v2)
+			_ = m._snprintf(v0, i32(128), i32(36578), v2)
 			mem = m.memory
 			store32(mem, uint64(uint32(v0))+132, uint32(i32(6)))
 			goto l1
@@ -17835,23 +17792,23 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 				}
 			}
 		l4:
-			t16 := int32(load32(mem, uint64(uint32(i32(0)))+83152))
+			t16 := int32(load32(mem, uint64(uint32(i32(0)))+83392))
 			store32(mem, uint64(uint32(v0))+128, uint32(t16))
 			memory_zero(mem, uint32(v0+i32(52)), uint32(i32(76)))
 			store32(mem, uint64(uint32(v0))+132, uint32(i32(0)))
-			t17 := int32(load32(mem, uint64(uint32(i32(0)))+66639))
+			t17 := int32(load32(mem, uint64(uint32(i32(0)))+66829))
 			store32(mem, uint32(v0+i32(48)), uint32(t17))
-			t18 := int64(load64(mem, uint64(uint32(i32(0)))+66631))
+			t18 := int64(load64(mem, uint64(uint32(i32(0)))+66821))
 			store64(mem, uint32(v0+i32(40)), uint64(t18))
-			t19 := int64(load64(mem, uint64(uint32(i32(0)))+66623))
+			t19 := int64(load64(mem, uint64(uint32(i32(0)))+66813))
 			store64(mem, uint32(v0+i32(32)), uint64(t19))
-			t20 := int64(load64(mem, uint64(uint32(i32(0)))+66615))
+			t20 := int64(load64(mem, uint64(uint32(i32(0)))+66805))
 			store64(mem, uint32(v0+i32(24)), uint64(t20))
-			t21 := int64(load64(mem, uint64(uint32(i32(0)))+66607))
+			t21 := int64(load64(mem, uint64(uint32(i32(0)))+66797))
 			store64(mem, uint32(v0+i32(16)), uint64(t21))
-			t22 := int64(load64(mem, uint64(uint32(i32(0)))+66599))
+			t22 := int64(load64(mem, uint64(uint32(i32(0)))+66789))
 			store64(mem, uint32(v0+i32(8)), uint64(t22))
-			t23 := int64(load64(mem, uint64(uint32(i32(0)))+66591))
+			t23 := int64(load64(mem, uint64(uint32(i32(0)))+66781))
 			store64(mem, uint32(v0), uint64(t23))
 			goto l1
 		}
@@ -17862,19 +17819,19 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 			if uint32(t24) < uint32(i32(1025)) {
 				goto l10
 			}
-			t25 := int32(load32(mem, uint64(uint32(i32(0)))+83152))
+			t25 := int32(load32(mem, uint64(uint32(i32(0)))+83392))
 			store32(mem, uint64(uint32(v0))+128, uint32(t25))
 			memory_zero(mem, uint32(v0+i32(34)), uint32(i32(94)))
 			store32(mem, uint64(uint32(v0))+132, uint32(i32(0)))
-			t26 := int32(load16(mem, uint64(uint32(i32(0)))+32408))
+			t26 := int32(load16(mem, uint64(uint32(i32(0)))+32658))
 			store16(mem, uint32(v0+i32(32)), uint16(t26))
-			t27 := int64(load64(mem, uint64(uint32(i32(0)))+32400))
+			t27 := int64(load64(mem, uint64(uint32(i32(0)))+32650))
 			store64(mem, uint32(v0+i32(24)), uint64(t27))
-			t28 := int64(load64(mem, uint64(uint32(i32(0)))+32392))
+			t28 := int64(load64(mem, uint64(uint32(i32(0)))+32642))
 			store64(mem, uint32(v0+i32(16)), uint64(t28))
-			t29 := int64(load64(mem, uint64(uint32(i32(0)))+32384))
+			t29 := int64(load64(mem, uint64(uint32(i32(0)))+32634))
 			store64(mem, uint32(v0+i32(8)), uint64(t29))
-			t30 := int64(load64(mem, uint64(uint32(i32(0)))+32376))
+			t30 := int64(load64(mem, uint64(uint32(i32(0)))+32626))
 			store64(mem, uint32(v0), uint64(t30))
 			goto l1
 		}
@@ -17921,15 +17878,15 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 				}
 			l14:
 				store32(mem, uint64(uint32(v0))+132, uint32(i32(24)))
-				store32(mem, uint64(uint32(v0))+128, uint32(i32(36468)))
+				store32(mem, uint64(uint32(v0))+128, uint32(i32(36614)))
 				memory_zero(mem, uint32(v0+i32(32)), uint32(i32(96)))
-				t37 := int64(load64(mem, uint64(uint32(i32(0)))+0xc777))
+				t37 := int64(load64(mem, uint64(uint32(i32(0)))+51253))
 				store64(mem, uint32(v0+i32(24)), uint64(t37))
-				t38 := int64(load64(mem, uint64(uint32(i32(0)))+51055))
+				t38 := int64(load64(mem, uint64(uint32(i32(0)))+51245))
 				store64(mem, uint32(v0+i32(16)), uint64(t38))
-				t39 := int64(load64(mem, uint64(uint32(i32(0)))+51047))
+				t39 := int64(load64(mem, uint64(uint32(i32(0)))+51237))
 				store64(mem, uint32(v0+i32(8)), uint64(t39))
-				t40 := int64(load64(mem, uint64(uint32(i32(0)))+51039))
+				t40 := int64(load64(mem, uint64(uint32(i32(0)))+51229))
 				store64(mem, uint32(v0), uint64(t40))
 				goto l1
 			}
@@ -17951,33 +17908,33 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 					goto l1
 				}
 				store32(mem, uint64(uint32(v0))+132, uint32(i32(24)))
-				store32(mem, uint64(uint32(v0))+128, uint32(i32(46751)))
+				store32(mem, uint64(uint32(v0))+128, uint32(i32(46941)))
 				memory_zero(mem, uint32(v0+i32(20)), uint32(i32(108)))
-				t45 := int32(load32(mem, uint64(uint32(i32(0)))+39741))
+				t45 := int32(load32(mem, uint64(uint32(i32(0)))+39887))
 				store32(mem, uint32(v0+i32(16)), uint32(t45))
-				t46 := int64(load64(mem, uint64(uint32(i32(0)))+39733))
+				t46 := int64(load64(mem, uint64(uint32(i32(0)))+39879))
 				store64(mem, uint32(v0+i32(8)), uint64(t46))
-				t47 := int64(load64(mem, uint64(uint32(i32(0)))+39725))
+				t47 := int64(load64(mem, uint64(uint32(i32(0)))+39871))
 				store64(mem, uint32(v0), uint64(t47))
 				goto l1
 			}
 		}
 	l11:
-		t48 := int32(load32(mem, uint64(uint32(i32(83152)))+480))
+		t48 := int32(load32(mem, uint64(uint32(i32(83392)))+480))
 		store32(mem, uint64(uint32(v0))+128, uint32(t48))
 		memory_zero(mem, uint32(v0+i32(45)), uint32(i32(83)))
 		store32(mem, uint64(uint32(v0))+132, uint32(i32(8)))
-		t49 := int64(load64(mem, uint64(uint32(i32(0)))+34174))
+		t49 := int64(load64(mem, uint64(uint32(i32(0)))+34320))
 		store64(mem, uint32(v0+i32(37)), uint64(t49))
-		t50 := int64(load64(mem, uint64(uint32(i32(0)))+34169))
+		t50 := int64(load64(mem, uint64(uint32(i32(0)))+34315))
 		store64(mem, uint32(v0+i32(32)), uint64(t50))
-		t51 := int64(load64(mem, uint64(uint32(i32(0)))+34161))
+		t51 := int64(load64(mem, uint64(uint32(i32(0)))+34307))
 		store64(mem, uint32(v0+i32(24)), uint64(t51))
-		t52 := int64(load64(mem, uint64(uint32(i32(0)))+34153))
+		t52 := int64(load64(mem, uint64(uint32(i32(0)))+34299))
 		store64(mem, uint32(v0+i32(16)), uint64(t52))
-		t53 := int64(load64(mem, uint64(uint32(i32(0)))+34145))
+		t53 := int64(load64(mem, uint64(uint32(i32(0)))+34291))
 		store64(mem, uint32(v0+i32(8)), uint64(t53))
-		t54 := int64(load64(mem, uint64(uint32(i32(0)))+34137))
+		t54 := int64(load64(mem, uint64(uint32(i32(0)))+34283))
 		store64(mem, uint32(v0), uint64(t54))
 	}
 l1:
@@ -17986,7 +17943,7 @@ l1:
 func (m *Module) _rlk_options_copy(v0, v1, v2 int32) int32 {
 	var v3, v4 int32
 	mem := m.memory
-	memory_copy(mem, uint32(v0), uint32(i32(84592)), uint32(i32(136)))
+	memory_copy(mem, uint32(v0), uint32(i32(84832)), uint32(i32(136)))
 	v3 = i32(0)
 	{
 		if v1 == 0 {
@@ -18028,7 +17985,7 @@ func (m *Module) _rlk_options_copy(v0, v1, v2 int32) int32 {
 			}
 		}
 	l1:
-		t5 := m._rlk_error(v2, i32(-1), i32(17207), i32(0))
+		t5 := m._rlk_error(v2, i32(-1), i32(17457), i32(0))
 		v3 = t5
 	}
 l0:
@@ -18040,7 +17997,7 @@ func (m *Module) _rlk_options_import(v0, v1, v2 int32) int32 {
 	v3 = t0 - i32(144)
 	m.___stack_pointer = v3
 	mem := m.memory
-	memory_copy(mem, uint32(v0), uint32(i32(84592)), uint32(i32(136)))
+	memory_copy(mem, uint32(v0), uint32(i32(84832)), uint32(i32(136)))
 	{
 		{
 			if v1 == 0 {
@@ -18082,7 +18039,7 @@ func (m *Module) _rlk_options_import(v0, v1, v2 int32) int32 {
 				}
 			}
 		l1:
-			t6 := m._rlk_error(v2, i32(-1), i32(17207), i32(0))
+			t6 := m._rlk_error(v2, i32(-1), i32(17457), i32(0))
 			mem = m.memory
 			v1 = t6
 			if v1 != 0 {
@@ -18114,7 +18071,7 @@ func (m *Module) _rlk_options_import(v0, v1, v2 int32) int32 {
 		t9 := int32(load32(mem, uint64(uint32(v3))+136))
 		store32(mem, uint32(v3), uint32(t9))
 		store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(8)))
-		t10 := m._rlk_error(v2, i32(-1), i32(36138), v3)
+		t10 := m._rlk_error(v2, i32(-1), i32(36284), v3)
 		v1 = t10
 	}
 l3:
@@ -18180,7 +18137,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 				}
 				t9 := int32(load32(mem, uint64(uint32(p7))+56))
 				store32(mem, uint64(uint32(t8))+56, uint32(t9))
-				v3 = i32(17277)
+				v3 = i32(0x4477)
 				goto l4
 			}
 		l0:
@@ -18190,7 +18147,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 				if v4 == 0 {
 					goto l5
 				}
-				v3 = i32(32346)
+				v3 = i32(32596)
 				t11 := int32(load32(mem, uint64(uint32(v0))+32))
 				v1 = t11
 				if uint32(v1+i32(-65)) < uint32(i32(-64)) {
@@ -18200,16 +18157,16 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 					if v1 != i32(14) {
 						goto l6
 					}
-					t12 := m._memcmp(v4, i32(50669), i32(14))
+					t12 := m._memcmp(v4, i32(50859), i32(14))
 					mem = m.memory
 					if t12 != 0 {
 						goto l6
 					}
-					v3 = i32(39559)
+					v3 = i32(39705)
 					goto l4
 				}
 			l6:
-				v3 = i32(39623)
+				v3 = i32(39769)
 				t13 := int32(mem[uint64(uint32(v0))+60])
 				if t13 != 0 {
 					goto l4
@@ -18221,7 +18178,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 			if t14 == 0 {
 				goto l7
 			}
-			v3 = i32(39745)
+			v3 = i32(39891)
 			t15 := int32(mem[uint64(uint32(v0))+25])
 			if t15 == 0 {
 				goto l7
@@ -18231,7 +18188,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 		t16 := int32(load32(mem, uint64(uint32(v0))+56))
 		v4 = t16
 		store32(mem, uint32(v2), uint32(v3))
-		t17 := m._rlk_error(v4, i32(-1), i32(36432), v2)
+		t17 := m._rlk_error(v4, i32(-1), i32(36578), v2)
 		v4 = t17
 	}
 l7:
@@ -18254,7 +18211,7 @@ func (m *Module) _rlk_lock_ttl_check(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(v3))+4, uint32(v4))
 			store32(mem, uint32(v3), uint32(v1))
-			t2 := m._rlk_error(v2, i32(-1), i32(34005), v3)
+			t2 := m._rlk_error(v2, i32(-1), i32(34151), v3)
 			mem = m.memory
 			v4 = t2
 			goto l1
@@ -18286,7 +18243,7 @@ func (m *Module) _rlk_lock_ttl_check(v0, v1, v2 int32) int32 {
 		}
 	l2:
 		store32(mem, uint64(uint32(v3))+16, uint32(v1))
-		t8 := m._rlk_error(v2, i32(-1), i32(31952), v3+i32(16))
+		t8 := m._rlk_error(v2, i32(-1), i32(32202), v3+i32(16))
 		v4 = t8
 	}
 l1:
@@ -18319,16 +18276,16 @@ func (m *Module) _rlk_settings_place(v0, v1 int32) {
 			t3 := int32(load32(mem, uint64(uint32(v2))+44))
 			store32(mem, uint64(uint32(v2))+40, uint32(t3))
 			store32(mem, uint64(uint32(v2))+32, uint32(v5))
-			t4 := int32(load32(mem, uint64(uint32(i32(83152)+v4*i32(60)))+4))
+			t4 := int32(load32(mem, uint64(uint32(i32(83392)+v4*i32(60)))+4))
 			store32(mem, uint64(uint32(v2))+36, uint32(t4))
-			_ = m._snprintf(v2+i32(48), i32(1024), i32(36104), v2+i32(32))
+			_ = m._snprintf(v2+i32(48), i32(1024), i32(36250), v2+i32(32))
 			mem = m.memory
 			t6 := int32(load32(mem, uint32(v1)))
 			v4 = t6
 			t7 := int32(load32(mem, uint32(v0+i32(1228))))
 			store32(mem, uint64(uint32(v2))+16, uint32(t7))
 			store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(48)))
-			_ = m._rlk_error(v1, v4, i32(36138), v2+i32(16))
+			_ = m._rlk_error(v1, v4, i32(36284), v2+i32(16))
 			mem = m.memory
 			goto l0
 		}
@@ -18339,7 +18296,7 @@ func (m *Module) _rlk_settings_place(v0, v1 int32) {
 		t10 := int32(load32(mem, uint32(v1)))
 		v0 = t10
 		store32(mem, uint32(v2), uint32(v2+i32(48)))
-		_ = m._rlk_error(v1, v0, i32(36432), v2)
+		_ = m._rlk_error(v1, v0, i32(36578), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(1072)
@@ -18355,7 +18312,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 			if v0 != 0 {
 				goto l0
 			}
-			t1 := m._rlk_error(v2, i32(-1), i32(56405), i32(0))
+			t1 := m._rlk_error(v2, i32(-1), i32(56595), i32(0))
 			mem = m.memory
 			v1 = t1
 			goto l1
@@ -18407,7 +18364,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 			{
 				{
 					{
-						t10 := m._rlk_environment_get(i32(56871))
+						t10 := m._rlk_environment_get(i32(57061))
 						mem = m.memory
 						v1 = t10
 						if v1 != 0 {
@@ -18416,12 +18373,12 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							if t11 != 0 {
 								goto l5
 							}
-							t12 := m._rlk_error(v2, i32(-1), i32(47257), i32(0))
+							t12 := m._rlk_error(v2, i32(-1), i32(47447), i32(0))
 							mem = m.memory
 							v1 = t12
 							goto l6
 						}
-						v6 = i32(43419)
+						v6 = i32(43609)
 						goto l5
 					}
 				l5:
@@ -18443,7 +18400,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 					t16 := m._open(v6, i32(0x4000000), i32(0))
 					mem = m.memory
 					v5 = t16
-					t17 := int32(load32(mem, uint32(m.___tls_base+i32(91480))))
+					t17 := int32(load32(mem, uint32(m.___tls_base+i32(91720))))
 					v6 = t17
 					{
 						var p18 int32
@@ -18466,7 +18423,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						if v7 != 0 {
 							goto l10
 						}
-						v1 = i32(41747)
+						v1 = i32(41937)
 						{
 							if v6 == i32(2) {
 								goto l11
@@ -18482,7 +18439,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						v6 = t21
 						store32(mem, uint64(uint32(v3))+68, uint32(v1))
 						store32(mem, uint64(uint32(v3))+64, uint32(v6))
-						t22 := m._rlk_error(v2, i32(-1), i32(36138), v3+i32(64))
+						t22 := m._rlk_error(v2, i32(-1), i32(36284), v3+i32(64))
 						mem = m.memory
 						v1 = t22
 						goto l6
@@ -18503,9 +18460,9 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						t26 := m._rlk_path_shown(v3+i32(832), v6)
 						mem = m.memory
 						v1 = t26
-						store32(mem, uint64(uint32(v3))+180, uint32(i32(42647)))
+						store32(mem, uint64(uint32(v3))+180, uint32(i32(42837)))
 						store32(mem, uint64(uint32(v3))+176, uint32(v1))
-						t27 := m._rlk_error(v2, i32(-1), i32(36138), v3+i32(176))
+						t27 := m._rlk_error(v2, i32(-1), i32(36284), v3+i32(176))
 						mem = m.memory
 						v1 = t27
 						goto l13
@@ -18532,7 +18489,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							if v1 > i32(-1) {
 								goto l15
 							}
-							t31 := int32(load32(mem, uint32(m.___tls_base+i32(91480))))
+							t31 := int32(load32(mem, uint32(m.___tls_base+i32(91720))))
 							t32 := m._strerror(t31)
 							mem = m.memory
 							v1 = t32
@@ -18542,7 +18499,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							v7 = t34
 							store32(mem, uint64(uint32(v3))+84, uint32(v1))
 							store32(mem, uint64(uint32(v3))+80, uint32(v7))
-							t35 := m._rlk_error(v2, i32(-1), i32(36138), v3+i32(80))
+							t35 := m._rlk_error(v2, i32(-1), i32(36284), v3+i32(80))
 							mem = m.memory
 							v1 = t35
 							goto l16
@@ -18556,9 +18513,9 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							t37 := m._rlk_path_shown(v3+i32(832), t36)
 							mem = m.memory
 							v1 = t37
-							store32(mem, uint64(uint32(v3))+100, uint32(i32(58811)))
+							store32(mem, uint64(uint32(v3))+100, uint32(i32(59001)))
 							store32(mem, uint64(uint32(v3))+96, uint32(v1))
-							t38 := m._rlk_error(v2, i32(-1), i32(36138), v3+i32(96))
+							t38 := m._rlk_error(v2, i32(-1), i32(36284), v3+i32(96))
 							mem = m.memory
 							v1 = t38
 							goto l16
@@ -18575,7 +18532,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							mem = m.memory
 							store32(mem, uint64(uint32(v3))+160, uint32(t41))
 							store32(mem, uint64(uint32(v3))+164, uint32(v3+i32(320)))
-							t42 := m._rlk_error(v2, i32(-1), i32(36138), v3+i32(160))
+							t42 := m._rlk_error(v2, i32(-1), i32(36284), v3+i32(160))
 							mem = m.memory
 							v1 = t42
 							goto l16
@@ -18606,10 +18563,10 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 									goto l20
 								}
 								store32(mem, uint64(uint32(v3))+144, uint32(v7))
-								t47 := int32(load32(mem, uint64(uint32(i32(83152)+v1*i32(60)))+4))
+								t47 := int32(load32(mem, uint64(uint32(i32(83392)+v1*i32(60)))+4))
 								store32(mem, uint64(uint32(v3))+148, uint32(t47))
 								store32(mem, uint64(uint32(v3))+152, uint32(v3+i32(184)))
-								_ = m._snprintf(v3+i32(320), i32(512), i32(36104), v3+i32(144))
+								_ = m._snprintf(v3+i32(320), i32(512), i32(36250), v3+i32(144))
 								mem = m.memory
 								goto l21
 							}
@@ -18617,7 +18574,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							t49 := int32(load32(mem, uint64(uint32(v3))+312))
 							store32(mem, uint64(uint32(v3))+128, uint32(t49))
 							store32(mem, uint64(uint32(v3))+132, uint32(v3+i32(184)))
-							_ = m._snprintf(v3+i32(320), i32(512), i32(36138), v3+i32(128))
+							_ = m._snprintf(v3+i32(320), i32(512), i32(36284), v3+i32(128))
 							mem = m.memory
 						}
 					l21:
@@ -18626,7 +18583,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						mem = m.memory
 						store32(mem, uint64(uint32(v3))+112, uint32(t52))
 						store32(mem, uint64(uint32(v3))+116, uint32(v3+i32(320)))
-						t53 := m._rlk_error(v2, i32(-1), i32(36138), v3+i32(112))
+						t53 := m._rlk_error(v2, i32(-1), i32(36284), v3+i32(112))
 						mem = m.memory
 						v1 = t53
 					}
@@ -18686,7 +18643,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 					goto l25
 				}
 			l9:
-				t62 := m._rlk_environment_get(i32(54646))
+				t62 := m._rlk_environment_get(i32(54836))
 				mem = m.memory
 				v1 = t62
 				store32(mem, uint64(uint32(v4))+1224, uint32(v4+i32(32)))
@@ -18699,7 +18656,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						if v1 == 0 {
 							goto l26
 						}
-						store32(mem, uint32(v4+i32(960)), uint32(i32(54646)))
+						store32(mem, uint32(v4+i32(960)), uint32(i32(54836)))
 						t65 := v4
 						v6 = v4 + i32(692)
 						store32(mem, uint64(uint32(t65))+1224, uint32(v6))
@@ -18715,7 +18672,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 								if t67 != 0 {
 									goto l28
 								}
-								v1 = i32(65979)
+								v1 = i32(66169)
 								goto l27
 							}
 						l28:
@@ -18728,7 +18685,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						}
 					l27:
 						store32(mem, uint64(uint32(v3))+48, uint32(v1))
-						t69 := m._rlk_error(v2, i32(-1), i32(36417), v3+i32(48))
+						t69 := m._rlk_error(v2, i32(-1), i32(36563), v3+i32(48))
 						mem = m.memory
 						v1 = t69
 						goto l30
@@ -18747,16 +18704,16 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						if t72 != 0 {
 							goto l31
 						}
-						store32(mem, uint64(uint32(v3))+32, uint32(i32(33267)))
-						t73 := m._rlk_error(v2, i32(-1), i32(47173), v3+i32(32))
+						store32(mem, uint64(uint32(v3))+32, uint32(i32(33517)))
+						t73 := m._rlk_error(v2, i32(-1), i32(47363), v3+i32(32))
 						mem = m.memory
 						v1 = t73
 						goto l30
 					}
 				l31:
 					store32(mem, uint64(uint32(v3))+20, uint32(v6))
-					store32(mem, uint64(uint32(v3))+16, uint32(i32(33267)))
-					t74 := m._rlk_error(v2, i32(-1), i32(54520), v3+i32(16))
+					store32(mem, uint64(uint32(v3))+16, uint32(i32(33517)))
+					t74 := m._rlk_error(v2, i32(-1), i32(54710), v3+i32(16))
 					mem = m.memory
 					v1 = t74
 				}
@@ -18804,7 +18761,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 				store32(mem, uint64(uint32(v3))+4, uint32(v6))
 				store32(mem, uint32(v3), uint32(v8))
 				v1 = i32(-1)
-				_ = m._rlk_error(v2, i32(-1), i32(35899), v3)
+				_ = m._rlk_error(v2, i32(-1), i32(36045), v3)
 				mem = m.memory
 				m._rlk_settings_place(v4, v2)
 				mem = m.memory
@@ -18953,7 +18910,7 @@ func (m *Module) _rlk_settings_for(v0, v1, v2 int32) int32 {
 			store32(mem, uint64(uint32(v3))+8, uint32(v4))
 			store32(mem, uint64(uint32(v3))+4, uint32(v6))
 			store32(mem, uint32(v3), uint32(v5))
-			t15 := m._rlk_error(v2, i32(-1), i32(33890), v3)
+			t15 := m._rlk_error(v2, i32(-1), i32(34036), v3)
 			mem = m.memory
 			v1 = t15
 			if v1 == 0 {
@@ -19004,7 +18961,7 @@ func (m *Module) _export_list(v0, v1, v2, v3, v4 int32) int32 {
 					if t1 != 0 {
 						goto l1
 					}
-					v3 = i32(47968)
+					v3 = i32(48158)
 					goto l0
 				}
 			l1:
@@ -19018,7 +18975,7 @@ func (m *Module) _export_list(v0, v1, v2, v3, v4 int32) int32 {
 		l0:
 			store32(mem, uint64(uint32(v5))+4, uint32(v3))
 			store32(mem, uint32(v5), uint32(v2))
-			t3 := m._rlk_error(v4, i32(-1), i32(36138), v5)
+			t3 := m._rlk_error(v4, i32(-1), i32(36284), v5)
 			mem = m.memory
 			v3 = t3
 			goto l3
@@ -19122,18 +19079,18 @@ func (m *Module) _redlock_nodes_parse(v0, v1, v2 int32) int32 {
 			}
 		l0:
 			t2 := v3
-			p1 := i32(34113)
+			p1 := i32(34259)
 			if v0 != 0 {
-				p1 = i32(27498)
+				p1 = i32(27748)
 			}
 			store32(mem, uint32(t2), uint32(p1))
-			t3 := m._rlk_error(v2, i32(-1), i32(56420), v3)
+			t3 := m._rlk_error(v2, i32(-1), i32(56610), v3)
 			v0 = t3
 			goto l2
 		}
 	l1:
 		t4 := m._rlk_node_list_add(v3+i32(8), v1)
-		t5 := m._export_list(v0, v3+i32(8), i32(34113), t4, v2)
+		t5 := m._export_list(v0, v3+i32(8), i32(34259), t4, v2)
 		v0 = t5
 	}
 l2:
@@ -19155,7 +19112,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			goto l0
 		}
 		v1 = i32(0)
-		_ = m._snprintf(v3, v4, i32(27464), i32(0))
+		_ = m._snprintf(v3, v4, i32(27714), i32(0))
 		mem = m.memory
 		goto l1
 	l0:
@@ -19174,7 +19131,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 				{
 					if v1 == 0 {
 						v1 = i32(0)
-						_ = m._snprintf(v3, v4, i32(17179), i32(0))
+						_ = m._snprintf(v3, v4, i32(17429), i32(0))
 						mem = m.memory
 						goto l1
 					}
@@ -19183,9 +19140,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 					v9 = v0 + i32(540)
 					v10 = v0 + i32(640)
 					v11 = v0 + i32(636)
-					t8 := int32(load32(mem, uint32(i32(83152)+i32(328))))
+					t8 := int32(load32(mem, uint32(i32(83392)+i32(328))))
 					v12 = t8
-					v13 = i32(83152) + i32(4)
+					v13 = i32(83392) + i32(4)
 					v14 = i32(0)
 					v15 = i32(0)
 				l88:
@@ -19244,7 +19201,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											v2 = i32(0)
 											v19 = i32(0)
 											{
-												t17 := m._strncmp(v1, i32(28076), i32(6))
+												t17 := m._strncmp(v1, i32(28326), i32(6))
 												mem = m.memory
 												if t17 != 0 {
 													goto l10
@@ -19276,7 +19233,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											}
 										l10:
 											v1 = v1 + v19
-											t22 := m._strncmp(v1, i32(66055), i32(2))
+											t22 := m._strncmp(v1, i32(66245), i32(2))
 											mem = m.memory
 											t23 := v1
 											var p24 int32
@@ -19358,7 +19315,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																				goto l22
 																			}
 																			if v19 == 0 {
-																				t35 := m._strncmp(v20, i32(66036), i32(8))
+																				t35 := m._strncmp(v20, i32(66226), i32(8))
 																				mem = m.memory
 																				t36 := v20
 																				var p37 int32
@@ -19425,9 +19382,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										goto l26
 									case 3:
 										t39 := int32(mem[uint64(uint32(v0))+273])
-										p40 := i32(64423)
+										p40 := i32(64613)
 										if t39 != 0 {
-											p40 = i32(64629)
+											p40 = i32(64819)
 										}
 										v1 = p40
 										goto l30
@@ -19436,14 +19393,14 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										if t41 == 0 {
 											goto l31
 										}
-										v1 = i32(64629)
+										v1 = i32(64819)
 									}
 								l30:
 									store32(mem, uint64(uint32(v5))+268, uint32(v1))
-									store32(mem, uint64(uint32(v5))+264, uint32(i32(75173)))
-									store32(mem, uint64(uint32(v5))+260, uint32(i32(75173)))
+									store32(mem, uint64(uint32(v5))+264, uint32(i32(75363)))
+									store32(mem, uint64(uint32(v5))+260, uint32(i32(75363)))
 									store32(mem, uint64(uint32(v5))+256, uint32(v15))
-									_ = m._snprintf(v3, v4, i32(34892), v5+i32(256))
+									_ = m._snprintf(v3, v4, i32(35038), v5+i32(256))
 									mem = m.memory
 									v1 = i32(0)
 									goto l1
@@ -19457,11 +19414,11 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 								case 2:
 									goto l32
 								default:
-									store32(mem, uint64(uint32(v5))+12, uint32(i32(35253)))
-									store32(mem, uint64(uint32(v5))+8, uint32(i32(75173)))
-									store32(mem, uint64(uint32(v5))+4, uint32(i32(75173)))
+									store32(mem, uint64(uint32(v5))+12, uint32(i32(35399)))
+									store32(mem, uint64(uint32(v5))+8, uint32(i32(75363)))
+									store32(mem, uint64(uint32(v5))+4, uint32(i32(75363)))
 									store32(mem, uint32(v5), uint32(v15))
-									_ = m._snprintf(v3, v4, i32(34892), v5)
+									_ = m._snprintf(v3, v4, i32(35038), v5)
 									mem = m.memory
 									v1 = i32(0)
 									goto l1
@@ -19485,9 +19442,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											goto l36
 										}
 									l34:
-										p44 := i32(47977)
+										p44 := i32(48167)
 										if v1 == i32(24) {
-											p44 = i32(34113)
+											p44 = i32(34259)
 										}
 										v20 = p44
 									}
@@ -19570,7 +19527,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 															case 0, 2:
 																goto l55
 															default:
-																v17 = i32(43980)
+																v17 = i32(44170)
 																v19 = v16 + v2
 																t62 := int32(mem[uint32(v19)])
 																if t62 == 0 {
@@ -19643,7 +19600,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																		if v2 == i32(59) {
 																			goto l65
 																		}
-																		v17 = i32(44002)
+																		v17 = i32(44192)
 																		goto l57
 																	}
 																	v2 = v2 + v18
@@ -19702,7 +19659,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																if t79 != 0 {
 																	goto l69
 																}
-																v17 = i32(43650)
+																v17 = i32(43840)
 																goto l57
 															}
 														l69:
@@ -19779,7 +19736,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																				}
 																			}
 																		l76:
-																			v17 = i32(46822)
+																			v17 = i32(47012)
 																			if v1 != i32(92) {
 																				goto l72
 																			}
@@ -19789,11 +19746,11 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																			}
 																			goto l72
 																		}
-																		v17 = i32(42777)
+																		v17 = i32(42967)
 																		goto l72
 																	}
 																}
-																v17 = i32(27695)
+																v17 = i32(27945)
 																goto l72
 															}
 														l70:
@@ -19814,7 +19771,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 															}
 														l77:
 															{
-																t102 := int32(load32(mem, uint64(uint32(i32(83152)+v21*i32(60)))+8))
+																t102 := int32(load32(mem, uint64(uint32(i32(83392)+v21*i32(60)))+8))
 																if t102 != i32(6) {
 																	goto l78
 																}
@@ -19844,7 +19801,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																			}
 																		}
 																	l80:
-																		v17 = i32(46822)
+																		v17 = i32(47012)
 																		if v2 != i32(92) {
 																			goto l57
 																		}
@@ -19854,7 +19811,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																		}
 																		goto l26
 																	}
-																	v17 = i32(42777)
+																	v17 = i32(42967)
 																	goto l57
 																}
 															}
@@ -19868,14 +19825,14 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 															goto l81
 														}
 													l72:
-														t108 := int32(load32(mem, uint64(uint32(i32(83152)+v21*i32(60)))+4))
+														t108 := int32(load32(mem, uint64(uint32(i32(83392)+v21*i32(60)))+4))
 														v1 = t108
 														goto l82
 													}
 												l81:
-													p109 := i32(47977)
+													p109 := i32(48167)
 													if v21 == i32(24) {
-														p109 = i32(34113)
+														p109 = i32(34259)
 													}
 													v1 = p109
 												}
@@ -19886,12 +19843,12 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 												store32(mem, uint64(uint32(v5))+196, uint32(v1))
 												store32(mem, uint64(uint32(v5))+192, uint32(v15))
 												t112 := v5
-												p111 := i32(75173)
+												p111 := i32(75363)
 												if v2 != 0 {
-													p111 = i32(74947)
+													p111 = i32(75137)
 												}
 												store32(mem, uint64(uint32(t112))+200, uint32(p111))
-												_ = m._snprintf(v3, v4, i32(34892), v5+i32(192))
+												_ = m._snprintf(v3, v4, i32(35038), v5+i32(192))
 												mem = m.memory
 												v1 = i32(0)
 												goto l1
@@ -19949,20 +19906,20 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											store32(mem, uint64(uint32(v5))+188, uint32(v18))
 											store32(mem, uint64(uint32(v5))+176, uint32(v15))
 											t55 := v5
-											p54 := i32(47977)
+											p54 := i32(48167)
 											if v21 == i32(24) {
-												p54 = i32(34113)
+												p54 = i32(34259)
 											}
 											v1 = p54
 											store32(mem, uint64(uint32(t55))+180, uint32(v1))
 											t56 := int32(mem[uint32(v1)])
 											t58 := v5
-											p57 := i32(75173)
+											p57 := i32(75363)
 											if t56 != 0 {
-												p57 = i32(74947)
+												p57 = i32(75137)
 											}
 											store32(mem, uint64(uint32(t58))+184, uint32(p57))
-											_ = m._snprintf(v3, v4, i32(34892), v5+i32(176))
+											_ = m._snprintf(v3, v4, i32(35038), v5+i32(176))
 											mem = m.memory
 											v1 = i32(0)
 											goto l1
@@ -19979,11 +19936,11 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 								goto l39
 							l32:
 								if v1 == 0 {
-									store32(mem, uint64(uint32(v5))+236, uint32(i32(56212)))
-									store32(mem, uint64(uint32(v5))+232, uint32(i32(75173)))
-									store32(mem, uint64(uint32(v5))+228, uint32(i32(75173)))
+									store32(mem, uint64(uint32(v5))+236, uint32(i32(56402)))
+									store32(mem, uint64(uint32(v5))+232, uint32(i32(75363)))
+									store32(mem, uint64(uint32(v5))+228, uint32(i32(75363)))
 									store32(mem, uint64(uint32(v5))+224, uint32(v15))
-									_ = m._snprintf(v3, v4, i32(34892), v5+i32(224))
+									_ = m._snprintf(v3, v4, i32(35038), v5+i32(224))
 									mem = m.memory
 									v1 = i32(0)
 									goto l1
@@ -20040,10 +19997,10 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 									goto l26
 								}
 								store32(mem, uint64(uint32(v5))+252, uint32(v18))
-								store32(mem, uint64(uint32(v5))+248, uint32(i32(74947)))
-								store32(mem, uint64(uint32(v5))+244, uint32(i32(34113)))
+								store32(mem, uint64(uint32(v5))+248, uint32(i32(75137)))
+								store32(mem, uint64(uint32(v5))+244, uint32(i32(34259)))
 								store32(mem, uint64(uint32(v5))+240, uint32(v15))
-								_ = m._snprintf(v3, v4, i32(34892), v5+i32(240))
+								_ = m._snprintf(v3, v4, i32(35038), v5+i32(240))
 								mem = m.memory
 								v1 = i32(0)
 								goto l1
@@ -20078,23 +20035,23 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 								}
 								t126 := int32(load32(mem, uint32(t125+p124+i32(540))))
 								v1 = t126
-								store32(mem, uint64(uint32(v5))+92, uint32(i32(53199)))
+								store32(mem, uint64(uint32(v5))+92, uint32(i32(53389)))
 								store32(mem, uint64(uint32(v5))+80, uint32(v1))
 								t128 := v5
-								p127 := i32(47977)
+								p127 := i32(48167)
 								if v2 != 0 {
-									p127 = i32(34113)
+									p127 = i32(34259)
 								}
 								v1 = p127
 								store32(mem, uint64(uint32(t128))+84, uint32(v1))
 								t129 := int32(mem[uint32(v1)])
 								t131 := v5
-								p130 := i32(75173)
+								p130 := i32(75363)
 								if t129 != 0 {
-									p130 = i32(74947)
+									p130 = i32(75137)
 								}
 								store32(mem, uint64(uint32(t131))+88, uint32(p130))
-								_ = m._snprintf(v3, v4, i32(34892), v5+i32(80))
+								_ = m._snprintf(v3, v4, i32(35038), v5+i32(80))
 								mem = m.memory
 								v1 = i32(0)
 								goto l1
@@ -20113,22 +20070,22 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											if v2 == 0 {
 												goto l93
 											}
-											t143 := int32(load32(mem, uint32(i32(83152)+i32(184))))
+											t143 := int32(load32(mem, uint32(i32(83392)+i32(184))))
 											v1 = t143
 											t144 := int32(mem[uint32(v1)])
 											v2 = t144
 											t145 := int32(load32(mem, uint32(v0+i32(552))))
 											v19 = t145
-											store32(mem, uint64(uint32(v5))+44, uint32(i32(40335)))
+											store32(mem, uint64(uint32(v5))+44, uint32(i32(40525)))
 											store32(mem, uint64(uint32(v5))+36, uint32(v1))
 											store32(mem, uint64(uint32(v5))+32, uint32(v19))
 											t147 := v5
-											p146 := i32(75173)
+											p146 := i32(75363)
 											if v2 != 0 {
-												p146 = i32(74947)
+												p146 = i32(75137)
 											}
 											store32(mem, uint64(uint32(t147))+40, uint32(p146))
-											_ = m._snprintf(v3, v4, i32(34892), v5+i32(32))
+											_ = m._snprintf(v3, v4, i32(35038), v5+i32(32))
 											mem = m.memory
 											v1 = i32(0)
 											goto l1
@@ -20136,22 +20093,22 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										if v2 != 0 {
 											goto l93
 										}
-										t137 := int32(load32(mem, uint32(i32(83152)+i32(124))))
+										t137 := int32(load32(mem, uint32(i32(83392)+i32(124))))
 										v1 = t137
 										t138 := int32(mem[uint32(v1)])
 										v2 = t138
 										t139 := int32(load32(mem, uint32(v0+i32(548))))
 										v19 = t139
-										store32(mem, uint64(uint32(v5))+60, uint32(i32(40316)))
+										store32(mem, uint64(uint32(v5))+60, uint32(i32(40506)))
 										store32(mem, uint64(uint32(v5))+52, uint32(v1))
 										store32(mem, uint64(uint32(v5))+48, uint32(v19))
 										t141 := v5
-										p140 := i32(75173)
+										p140 := i32(75363)
 										if v2 != 0 {
-											p140 = i32(74947)
+											p140 = i32(75137)
 										}
 										store32(mem, uint64(uint32(t141))+56, uint32(p140))
-										_ = m._snprintf(v3, v4, i32(34892), v5+i32(48))
+										_ = m._snprintf(v3, v4, i32(35038), v5+i32(48))
 										mem = m.memory
 										v1 = i32(0)
 										goto l1
@@ -20168,26 +20125,26 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										if v2 == 0 {
 											goto l94
 										}
-										t152 := int32(load32(mem, uint32(i32(83152)+i32(364))))
+										t152 := int32(load32(mem, uint32(i32(83392)+i32(364))))
 										v1 = t152
 										t153 := int32(mem[uint32(v1)])
 										v19 = t153
 										t154 := int32(load32(mem, uint32(v0+i32(560))))
 										t156 := v5
-										p155 := i32(28983)
+										p155 := i32(29233)
 										if t154 != 0 {
-											p155 = i32(41832)
+											p155 = i32(42022)
 										}
 										store32(mem, uint64(uint32(t156))+28, uint32(p155))
 										store32(mem, uint64(uint32(v5))+20, uint32(v1))
 										store32(mem, uint64(uint32(v5))+16, uint32(v2))
 										t158 := v5
-										p157 := i32(75173)
+										p157 := i32(75363)
 										if v19 != 0 {
-											p157 = i32(74947)
+											p157 = i32(75137)
 										}
 										store32(mem, uint64(uint32(t158))+24, uint32(p157))
-										_ = m._snprintf(v3, v4, i32(34892), v5+i32(16))
+										_ = m._snprintf(v3, v4, i32(35038), v5+i32(16))
 										mem = m.memory
 										v1 = i32(0)
 										goto l1
@@ -20199,7 +20156,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 									goto l1
 								}
 								store32(mem, uint64(uint32(v5))+64, uint32(v2))
-								_ = m._snprintf(v3, v4, i32(36432), v5+i32(64))
+								_ = m._snprintf(v3, v4, i32(36578), v5+i32(64))
 								mem = m.memory
 								v1 = i32(0)
 								goto l1
@@ -20210,25 +20167,25 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 					}
 				}
 			l46:
-				p161 := i32(47977)
+				p161 := i32(48167)
 				if v19 == i32(24) {
-					p161 = i32(34113)
+					p161 = i32(34259)
 				}
 				v1 = p161
 			}
 		l47:
 			t162 := int32(mem[uint32(v1)])
 			v2 = t162
-			store32(mem, uint64(uint32(v5))+220, uint32(i32(46287)))
+			store32(mem, uint64(uint32(v5))+220, uint32(i32(46477)))
 			store32(mem, uint64(uint32(v5))+212, uint32(v1))
 			store32(mem, uint64(uint32(v5))+208, uint32(v15))
 			t164 := v5
-			p163 := i32(75173)
+			p163 := i32(75363)
 			if v2 != 0 {
-				p163 = i32(74947)
+				p163 = i32(75137)
 			}
 			store32(mem, uint64(uint32(t164))+216, uint32(p163))
-			_ = m._snprintf(v3, v4, i32(34892), v5+i32(208))
+			_ = m._snprintf(v3, v4, i32(35038), v5+i32(208))
 			mem = m.memory
 			v1 = i32(0)
 			goto l1
@@ -20247,15 +20204,15 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 						if uint32(v1) < uint32(i32(24)) {
 							goto l95
 						}
-						p167 := i32(47977)
+						p167 := i32(48167)
 						if v1 == i32(24) {
-							p167 = i32(34113)
+							p167 = i32(34259)
 						}
 						v9 = p167
 						goto l96
 					}
 				l95:
-					t168 := int32(load32(mem, uint64(uint32(i32(83152)+v1*i32(60)))+4))
+					t168 := int32(load32(mem, uint64(uint32(i32(83392)+v1*i32(60)))+4))
 					v9 = t168
 					if v9 == 0 {
 						goto l97
@@ -20401,20 +20358,20 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			if v8 != i32(26) {
 				goto l108
 			}
-			memory_copy(mem, uint32(v5+i32(272)), uint32(i32(76112)), uint32(i32(384)))
+			memory_copy(mem, uint32(v5+i32(272)), uint32(i32(76320)), uint32(i32(384)))
 			goto l109
 		l99:
-			memory_copy(mem, uint32(v5+i32(272)), uint32(i32(76112)), uint32(i32(384)))
+			memory_copy(mem, uint32(v5+i32(272)), uint32(i32(76320)), uint32(i32(384)))
 			if v9 != 0 {
 				goto l110
 			}
 		l109:
-			v20 = i32(34113)
-			v0 = i32(75173)
+			v20 = i32(34259)
+			v0 = i32(75363)
 			v1 = i32(4)
 		l112:
 			{
-				t188 := int32(load32(mem, uint32(i32(83152)+v1)))
+				t188 := int32(load32(mem, uint32(i32(83392)+v1)))
 				v19 = t188
 				if v19 == 0 {
 					goto l111
@@ -20424,9 +20381,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 				v2 = t189
 				store32(mem, uint64(uint32(v5))+132, uint32(v20))
 				store32(mem, uint64(uint32(v5))+128, uint32(v0))
-				_ = m._snprintf(v2+(v5+i32(272)), i32(384)-v2, i32(35032), v5+i32(128))
+				_ = m._snprintf(v2+(v5+i32(272)), i32(384)-v2, i32(35178), v5+i32(128))
 				mem = m.memory
-				v0 = i32(74963)
+				v0 = i32(75153)
 				v20 = v19
 			}
 		l111:
@@ -20438,33 +20395,33 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			mem = m.memory
 			v1 = t191
 			store32(mem, uint64(uint32(v5))+112, uint32(v20))
-			_ = m._snprintf(v1+(v5+i32(272)), i32(384)-v1, i32(35891), v5+i32(112))
+			_ = m._snprintf(v1+(v5+i32(272)), i32(384)-v1, i32(36037), v5+i32(112))
 			mem = m.memory
-			store32(mem, uint64(uint32(v5))+104, uint32(i32(75173)))
-			store32(mem, uint64(uint32(v5))+100, uint32(i32(75173)))
+			store32(mem, uint64(uint32(v5))+104, uint32(i32(75363)))
+			store32(mem, uint64(uint32(v5))+100, uint32(i32(75363)))
 			store32(mem, uint64(uint32(v5))+96, uint32(v15))
 			store32(mem, uint64(uint32(v5))+108, uint32(v5+i32(272)))
-			_ = m._snprintf(v3, v4, i32(34892), v5+i32(96))
+			_ = m._snprintf(v3, v4, i32(35038), v5+i32(96))
 			mem = m.memory
 			v1 = i32(0)
 			goto l1
 		}
 	l110:
 		store32(mem, uint64(uint32(v5))+160, uint32(v9))
-		_ = m._snprintf(v5+i32(272), i32(384), i32(58993), v5+i32(160))
+		_ = m._snprintf(v5+i32(272), i32(384), i32(59183), v5+i32(160))
 		mem = m.memory
 		t195 := int32(mem[uint32(v17)])
 		v1 = t195
 		store32(mem, uint64(uint32(v5))+148, uint32(v17))
 		store32(mem, uint64(uint32(v5))+144, uint32(v15))
 		t197 := v5
-		p196 := i32(75173)
+		p196 := i32(75363)
 		if v1 != 0 {
-			p196 = i32(74947)
+			p196 = i32(75137)
 		}
 		store32(mem, uint64(uint32(t197))+152, uint32(p196))
 		store32(mem, uint64(uint32(v5))+156, uint32(v5+i32(272)))
-		_ = m._snprintf(v3, v4, i32(34892), v5+i32(144))
+		_ = m._snprintf(v3, v4, i32(35038), v5+i32(144))
 		v1 = i32(0)
 	}
 l1:
@@ -21490,7 +21447,7 @@ l1:
 		}
 		memory_zero(mem, uint32(v7), uint32(v6))
 		store32(mem, uint64(uint32(v7))+40, uint32(v0))
-		store32(mem, uint32(v7), uint32(i32(76496)))
+		store32(mem, uint32(v7), uint32(i32(76704)))
 		store32(mem, uint64(uint32(v7))+96, uint32(v7+v5))
 		t8 := int64(load64(mem, uint64(uint32(v0))+84))
 		store64(mem, uint64(uint32(v7))+68, uint64(t8))
@@ -21664,7 +21621,7 @@ l0:
 		v6 = v0 + v1*i32(40)
 		t12 := int32(mem[uint32(v6+i32(121))])
 		if t12 != 0 {
-			m.___assert_fail(i32(50099), i32(51780), i32(404), i32(42570))
+			m.___assert_fail(i32(50289), i32(51970), i32(404), i32(42760))
 			panic("unreachable")
 		}
 		t13 := int32(load32(mem, uint64(uint32(v0))+40))
@@ -22039,7 +21996,7 @@ l0:
 		t16 := int32(load32(mem, uint64(uint32(v0))+32))
 		v4 = t16
 		if v4 == 0 {
-			m.___assert_fail(i32(31666), i32(51780), i32(50), i32(41179))
+			m.___assert_fail(i32(31916), i32(51970), i32(50), i32(41369))
 			panic("unreachable")
 		}
 		t17 := v0
@@ -22163,7 +22120,7 @@ func (m *Module) _rlk_attempt_abandon(v0 int32) {
 					}
 					t19 := int32(mem[uint32(v2+i32(-5))])
 					if t19 != 0 {
-						m.___assert_fail(i32(50099), i32(51780), i32(404), i32(42570))
+						m.___assert_fail(i32(50289), i32(51970), i32(404), i32(42760))
 						panic("unreachable")
 					}
 					t20 := int32(load32(mem, uint64(uint32(v0))+32))
@@ -22190,7 +22147,7 @@ func (m *Module) _rlk_attempt_abandon(v0 int32) {
 		t27 := int32(load32(mem, uint64(uint32(v0))+32))
 		v2 = t27
 		if v2 == 0 {
-			m.___assert_fail(i32(31666), i32(51780), i32(50), i32(41179))
+			m.___assert_fail(i32(31916), i32(51970), i32(50), i32(41369))
 			panic("unreachable")
 		}
 		t28 := v0
@@ -22409,7 +22366,7 @@ l0:
 				t14 := int32(load32(mem, uint64(uint32(v4))+4))
 				v5 = t14
 				t15 := int32(load32(mem, uint32(v5)))
-				if t15 != i32(76496) {
+				if t15 != i32(76704) {
 					goto l5
 				}
 				t16 := int32(mem[uint64(uint32(v5))+37])
@@ -22668,7 +22625,7 @@ l1:
 		t13 := int32(load32(mem, uint32(v1+i32(-72))))
 		v0 = t13
 		if v0 == 0 {
-			m.___assert_fail(i32(31666), i32(51780), i32(50), i32(41179))
+			m.___assert_fail(i32(31916), i32(51970), i32(50), i32(41369))
 			panic("unreachable")
 		}
 		v1 = v1 + i32(-104)
@@ -23375,7 +23332,7 @@ l22:
 		}
 		v6 = p45
 		if uint32(t46) < uint32(v6) {
-			m.___assert_fail(i32(31666), i32(51780), i32(50), i32(41179))
+			m.___assert_fail(i32(31916), i32(51970), i32(50), i32(41369))
 			panic("unreachable")
 		}
 		t47 := v0
@@ -23731,7 +23688,7 @@ func (m *Module) _rlk_cluster_init(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 	mem := m.memory
 	{
 		if v6 == i64(0) {
-			m.___assert_fail(i32(64192), i32(51834), i32(124), i32(29033))
+			m.___assert_fail(i32(64382), i32(52024), i32(124), i32(29283))
 			panic("unreachable")
 		}
 		v8 = i32(0)
@@ -23783,7 +23740,7 @@ func (m *Module) _rlk_cluster_init(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 		t13 := m._rlk_random(v3)
 		mem = m.memory
 		store64(mem, uint32(v7), uint64(int64(uint64(t13)>>16)))
-		_ = m._snprintf(v0+i32(328), i32(13), i32(27051), v7)
+		_ = m._snprintf(v0+i32(328), i32(13), i32(27301), v7)
 		mem = m.memory
 		m._rlk_locks_init(v0)
 		mem = m.memory
@@ -24139,7 +24096,7 @@ func (m *Module) _rlk_cluster_fini(v0 int32) {
 		if t0 == 0 {
 			goto l0
 		}
-		m.___assert_fail(i32(56348), i32(51834), i32(210), i32(42580))
+		m.___assert_fail(i32(56538), i32(52024), i32(210), i32(42770))
 		panic("unreachable")
 	}
 l0:
@@ -24563,7 +24520,7 @@ func (m *Module) _rlk_copies_heard(v0, v1, v2 int32) int32 {
 							}
 						l4:
 							v4 = i32(1)
-							t19 := m.fn266(v0+i32(240), v6)
+							t19 := m.fn268(v0+i32(240), v6)
 							mem = m.memory
 							if t19 != 0 {
 								goto l6
@@ -24608,7 +24565,7 @@ func (m *Module) _rlk_copies_heard(v0, v1, v2 int32) int32 {
 						goto l10
 					l8:
 						v4 = i32(0)
-						t27 := m.fn266(v0+i32(240), v5)
+						t27 := m.fn268(v0+i32(240), v5)
 						mem = m.memory
 						if t27 != 0 {
 							goto l6
@@ -24648,7 +24605,7 @@ func (m *Module) _rlk_copies_heard(v0, v1, v2 int32) int32 {
 				}
 			l11:
 				v4 = i32(3)
-				t34 := m.fn266(v0+i32(240), v3)
+				t34 := m.fn268(v0+i32(240), v3)
 				mem = m.memory
 				if t34 == 0 {
 					goto l6
@@ -24748,7 +24705,7 @@ func (m *Module) _rlk_copies_heard(v0, v1, v2 int32) int32 {
 l0:
 	return v3
 }
-func (m *Module) fn266(v0, v1 int32) int32 {
+func (m *Module) fn268(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	t0 := int32(mem[uint32(v0+i32(45))])
@@ -27597,7 +27554,7 @@ func (m *Module) _rlk_group_answered(v0, v1, v2, v3, v4 int32) {
 		mem[uint64(uint32(v1))+566] = byte(i32(0))
 		t1 := int32(load32(mem, uint64(uint32(v1))+568))
 		store32(mem, uint64(uint32(v1))+568, uint32(t1+i32(1)))
-		memory_copy(mem, uint32(v1+i32(572)), uint32(i32(76504)), uint32(i32(196)))
+		memory_copy(mem, uint32(v1+i32(572)), uint32(i32(76712)), uint32(i32(196)))
 		m._rlk_term_wake(v0)
 		mem = m.memory
 		return
@@ -28081,7 +28038,7 @@ l1:
 						mem = m.memory
 					}
 				l26:
-					m._rlk_node_down(v9, i32(76700))
+					m._rlk_node_down(v9, i32(76908))
 					mem = m.memory
 					goto l27
 				}
@@ -28090,7 +28047,7 @@ l1:
 				if t88 == 0 {
 					goto l27
 				}
-				m._log_in_again(v9, i32(76896))
+				m._log_in_again(v9, i32(77104))
 				mem = m.memory
 			}
 		l27:
@@ -28139,10 +28096,10 @@ l1:
 							store32(mem, uint32(v2), uint32(v21+i32(1)))
 							store32(mem, uint64(uint32(v2))+4, uint32(v8+i32(44)))
 							store32(mem, uint64(uint32(v2))+8, uint32(v19))
-							m._rlk_trace(v20, i32(27294), v2)
+							m._rlk_trace(v20, i32(27544), v2)
 							mem = m.memory
 							store64(mem, uint32(v9+i32(1632)), uint64(i64(0)))
-							m._log_in_again(v9, i32(77092))
+							m._log_in_again(v9, i32(77300))
 							mem = m.memory
 							goto l31
 						}
@@ -28557,7 +28514,7 @@ l1:
 					t187 := v6
 					v10 = t186 + i32(1)
 					store32(mem, uint64(uint32(t187))+568, uint32(v10))
-					memory_copy(mem, uint32(v6+i32(572)), uint32(i32(77288)), uint32(i32(196)))
+					memory_copy(mem, uint32(v6+i32(572)), uint32(i32(77496)), uint32(i32(196)))
 				}
 			l57:
 				v4 = i64(1)
@@ -28890,7 +28847,7 @@ l1:
 				v14 = t250
 			}
 		l78:
-			memory_copy(mem, uint32(v2+i32(24)), uint32(i32(77288)), uint32(i32(196)))
+			memory_copy(mem, uint32(v2+i32(24)), uint32(i32(77496)), uint32(i32(196)))
 			{
 				if uint64(v14) > uint64(v1) {
 					goto l80
@@ -29835,7 +29792,7 @@ func (m *Module) _rlk_overlap_bars(v0, v1 int32) int32 {
 		}
 		store32(mem, uint32(v1), uint32(i32(35)))
 		store32(mem, uint32(v2), uint32(v12))
-		_ = m._snprintf(v1+i32(4), i32(192), i32(27996), v2)
+		_ = m._snprintf(v1+i32(4), i32(192), i32(28246), v2)
 		v8 = i32(1)
 	}
 l20:
@@ -31563,7 +31520,7 @@ func (m *Module) _rlk_term_screen(v0, v1, v2 int32, v3 int64) int32 {
 		if uint64(v5) < uint64(v6) {
 			p6 = t5
 		}
-		p7 := i32(77536)
+		p7 := i32(77744)
 		if uint64(p6) > uint64(v3) {
 			p7 = t2
 		}
@@ -32970,7 +32927,9 @@ l1:
 	return v5 & i32(1)
 }
 func (m *Module) _rlk_witnesses_review(v0 int32, v1 int64) int32 {
-	var v2, v3, v4, v5, v6, v7, v8, v9, v10, v11, v12, v13, v14, v15 int32
+	var v2, v3, v4, v5, v6, v7, v8, v9 int32
+	var v10 int64
+	var v11, v12, v13, v14, v15, v16 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(208)
 	m.___stack_pointer = v2
@@ -32989,226 +32948,263 @@ func (m *Module) _rlk_witnesses_review(v0 int32, v1 int64) int32 {
 		v6 = t4
 		if v6 == 0 {
 			if uint32(v4) > uint32(int32(uint32(v5)>>1)) {
-				goto l15
+				goto l18
 			}
 			if uint32(v4) < uint32(v3) {
-				goto l16
+				goto l19
 			}
-		l15:
+		l18:
 			store32(mem, uint64(uint32(v0))+12, uint32(v3))
-		l16:
-			v12 = i32(0)
-			v14 = i32(0)
-			goto l14
+		l19:
+			v11 = i32(0)
+			v15 = i32(0)
+			goto l17
 		}
 		v7 = v0 + i32(36)
 		v8 = i32(0)
-	l8:
+	l11:
 		{
-			v9 = i32(0)
-			{
-				t5 := int32(load32(mem, uint32(v0+v8<<2+i32(36))))
-				v10 = t5
-				t6 := int32(mem[uint64(uint32(v10))+565])
-				if t6 != 0 {
-					goto l1
-				}
-				t7 := int32(load32(mem, uint32(v10+i32(828))))
-				v9 = t7
-			}
-		l1:
-			;
-			var p8 int32
-			if uint32(v5) > uint32(v9) {
-				p8 = 1
-			}
-			v11 = p8
 			{
 				{
 					{
-						t9 := int32(mem[uint64(uint32(v10))+564])
-						if t9 == 0 {
+						t5 := int32(load32(mem, uint32(v0+v8<<2+i32(36))))
+						v9 = t5
+						t6 := int64(load64(mem, uint64(uint32(v9))+2920))
+						v10 = t6
+						if uint64(v10) <= uint64(v1) {
+							goto l1
+						}
+						t7 := int32(mem[uint64(uint32(v9))+565])
+						if t7 == 0 {
 							goto l2
 						}
-						t10 := int64(load64(mem, uint64(uint32(v10))+2920))
-						if uint64(t10) > uint64(v1) {
-							goto l3
-						}
 					}
-				l2:
-					v12 = i32(0)
-					v13 = v7
-					v14 = v6
-				l5:
+				l1:
+					v11 = i32(0)
+					t8 := int32(mem[uint64(uint32(v9))+566])
+					if t8 == 0 {
+						goto l3
+					}
+					t9 := int32(load32(mem, uint64(uint32(v9))+568))
+					if t9 != 0 {
+						goto l3
+					}
+					t10 := int32(mem[uint64(uint32(v9))+565])
+					if t10 != 0 {
+						goto l3
+					}
+				}
+			l2:
+				t11 := int32(load32(mem, uint32(v9+i32(828))))
+				v11 = t11
+			}
+		l3:
+			;
+			var p12 int32
+			if uint32(v5) > uint32(v11) {
+				p12 = 1
+			}
+			v12 = p12
+			{
+				{
 					{
-						t11 := int32(load32(mem, uint32(v13)))
-						v15 = t11
-						if v15 == v10 {
+						t13 := int32(mem[uint64(uint32(v9))+564])
+						if t13 == 0 {
 							goto l4
 						}
-						t12 := int64(load64(mem, uint64(uint32(v15))+2920))
-						if uint64(t12) <= uint64(v1) {
-							goto l4
+						if uint64(v10) > uint64(v1) {
+							goto l5
 						}
-						t13 := int32(mem[uint64(uint32(v15))+565])
-						if t13 != 0 {
-							goto l4
-						}
-						t14 := int64(load64(mem, uint64(uint32(v15))+2928))
-						t15 := int64(load64(mem, uint64(uint32(v10))+2936))
-						if uint64(t14) <= uint64(t15) {
-							goto l3
-						}
-						v12 = v12 + i32(1)
 					}
 				l4:
-					v13 = v13 + i32(4)
-					v14 = v14 + i32(-1)
-					if v14 != 0 {
-						goto l5
+					{
+						t14 := int32(mem[uint64(uint32(v9))+566])
+						if t14 == 0 {
+							goto l6
+						}
+						t15 := int32(load32(mem, uint64(uint32(v9))+568))
+						if t15 != 0 {
+							goto l6
+						}
+						t16 := int32(mem[uint64(uint32(v9))+565])
+						if t16 == 0 {
+							goto l5
+						}
 					}
-					t16 := int32(load32(mem, uint64(uint32(v0))+8))
-					t17 := v2 + v8
-					var p18 int32
-					if uint32(v12) > uint32(int32(uint32(t16)>>1)) {
-						p18 = 1
+				l6:
+					v13 = i32(0)
+					v14 = v7
+					v15 = v6
+				l8:
+					{
+						t17 := int32(load32(mem, uint32(v14)))
+						v16 = t17
+						if v16 == v9 {
+							goto l7
+						}
+						t18 := int64(load64(mem, uint64(uint32(v16))+2920))
+						if uint64(t18) <= uint64(v1) {
+							goto l7
+						}
+						t19 := int32(mem[uint64(uint32(v16))+565])
+						if t19 != 0 {
+							goto l7
+						}
+						t20 := int64(load64(mem, uint64(uint32(v16))+2928))
+						t21 := int64(load64(mem, uint64(uint32(v9))+2936))
+						if uint64(t20) <= uint64(t21) {
+							goto l5
+						}
+						v13 = v13 + i32(1)
 					}
-					v13 = p18
-					mem[uint32(t17)] = byte(v13)
-					if v13 == 0 {
-						goto l6
+				l7:
+					v14 = v14 + i32(4)
+					v15 = v15 + i32(-1)
+					if v15 != 0 {
+						goto l8
 					}
-					goto l7
+					t22 := int32(load32(mem, uint64(uint32(v0))+8))
+					t23 := v2 + v8
+					var p24 int32
+					if uint32(v13) > uint32(int32(uint32(t22)>>1)) {
+						p24 = 1
+					}
+					v14 = p24
+					mem[uint32(t23)] = byte(v14)
+					if v14 == 0 {
+						goto l9
+					}
+					goto l10
 				}
-			l3:
+			l5:
 				mem[uint32(v2+v8)] = byte(i32(0))
-			l6:
-				p19 := v9
-				if uint32(v3) > uint32(v9) {
-					p19 = v3
+			l9:
+				p25 := v11
+				if uint32(v3) > uint32(v11) {
+					p25 = v3
 				}
-				v3 = p19
+				v3 = p25
 			}
-		l7:
-			p20 := v9
-			if v11 != 0 {
-				p20 = v5
+		l10:
+			p26 := v11
+			if v12 != 0 {
+				p26 = v5
 			}
-			v5 = p20
+			v5 = p26
 			v8 = v8 + i32(1)
 			if v8 != v6 {
-				goto l8
+				goto l11
 			}
 		}
 		store32(mem, uint64(uint32(v0))+12, uint32(v5))
 		if uint32(v4) > uint32(int32(uint32(v5)>>1)) {
-			goto l9
+			goto l12
 		}
-		v12 = i32(0)
+		v11 = i32(0)
 		if uint32(v4) < uint32(v3) {
-			goto l10
-		}
-	l9:
-		store32(mem, uint64(uint32(v0))+12, uint32(v3))
-		v13 = v0 + i32(36)
-		v12 = i32(0)
-		v15 = i32(0)
-	l12:
-		{
-			{
-				t21 := int32(mem[uint32(v2+v15)])
-				if t21 == 0 {
-					goto l11
-				}
-				t22 := int32(load32(mem, uint32(v13)))
-				memory_zero(mem, uint32(t22+i32(784)), uint32(i32(2144)))
-				t23 := int32(load32(mem, uint32(v13)))
-				t24 := v12
-				v14 = t23
-				t25 := int32(mem[uint64(uint32(v14))+564])
-				p26 := v14
-				if t25 != 0 {
-					p26 = t24
-				}
-				v12 = p26
-				t27 := int32(mem[uint64(uint32(v14))+565])
-				if t27 == 0 {
-					goto l11
-				}
-				t28 := int32(load32(mem, uint64(uint32(v14))+568))
-				if t28 == 0 {
-					goto l11
-				}
-				t29 := int32(mem[uint64(uint32(v0))+1912])
-				if t29 == 0 {
-					goto l11
-				}
-				store32(mem, uint32(v14+i32(3528)), uint32(i32(0)))
-			}
-		l11:
-			v13 = v13 + i32(4)
-			v15 = v15 + i32(1)
-			t30 := int32(load32(mem, uint64(uint32(v0))+32))
-			t31 := v15
-			v6 = t30
-			if uint32(t31) < uint32(v6) {
-				goto l12
-			}
-		}
-	l10:
-		if v6 != 0 {
 			goto l13
 		}
-		v14 = i32(0)
-		goto l14
-	}
-l13:
-	v13 = v0 + i32(36)
-	v14 = i32(0)
-l18:
-	v15 = i32(0)
-	{
-		t32 := int32(load32(mem, uint32(v13)))
-		v10 = t32
-		t33 := int64(load64(mem, uint64(uint32(v10))+2920))
-		if uint64(t33) <= uint64(v1) {
-			goto l17
+	l12:
+		store32(mem, uint64(uint32(v0))+12, uint32(v3))
+		v14 = v0 + i32(36)
+		v16 = i32(0)
+		v11 = i32(0)
+	l15:
+		{
+			{
+				t27 := int32(mem[uint32(v2+v16)])
+				if t27 == 0 {
+					goto l14
+				}
+				t28 := int32(load32(mem, uint32(v14)))
+				memory_zero(mem, uint32(t28+i32(784)), uint32(i32(2144)))
+				t29 := int32(load32(mem, uint32(v14)))
+				t30 := v11
+				v15 = t29
+				t31 := int32(mem[uint64(uint32(v15))+564])
+				p32 := v15
+				if t31 != 0 {
+					p32 = t30
+				}
+				v11 = p32
+				t33 := int32(mem[uint64(uint32(v15))+565])
+				if t33 == 0 {
+					goto l14
+				}
+				t34 := int32(load32(mem, uint64(uint32(v15))+568))
+				if t34 == 0 {
+					goto l14
+				}
+				t35 := int32(mem[uint64(uint32(v0))+1912])
+				if t35 == 0 {
+					goto l14
+				}
+				store32(mem, uint32(v15+i32(3528)), uint32(i32(0)))
+			}
+		l14:
+			v14 = v14 + i32(4)
+			v16 = v16 + i32(1)
+			t36 := int32(load32(mem, uint64(uint32(v0))+32))
+			t37 := v16
+			v6 = t36
+			if uint32(t37) < uint32(v6) {
+				goto l15
+			}
+		}
+	l13:
+		if v6 != 0 {
+			goto l16
 		}
 		v15 = i32(0)
-		t34 := int32(mem[uint64(uint32(v10))+565])
-		if t34 != 0 {
-			goto l17
-		}
-		t35 := int32(load32(mem, uint32(v10+i32(3528))))
-		t36 := int32(load32(mem, uint32(v10+i32(3244))))
-		var p37 int32
-		if t36 == 0 {
-			p37 = 1
-		}
-		var p38 int32
-		if uint32(t35) > uint32(p37) {
-			p38 = 1
-		}
-		v15 = p38
+		goto l17
 	}
-l17:
-	v13 = v13 + i32(4)
-	v14 = v14 + v15
+l16:
+	v14 = v0 + i32(36)
+	v15 = i32(0)
+l21:
+	v16 = i32(0)
+	{
+		t38 := int32(load32(mem, uint32(v14)))
+		v9 = t38
+		t39 := int64(load64(mem, uint64(uint32(v9))+2920))
+		if uint64(t39) <= uint64(v1) {
+			goto l20
+		}
+		v16 = i32(0)
+		t40 := int32(mem[uint64(uint32(v9))+565])
+		if t40 != 0 {
+			goto l20
+		}
+		t41 := int32(load32(mem, uint32(v9+i32(3528))))
+		t42 := int32(load32(mem, uint32(v9+i32(3244))))
+		var p43 int32
+		if t42 == 0 {
+			p43 = 1
+		}
+		var p44 int32
+		if uint32(t41) > uint32(p43) {
+			p44 = 1
+		}
+		v16 = p44
+	}
+l20:
+	v14 = v14 + i32(4)
+	v15 = v15 + v16
 	v6 = v6 + i32(-1)
 	if v6 != 0 {
-		goto l18
+		goto l21
 	}
-l14:
-	t39 := int32(load32(mem, uint64(uint32(v0))+12))
-	t40 := v0
-	v13 = t39
-	p41 := v14
-	if uint32(v13) > uint32(v14) {
-		p41 = v13
+l17:
+	t45 := int32(load32(mem, uint64(uint32(v0))+12))
+	t46 := v0
+	v14 = t45
+	p47 := v15
+	if uint32(v14) > uint32(v15) {
+		p47 = v14
 	}
-	store32(mem, uint64(uint32(t40))+16, uint32(p41))
+	store32(mem, uint64(uint32(t46))+16, uint32(p47))
 	m.___stack_pointer = v2 + i32(208)
-	return v12
+	return v11
 }
 func (m *Module) _rlk_guard_born_us(v0, v1 int32) int64 {
 	var v2, v3 int64
@@ -33578,15 +33574,15 @@ l8:
 		v6 = t78
 		t79 := int64(load64(mem, uint64(uint32(v0))+72))
 		t81 := v3 + i32(16)
-		p80 := i32(75173)
+		p80 := i32(75363)
 		if uint64(t79) < uint64(v4) {
-			p80 = i32(17422)
+			p80 = i32(17672)
 		}
 		store32(mem, uint32(t81), uint32(p80))
 		t82 := int64(uint64(v4-v2) / uint64(i64(1000)))
 		store64(mem, uint64(uint32(v3))+8, uint64(t82))
 		store32(mem, uint32(v3), uint32(v6+i32(1)))
-		m._rlk_trace(v1, i32(34518), v3)
+		m._rlk_trace(v1, i32(34664), v3)
 		mem = m.memory
 		mem[uint64(uint32(v0))+192] = byte(i32(0))
 		v4 = i64(-1)
@@ -33725,12 +33721,12 @@ func (m *Module) _rlk_guard_rechecked(v0, v1 int32) int32 {
 		t17 := int32(load32(mem, uint64(uint32(v0))+4))
 		store32(mem, uint32(v2), uint32(t17+i32(1)))
 		t19 := v2
-		p18 := i32(32410)
+		p18 := i32(32660)
 		if uint64(v5) < uint64(v6) {
-			p18 = i32(75173)
+			p18 = i32(75363)
 		}
 		store32(mem, uint64(uint32(t19))+4, uint32(p18))
-		m._rlk_trace(v3, i32(35153), v2)
+		m._rlk_trace(v3, i32(35299), v2)
 		mem = m.memory
 		store64(mem, uint64(uint32(v0))+184, uint64(i64(-1)))
 		{
@@ -34156,7 +34152,7 @@ func (m *Module) _rlk_guard_logged_in(v0, v1 int32, v2 int64) {
 	t3 := v0
 	v5 = t2
 	mem[uint64(uint32(t3))+15] = byte(v5)
-	v4 = i32(75173)
+	v4 = i32(75363)
 	{
 		if v5 != 0 {
 			goto l0
@@ -34183,13 +34179,13 @@ l0:
 		v5 = t8
 		store32(mem, uint64(uint32(v3))+64, uint32(v4))
 		store32(mem, uint64(uint32(v3))+68, uint32(v5+i32(1)))
-		_ = m._snprintf(v3+i32(80), i32(64), i32(27364), v3+i32(64))
+		_ = m._snprintf(v3+i32(80), i32(64), i32(27614), v3+i32(64))
 		mem = m.memory
 		goto l2
 	}
 l1:
 	store32(mem, uint64(uint32(v3))+48, uint32(v4))
-	_ = m._snprintf(v3+i32(80), i32(64), i32(36432), v3+i32(48))
+	_ = m._snprintf(v3+i32(80), i32(64), i32(36578), v3+i32(48))
 	mem = m.memory
 l2:
 	v6 = v0 + i32(560)
@@ -34233,7 +34229,7 @@ l2:
 	}
 l3:
 	store32(mem, uint64(uint32(v3))+32, uint32(v3+i32(80)))
-	_ = m._snprintf(v6, i32(64), i32(36432), v3+i32(32))
+	_ = m._snprintf(v6, i32(64), i32(36578), v3+i32(32))
 	mem = m.memory
 	t24 := int32(load32(mem, uint32(v0)))
 	m._find_moved(t24, v2)
@@ -34303,7 +34299,7 @@ l5:
 			t34 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v0))+688, uint32(t34))
 			store32(mem, uint64(uint32(v3))+16, uint32(v4))
-			_ = m._snprintf(v0+i32(692), i32(192), i32(36432), v3+i32(16))
+			_ = m._snprintf(v0+i32(692), i32(192), i32(36578), v3+i32(16))
 			mem = m.memory
 			goto l11
 		}
@@ -34318,7 +34314,7 @@ l5:
 		v4 = t36
 		store32(mem, uint64(uint32(t37))+20, uint32(v4))
 		store32(mem, uint32(v3), uint32(v4+i32(1)))
-		_ = m._snprintf(v0+i32(692), i32(192), i32(27961), v3)
+		_ = m._snprintf(v0+i32(692), i32(192), i32(28211), v3)
 		mem = m.memory
 	}
 l11:
@@ -34990,7 +34986,7 @@ func (m *Module) _done(v0, v1 int32) {
 l3:
 	m.___stack_pointer = v2 + i32(112)
 }
-func (m *Module) fn354(v0, v1, v2 int32) {
+func (m *Module) fn356(v0, v1, v2 int32) {
 	var v3 int32
 	t0 := m.___stack_pointer
 	v3 = t0 - i32(112)
@@ -35813,7 +35809,7 @@ l1:
 	}
 	t10 := int64(uint64(p9) / uint64(i64(1000)))
 	store64(mem, uint32(t8), uint64(t10))
-	m._rlk_trace(v5, i32(31853), v2)
+	m._rlk_trace(v5, i32(32103), v2)
 	m.___stack_pointer = v2 + i32(16)
 }
 func (m *Module) _rlk_lease_is_long_enough(v0 int32, v1 int64) int32 {
@@ -37162,7 +37158,7 @@ func (m *Module) _rlk_lease_decide(v0, v1 int32) {
 										goto l10
 									}
 								l8:
-									t16 := m.fn368(v1+i32(240), v5)
+									t16 := m.fn370(v1+i32(240), v5)
 									mem = m.memory
 									if t16 != 0 {
 										goto l7
@@ -37206,7 +37202,7 @@ func (m *Module) _rlk_lease_decide(v0, v1 int32) {
 				}
 			}
 		l11:
-			t49 := m.fn368(v1+i32(240), v5)
+			t49 := m.fn370(v1+i32(240), v5)
 			mem = m.memory
 			if t49 == 0 {
 				goto l7
@@ -37260,7 +37256,7 @@ func (m *Module) _rlk_lease_decide(v0, v1 int32) {
 				goto l2
 			}
 		l28:
-			t59 := m.fn368(v1+i32(240), v5)
+			t59 := m.fn370(v1+i32(240), v5)
 			mem = m.memory
 			if t59 == 0 {
 				goto l2
@@ -37305,7 +37301,7 @@ l2:
 	store32(mem, uint64(uint32(v0))+4, uint32(v3))
 	store32(mem, uint32(v0), uint32(v2))
 }
-func (m *Module) fn368(v0, v1 int32) int32 {
+func (m *Module) fn370(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	t0 := int32(mem[uint32(v0+i32(45))])
@@ -38538,7 +38534,7 @@ func (m *Module) _rlk_lock_free(v0 int32) {
 		if t1 == 0 {
 			goto l0
 		}
-		m.___assert_fail(i32(51026), i32(51853), i32(244), i32(0xbb33))
+		m.___assert_fail(i32(51216), i32(52043), i32(244), i32(48113))
 		mem = m.memory
 		panic("unreachable")
 	}
@@ -39330,7 +39326,7 @@ func (m *Module) _rlk_names_free(v0 int32) {
 	{
 		t0 := int32(load32(mem, uint32(v0+i32(224))))
 		if t0 != 0 {
-			m.___assert_fail(i32(64166), i32(51817), i32(133), i32(47908))
+			m.___assert_fail(i32(64356), i32(52007), i32(133), i32(48098))
 			panic("unreachable")
 		}
 		{
@@ -39950,7 +39946,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 	{
 		t1 := int32(mem[uint64(uint32(v1))+23])
 		if t1&i32(1) == 0 {
-			m.___assert_fail(i32(28421), i32(51906), i32(362), i32(36541))
+			m.___assert_fail(i32(0x6fff), i32(52096), i32(362), i32(36687))
 			panic("unreachable")
 		}
 		{
@@ -40079,7 +40075,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 				mem[uint64(uint32(v0))+13] = byte(i32(0))
 				t32 := int32(load32(mem, uint64(uint32(v0))+4))
 				store32(mem, uint64(uint32(v4))+32, uint32(t32+i32(1)))
-				m._rlk_trace(v7, i32(41189), v4+i32(32))
+				m._rlk_trace(v7, i32(41379), v4+i32(32))
 				mem = m.memory
 				if v3 == i64(-1) {
 					goto l6
@@ -40122,7 +40118,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 					store32(mem, uint64(uint32(v0))+1272, uint32(t39))
 					t40 := int64(load64(mem, uint64(uint32(v2))+44))
 					store64(mem, uint64(uint32(v4))+16, uint64(i64_rotl(t40, i64(32))))
-					_ = m._snprintf(v0+i32(1276), i32(192), i32(34403), v4+i32(16))
+					_ = m._snprintf(v0+i32(1276), i32(192), i32(34549), v4+i32(16))
 					mem = m.memory
 					goto l9
 				}
@@ -40146,7 +40142,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 				store32(mem, uint64(uint32(v0))+688, uint32(t45))
 				t46 := int64(load64(mem, uint64(uint32(v2))+44))
 				store64(mem, uint32(v4), uint64(i64_rotl(t46, i64(32))))
-				_ = m._snprintf(v0+i32(692), i32(192), i32(34403), v4)
+				_ = m._snprintf(v0+i32(692), i32(192), i32(34549), v4)
 				mem = m.memory
 				goto l12
 			}
@@ -40460,11 +40456,11 @@ l6:
 			if t43 != 0 {
 				goto l10
 			}
-			v4 = i32(75173)
+			v4 = i32(75363)
 			goto l11
 		}
 	l10:
-		v4 = i32(74888)
+		v4 = i32(75078)
 		t44 := int32(mem[uint64(uint32(v0))+16])
 		if t44 != 0 {
 			goto l11
@@ -40488,7 +40484,7 @@ l11:
 	store32(mem, uint64(uint32(v3))+8, uint32(v0+i32(692)))
 	store32(mem, uint64(uint32(v3))+4, uint32(v4))
 	store32(mem, uint32(v3), uint32(v8+i32(1)))
-	m._rlk_trace(v5, i32(34908), v3)
+	m._rlk_trace(v5, i32(0x88ee), v3)
 	mem = m.memory
 	{
 		t49 := int32(mem[uint64(uint32(v1))+14])
@@ -41032,7 +41028,7 @@ func (m *Module) _rlk_node_lost(v0, v1 int32) {
 	v5 = t6
 	store32(mem, uint64(uint32(v2))+4, uint32(v1+i32(4)))
 	store32(mem, uint32(v2), uint32(v5+i32(1)))
-	m._rlk_trace(v3, i32(36145), v2)
+	m._rlk_trace(v3, i32(36291), v2)
 	mem = m.memory
 	v6 = i32(0)
 	{
@@ -41164,7 +41160,7 @@ l0:
 			v5 = t28
 			t29 := int32(load32(mem, uint32(v5)))
 			t30 := int32(load32(mem, uint64(uint32(t29))+4))
-			m.t0[uint(t30)].(func(int32, int32, int32, int32))(v5, v0, v1, i32(77592))
+			m.t0[uint(t30)].(func(int32, int32, int32, int32))(v5, v0, v1, i32(77800))
 			mem = m.memory
 			t31 := int32(mem[uint64(uint32(v1))+22])
 			v5 = v1 + (i32(0)-t31)*i32(24)
@@ -41307,7 +41303,7 @@ l0:
 			v2 = t13
 			t14 := int32(load32(mem, uint32(v2)))
 			t15 := int32(load32(mem, uint64(uint32(t14))+4))
-			m.t0[uint(t15)].(func(int32, int32, int32, int32))(v2, v0, v1, i32(77592))
+			m.t0[uint(t15)].(func(int32, int32, int32, int32))(v2, v0, v1, i32(77800))
 			mem = m.memory
 			t16 := int32(mem[uint64(uint32(v1))+22])
 			v2 = v1 + (i32(0)-t16)*i32(24)
@@ -41736,7 +41732,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 						v3 = t77
 						t78 := int32(load32(mem, uint32(v3)))
 						t79 := int32(load32(mem, uint64(uint32(t78))+4))
-						m.t0[uint(t79)].(func(int32, int32, int32, int32))(v3, v0, v11, i32(77848))
+						m.t0[uint(t79)].(func(int32, int32, int32, int32))(v3, v0, v11, i32(78056))
 						mem = m.memory
 						t80 := int32(mem[uint64(uint32(v11))+22])
 						v13 = v11 + (i32(0)-t80)*i32(24)
@@ -41791,7 +41787,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 						v16 = t93
 						store32(mem, uint64(uint32(v2))+4, uint32(v13))
 						store32(mem, uint32(v2), uint32(v16+i32(1)))
-						m._rlk_trace(v3, i32(31923), v2)
+						m._rlk_trace(v3, i32(32173), v2)
 						mem = m.memory
 						t94 := int32(load32(mem, uint32(v0)))
 						v3 = t94
@@ -41811,7 +41807,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 					v3 = t99
 					t100 := int32(load32(mem, uint32(v3)))
 					t101 := int32(load32(mem, uint64(uint32(t100))+4))
-					m.t0[uint(t101)].(func(int32, int32, int32, int32))(v3, v0, v11, i32(77848))
+					m.t0[uint(t101)].(func(int32, int32, int32, int32))(v3, v0, v11, i32(78056))
 					mem = m.memory
 				}
 			l14:
@@ -41925,7 +41921,7 @@ func (m *Module) _rlk_node_why_log_in_anew(v0 int32, v1 int64) int32 {
 			if t1 == 0 {
 				goto l1
 			}
-			v2 = i32(77648)
+			v2 = i32(77856)
 			t2 := int64(load64(mem, uint64(uint32(v0))+32))
 			if uint64(t2) <= uint64(v1) {
 				goto l0
@@ -43118,7 +43114,7 @@ l7:
 	store32(mem, uint64(uint32(v1))+40, uint32(t24))
 	store32(mem, uint64(uint32(v0))+208, uint32(v1))
 }
-func fn437(v0 int32, v1 int64) {
+func fn439(v0 int32, v1 int64) {
 }
 func (m *Module) _rlk_node_change_obstacle(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
@@ -43570,21 +43566,21 @@ func (m *Module) _rlk_node_unsubscribed(v0, v1, v2 int32) {
 	t2 := int32(load32(mem, uint64(uint32(v0))+4))
 	v5 = t2
 	t4 := v3
-	p3 := i32(27724)
+	p3 := i32(27974)
 	if v2 != 0 {
 		p3 = v2
 	}
 	store32(mem, uint64(uint32(t4))+20, uint32(p3))
 	store32(mem, uint64(uint32(v3))+16, uint32(v5+i32(1)))
-	m._rlk_trace(v4, i32(36048), v3+i32(16))
+	m._rlk_trace(v4, i32(36194), v3+i32(16))
 	mem = m.memory
 	t6 := v3
-	p5 := i32(75173)
+	p5 := i32(75363)
 	if v2 != 0 {
 		p5 = v2
 	}
 	store32(mem, uint32(t6), uint32(p5))
-	_ = m._snprintf(v0+i32(1080), i32(192), i32(36432), v3)
+	_ = m._snprintf(v0+i32(1080), i32(192), i32(36578), v3)
 	mem = m.memory
 	t9 := v0
 	p8 := i32(0)
@@ -43832,6 +43828,7 @@ func (m *Module) _rlk_node_queue_join(v0 int32) {
 	var v5, v6, v7, v8, v9, v10 int32
 	var v11 int64
 	var v12, v13, v14, v15, v16, v17, v18 int32
+	var v19 int64
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(256)
 	m.___stack_pointer = v1
@@ -44067,87 +44064,103 @@ l0:
 	v4 = t40
 	t41 := int64(load32(mem, uint32(v0+i32(92))))
 	v11 = t41
+	t42 := int32(load32(mem, uint64(uint32(v0))+224))
+	t43 := int64(load32(mem, uint32(t42+i32(16))))
+	v19 = t43
 	store32(mem, uint32(v9+i32(24)), uint32(v8))
 	store64(mem, uint64(uint32(v9))+16, uint64(v2))
-	t42 := int64(uint64(v4<<3) / uint64(i64(1000)))
-	t43 := v9 + i32(28)
-	t44 := v11
-	v2 = t42
-	p45 := i64(900)
-	if uint64(v2) < uint64(i64(900)) {
-		p45 = v2
+	t44 := v9 + i32(28)
+	t45 := v11
+	v2 = v19 * i64(9)
+	t46 := int64(uint64(v2) / uint64(i64(10)))
+	p47 := t46
+	if uint64(v2) < uint64(i64(10)) {
+		p47 = i64(1)
 	}
-	v2 = p45 + i64(100)
-	p46 := v2
+	v2 = p47
+	t48 := int64(uint64(v4<<3) / uint64(i64(1000)))
+	t49 := v2
+	v4 = t48 + i64(100)
+	p50 := v4
+	if uint64(v4) > uint64(v2) {
+		p50 = t49
+	}
+	v2 = p50
+	p51 := i64(1000)
+	if uint64(v2) < uint64(i64(1000)) {
+		p51 = v2
+	}
+	v2 = p51
+	p52 := v2
 	if uint64(v2) > uint64(v11) {
-		p46 = t44
+		p52 = t45
 	}
-	store16(mem, uint32(t43), uint16(p46))
+	store16(mem, uint32(t44), uint16(p52))
 	mem[uint32(v0+i32(171))] = byte(i32(1))
 	mem[uint64(uint32(v0))+190] = byte(i32(2))
 	mem[uint32(v0+i32(168))] = byte(i32(0))
 	store32(mem, uint32(v0+i32(152)), uint32(i32(0)))
-	t47 := int32(load32(mem, uint64(uint32(v0))+224))
-	t48 := v0
-	v9 = t47
-	t49 := int32(load32(mem, uint64(uint32(v9))+4))
-	t50 := int32(load32(mem, uint32(v9)))
-	t51 := int32(load32(mem, uint32(t50)))
-	t52 := m.t0[uint(t51)].(func(int32) int64)(t49)
+	t53 := int32(load32(mem, uint64(uint32(v0))+224))
+	t54 := v0
+	v9 = t53
+	t55 := int32(load32(mem, uint64(uint32(v9))+4))
+	t56 := int32(load32(mem, uint32(v9)))
+	t57 := int32(load32(mem, uint32(t56)))
+	t58 := m.t0[uint(t57)].(func(int32) int64)(t55)
 	mem = m.memory
-	m._rlk_votes_open(t48, t52)
+	m._rlk_votes_open(t54, t58)
 	mem = m.memory
-	t53 := int64(load64(mem, uint64(uint32(v0))+240))
-	t54 := v0 + i32(248)
-	v11 = t53
-	t55 := int32(load32(mem, uint64(uint32(v0))+224))
-	t56 := v11
-	v9 = t55
-	t57 := int64(load32(mem, uint32(v9+i32(16))))
-	v2 = t56 + t57*i64(1000)
-	p58 := v2
+	t59 := int64(load64(mem, uint64(uint32(v0))+240))
+	t60 := v0 + i32(248)
+	v11 = t59
+	t61 := int32(load32(mem, uint64(uint32(v0))+224))
+	t62 := v11
+	v9 = t61
+	t63 := int64(load32(mem, uint32(v9+i32(16))))
+	v2 = t62 + t63*i64(1000)
+	p64 := v2
 	if uint64(v2) < uint64(v11) {
-		p58 = i64(-1)
+		p64 = i64(-1)
 	}
-	v2 = p58
-	store64(mem, uint32(t54), uint64(v2))
+	v2 = p64
+	store64(mem, uint32(t60), uint64(v2))
 	{
-		t59 := int32(load32(mem, uint64(uint32(v9))+64))
-		if t59 == 0 {
+		t65 := int32(load32(mem, uint64(uint32(v9))+64))
+		if t65 == 0 {
 			goto l18
 		}
-		t60 := int32(load32(mem, uint64(uint32(v9))+60))
-		m._join_node(v0, t60, v11)
+		t66 := int32(load32(mem, uint64(uint32(v9))+60))
+		m._join_node(v0, t66, v11)
 		mem = m.memory
 		{
-			t61 := int32(load32(mem, uint64(uint32(v0))+224))
-			v5 = t61
-			t62 := int32(load32(mem, uint64(uint32(v5))+64))
-			if uint32(t62) < uint32(i32(2)) {
+			t67 := int32(load32(mem, uint64(uint32(v0))+224))
+			v5 = t67
+			t68 := int32(load32(mem, uint64(uint32(v5))+64))
+			if uint32(t68) < uint32(i32(2)) {
 				goto l19
 			}
 			v9 = i32(1792)
 			v8 = i32(1)
 		l20:
 			{
-				t63 := int32(load32(mem, uint64(uint32(v5))+60))
-				t64 := int64(load64(mem, uint64(uint32(v0))+240))
-				m._join_node(v0, t63+v9, t64)
+				t69 := int32(load32(mem, uint64(uint32(v5))+60))
+				t70 := int64(load64(mem, uint64(uint32(v0))+240))
+				m._join_node(v0, t69+v9, t70)
 				mem = m.memory
 				v9 = v9 + i32(1792)
 				v8 = v8 + i32(1)
-				t65 := int32(load32(mem, uint64(uint32(v0))+224))
-				t66 := v8
-				v5 = t65
-				t67 := int32(load32(mem, uint64(uint32(v5))+64))
-				if uint32(t66) < uint32(t67) {
+				t71 := int32(load32(mem, uint64(uint32(v0))+224))
+				t72 := v8
+				v5 = t71
+				t73 := int32(load32(mem, uint64(uint32(v5))+64))
+				if uint32(t72) < uint32(t73) {
 					goto l20
 				}
 			}
 		}
 	l19:
-		t68 := int64(load64(mem, uint64(uint32(v0))+248))
-		v2 = t68
+		t74 := int64(load64(mem, uint64(uint32(v0))+248))
+		v2 = t74
 	}
 l18:
 	m._rlk_lock_wake_at(v0, v2)
@@ -44271,7 +44284,7 @@ func (m *Module) _rlk_node_queue_rejoin(v0, v1 int32) {
 				goto l0
 			}
 			t12 := int32(load32(mem, uint64(uint32(v1))+224))
-			m._rlk_trace(t12, i32(43348), i32(0))
+			m._rlk_trace(t12, i32(43538), i32(0))
 			mem = m.memory
 			v8 = i32(8)
 			goto l1
@@ -45243,7 +45256,9 @@ func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 	var v8, v9, v10 int64
 	var v11 int32
 	var v12 int64
-	var v13, v14, v15, v16, v17, v18, v19, v20, v21, v22 int32
+	var v13, v14, v15, v16, v17, v18, v19, v20, v21 int32
+	var v22 int64
+	var v23 int32
 	t0 := m.___stack_pointer
 	v5 = t0 - i32(528)
 	m.___stack_pointer = v5
@@ -45302,7 +45317,7 @@ func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 				store64(mem, uint64(uint32(t16))+240, uint64(p17))
 				t18 := int64(load64(mem, uint64(uint32(v4))+44))
 				store64(mem, uint32(v5), uint64(i64_rotl(t18, i64(32))))
-				_ = m._snprintf(v7+i32(1080), i32(192), i32(34403), v5)
+				_ = m._snprintf(v7+i32(1080), i32(192), i32(34549), v5)
 				mem = m.memory
 				m._rlk_votes_note_failure(v1, v2, i32(6), v3)
 				mem = m.memory
@@ -45314,7 +45329,7 @@ func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 					goto l6
 				}
 				t22 := int32(load32(mem, uint64(uint32(v1))+224))
-				m._rlk_trace(t22, i32(43348), i32(0))
+				m._rlk_trace(t22, i32(43538), i32(0))
 				mem = m.memory
 				v8 = i64(8)
 				goto l6
@@ -45746,6 +45761,8 @@ func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 			v12 = p81
 		}
 	l28:
+		t82 := int64(load32(mem, uint64(uint32(v11))+8))
+		v22 = t82 * i64(1000)
 		{
 			if v6 == 0 {
 				goto l37
@@ -45755,15 +45772,15 @@ func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 			v7 = i32(0)
 		l39:
 			{
-				t82 := int32(mem[uint32(v3+i32(-2))])
-				if t82 != i32(2) {
+				t83 := int32(mem[uint32(v3+i32(-2))])
+				if t83 != i32(2) {
 					goto l38
 				}
-				t83 := int64(load16(mem, uint32(v3)))
-				store64(mem, uint32(v5+i32(272)+v7<<3), uint64(t83))
+				t84 := int64(load16(mem, uint32(v3)))
+				store64(mem, uint32(v5+i32(272)+v7<<3), uint64(t84))
 				v7 = v7 + i32(1)
-				t84 := int32(mem[uint32(v3+i32(-1))])
-				v0 = v0 + int32(uint32(t84)>>2)&i32(1)
+				t85 := int32(mem[uint32(v3+i32(-1))])
+				v0 = v0 + int32(uint32(t85)>>2)&i32(1)
 			}
 		l38:
 			v3 = v3 + i32(16)
@@ -45787,7 +45804,7 @@ func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 					v14 = i32(-1)
 					v6 = i32(1)
 					v3 = v7 + i32(-1)
-					v22 = v3 & i32(1)
+					v23 = v3 & i32(1)
 					if v7 == i32(2) {
 						goto l43
 					}
@@ -45799,56 +45816,56 @@ func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 					v6 = i32(1)
 				l48:
 					{
-						t85 := v5 + i32(272)
+						t86 := v5 + i32(272)
 						v21 = v6 << 3
-						t86 := int64(load64(mem, uint32(t85+v21)))
-						v8 = t86
+						t87 := int64(load64(mem, uint32(t86+v21)))
+						v8 = t87
 						v0 = v14
 						v3 = v19
 					l45:
 						{
-							t87 := int64(load64(mem, uint32(v3)))
-							t88 := v8
-							v9 = t87
-							if uint64(t88) >= uint64(v9) {
+							t88 := int64(load64(mem, uint32(v3)))
+							t89 := v8
+							v9 = t88
+							if uint64(t89) >= uint64(v9) {
 								goto l44
 							}
 							store64(mem, uint32(v3), uint64(v8))
 							store64(mem, uint32(v3+i32(8)), uint64(v9))
 							v3 = v3 + i32(-8)
 							v2 = v0 + i32(1)
-							var p89 int32
+							var p90 int32
 							if uint32(v2) >= uint32(v0) {
-								p89 = 1
+								p90 = 1
 							}
-							v4 = p89
+							v4 = p90
 							v0 = v2
 							if v4 != 0 {
 								goto l45
 							}
 						}
 					l44:
-						t90 := int64(load64(mem, uint32(v21+(v5+i32(272))+i32(8))))
-						v8 = t90
+						t91 := int64(load64(mem, uint32(v21+(v5+i32(272))+i32(8))))
+						v8 = t91
 						v0 = v20
 						v3 = v17
 					l47:
 						{
-							t91 := v8
+							t92 := v8
 							v2 = v3 + i32(-8)
-							t92 := int64(load64(mem, uint32(v2)))
-							v9 = t92
-							if uint64(t91) >= uint64(v9) {
+							t93 := int64(load64(mem, uint32(v2)))
+							v9 = t93
+							if uint64(t92) >= uint64(v9) {
 								goto l46
 							}
 							store64(mem, uint32(v2), uint64(v8))
 							store64(mem, uint32(v3), uint64(v9))
 							v3 = v0 + i32(1)
-							var p93 int32
+							var p94 int32
 							if uint32(v3) >= uint32(v0) {
-								p93 = 1
+								p94 = 1
 							}
-							v4 = p93
+							v4 = p94
 							v0 = v3
 							v3 = v2
 							if v4 != 0 {
@@ -45867,19 +45884,19 @@ func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 						}
 					}
 				l43:
-					if v22 == 0 {
+					if v23 == 0 {
 						goto l42
 					}
 					v0 = v5 + i32(272) + v6<<3
 					v3 = v0 + i32(-8)
-					t94 := int64(load64(mem, uint32(v0)))
-					v8 = t94
+					t95 := int64(load64(mem, uint32(v0)))
+					v8 = t95
 				l49:
 					{
-						t95 := int64(load64(mem, uint32(v3)))
-						t96 := v8
-						v9 = t95
-						if uint64(t96) >= uint64(v9) {
+						t96 := int64(load64(mem, uint32(v3)))
+						t97 := v8
+						v9 = t96
+						if uint64(t97) >= uint64(v9) {
 							goto l42
 						}
 						store64(mem, uint32(v3), uint64(v8))
@@ -45892,98 +45909,131 @@ func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 					}
 				}
 			l42:
-				t97 := int32(load32(mem, uint32(v15<<3+(v5+i32(272))+i32(-8))))
-				v3 = t97
+				t98 := int32(load32(mem, uint32(v15<<3+(v5+i32(272))+i32(-8))))
+				v3 = t98
 			}
 		l41:
 			v8 = int64(uint32(v3)) * i64(25000)
-			p98 := i64(15000000)
+			p99 := i64(15000000)
 			if uint64(v8) < uint64(i64(15000000)) {
-				p98 = v8
+				p99 = v8
 			}
-			v8 = p98
+			v8 = p99
 			if uint32(v13) <= uint32(v7) {
 				goto l50
 			}
-			t99 := int64(load32(mem, uint32(v11+i32(32))))
-			v9 = int64(uint32(v3+i32(1))) * t99 * i64(1000)
-			p100 := i64(15000000)
+			t100 := int64(load32(mem, uint32(v11+i32(32))))
+			v9 = int64(uint32(v3+i32(1))) * t100 * i64(1000)
+			p101 := i64(15000000)
 			if uint64(v9) < uint64(i64(15000000)) {
-				p100 = v9
+				p101 = v9
 			}
-			v9 = int64(uint64(p100) >> 1)
-			t101 := m._rlk_random(v11 + i32(416))
+			v9 = int64(uint64(p101) >> 1)
+			t102 := m._rlk_random(v11 + i32(416))
 			mem = m.memory
-			t102 := int64(uint64(t101) % uint64(v9|i64(1)))
-			v9 = v9 + t102
-			p103 := v12
+			t103 := int64(uint64(t102) % uint64(v9|i64(1)))
+			v9 = v9 + t103
+			p104 := v12
 			if uint64(v9) < uint64(v12) {
-				p103 = v9
+				p104 = v9
 			}
-			v12 = p103
+			v12 = p104
 			goto l50
 		}
 	l37:
 		v8 = i64(0)
 	l50:
-		t104 := v10
+		t105 := v10
 		v8 = v12 + v8
-		p105 := v8
-		if uint64(v8) < uint64(v12) {
-			p105 = i64(-1)
-		}
-		v8 = t104 + p105
 		p106 := v8
-		if uint64(v8) < uint64(v10) {
+		if uint64(v8) < uint64(v12) {
 			p106 = i64(-1)
 		}
 		v8 = p106
+		p107 := v22
+		if uint64(v8) < uint64(v22) {
+			p107 = v8
+		}
+		v8 = t105 + p107
+		p108 := v8
+		if uint64(v8) < uint64(v10) {
+			p108 = i64(-1)
+		}
+		v8 = p108
 		v3 = i32(0)
 		{
-			t107 := int32(load32(mem, uint32(v1+i32(152))))
-			if t107 == 0 {
+			t109 := int32(load32(mem, uint32(v1+i32(152))))
+			if t109 == 0 {
 				goto l51
 			}
-			t108 := int32(load32(mem, uint64(uint32(v1))+224))
-			v0 = t108
-			t109 := int32(load32(mem, uint64(uint32(v0))+4))
-			t110 := int32(load32(mem, uint32(v0)))
-			t111 := int32(load32(mem, uint32(t110)))
-			t112 := m.t0[uint(t111)].(func(int32) int64)(t109)
+			t110 := int32(load32(mem, uint64(uint32(v1))+224))
+			v0 = t110
+			t111 := int32(load32(mem, uint64(uint32(v0))+4))
+			t112 := int32(load32(mem, uint32(v0)))
+			t113 := int32(load32(mem, uint32(t112)))
+			t114 := m.t0[uint(t113)].(func(int32) int64)(t111)
 			mem = m.memory
-			v9 = t112
-			t113 := int64(mem[uint32(v1+i32(169))])
-			v12 = v9 + i64_shl(i64(10000), t113)
-			p114 := v12
+			v9 = t114
+			t115 := int64(load64(mem, uint64(uint32(v1))+240))
+			v12 = t115
+			t116 := int64(mem[uint32(v1+i32(169))])
+			v10 = v12 + i64_shl(i64(10000), t116)
+			p117 := v10
+			if uint64(v10) < uint64(v12) {
+				p117 = i64(-1)
+			}
+			v12 = p117
+			t118 := v12
+			v10 = v9 + i64(10000)
+			p119 := v10
+			if uint64(v10) < uint64(v9) {
+				p119 = i64(-1)
+			}
+			v9 = p119
+			p120 := v9
+			if uint64(v12) > uint64(v9) {
+				p120 = t118
+			}
+			if uint64(p120) >= uint64(v8) {
+				goto l51
+			}
+			t121 := int32(load32(mem, uint64(uint32(v1))+224))
+			v3 = t121
+			t122 := int32(load32(mem, uint64(uint32(v3))+4))
+			t123 := int32(load32(mem, uint32(v3)))
+			t124 := int32(load32(mem, uint32(t123)))
+			t125 := m.t0[uint(t124)].(func(int32) int64)(t122)
+			mem = m.memory
+			v8 = t125
+			t126 := int64(load64(mem, uint64(uint32(v1))+240))
+			v9 = t126
+			t127 := int64(mem[uint64(uint32(v1))+169])
+			v12 = v9 + i64_shl(i64(10000), t127)
+			p128 := v12
 			if uint64(v12) < uint64(v9) {
-				p114 = i64(-1)
+				p128 = i64(-1)
 			}
-			if uint64(p114) >= uint64(v8) {
-				goto l51
+			v9 = p128
+			t129 := v9
+			v12 = v8 + i64(10000)
+			p130 := v12
+			if uint64(v12) < uint64(v8) {
+				p130 = i64(-1)
 			}
-			t115 := int32(load32(mem, uint64(uint32(v1))+224))
-			v3 = t115
-			t116 := int32(load32(mem, uint64(uint32(v3))+4))
-			t117 := int32(load32(mem, uint32(v3)))
-			t118 := int32(load32(mem, uint32(t117)))
-			t119 := m.t0[uint(t118)].(func(int32) int64)(t116)
-			mem = m.memory
-			v8 = t119
-			t120 := int64(mem[uint64(uint32(v1))+169])
-			v9 = v8 + i64_shl(i64(10000), t120)
-			p121 := v9
-			if uint64(v9) < uint64(v8) {
-				p121 = i64(-1)
+			v8 = p130
+			p131 := v8
+			if uint64(v9) > uint64(v8) {
+				p131 = t129
 			}
-			v8 = p121
+			v8 = p131
 			v3 = i32(1)
 		}
 	l51:
 		{
-			t122 := int64(load64(mem, uint32(v1+i32(56))))
-			v9 = t122
-			t123 := int64(load64(mem, uint32(v1+i32(248))))
-			if v9 == t123 {
+			t132 := int64(load64(mem, uint32(v1+i32(56))))
+			v9 = t132
+			t133 := int64(load64(mem, uint32(v1+i32(248))))
+			if v9 == t133 {
 				goto l52
 			}
 			if uint64(v8) >= uint64(v9) {
@@ -45992,16 +46042,16 @@ func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 		}
 	l52:
 		v0 = v1 + i32(169)
-		t124 := int32(mem[uint32(v0)])
-		t125 := v0
-		v0 = t124
-		t126 := v0
-		t127 := v3
-		var p128 int32
+		t134 := int32(mem[uint32(v0)])
+		t135 := v0
+		v0 = t134
+		t136 := v0
+		t137 := v3
+		var p138 int32
 		if uint32(v0) < uint32(i32(7)) {
-			p128 = 1
+			p138 = 1
 		}
-		mem[uint32(t125)] = byte(t126 + t127&p128)
+		mem[uint32(t135)] = byte(t136 + t137&p138)
 		m._rlk_lock_wake_at(v1, v8)
 	}
 l0:
@@ -46011,7 +46061,7 @@ func (m *Module) _confirm_or_recheck(v0, v1 int32) {
 	var v2, v3 int32
 	var v4 int64
 	var v5, v6 int32
-	var v7 int64
+	var v7, v8 int64
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(16)
 	m.___stack_pointer = v2
@@ -46067,35 +46117,49 @@ func (m *Module) _confirm_or_recheck(v0, v1 int32) {
 			}
 		}
 	l2:
-		v3 = i32(0)
 		t14 := int32(load32(mem, uint64(uint32(v1))+224))
-		v5 = t14
-		t15 := int32(load32(mem, uint64(uint32(v5))+4))
-		t16 := int32(load32(mem, uint32(v5)))
+		v3 = t14
+		t15 := int32(load32(mem, uint64(uint32(v3))+4))
+		t16 := int32(load32(mem, uint32(v3)))
 		t17 := int32(load32(mem, uint32(t16)))
 		t18 := m.t0[uint(t17)].(func(int32) int64)(t15)
 		mem = m.memory
 		v4 = t18
-		t19 := int32(mem[uint64(uint32(v1))+169])
-		t20 := v4
-		v5 = t19
-		v7 = t20 + i64_shl(i64(10000), int64(uint32(v5))&i64(255))
-		p21 := v7
-		if uint64(v7) < uint64(v4) {
-			p21 = i64(-1)
+		v3 = i32(0)
+		t19 := int64(load64(mem, uint64(uint32(v1))+240))
+		v7 = t19
+		t20 := int32(mem[uint64(uint32(v1))+169])
+		t21 := v7
+		v5 = t20
+		v8 = t21 + i64_shl(i64(10000), int64(uint32(v5))&i64(255))
+		p22 := v8
+		if uint64(v8) < uint64(v7) {
+			p22 = i64(-1)
 		}
-		v4 = p21
-		t22 := int64(load64(mem, uint32(v1+i32(56))))
-		if uint64(v4) >= uint64(t22) {
+		v7 = p22
+		t23 := v7
+		v8 = v4 + i64(10000)
+		p24 := v8
+		if uint64(v8) < uint64(v4) {
+			p24 = i64(-1)
+		}
+		v4 = p24
+		p25 := v4
+		if uint64(v7) > uint64(v4) {
+			p25 = t23
+		}
+		v4 = p25
+		t26 := int64(load64(mem, uint32(v1+i32(56))))
+		if uint64(v4) >= uint64(t26) {
 			goto l1
 		}
-		t23 := v1
-		t24 := v5
-		var p25 int32
+		t27 := v1
+		t28 := v5
+		var p29 int32
 		if uint32(v5&i32(255)) < uint32(i32(7)) {
-			p25 = 1
+			p29 = 1
 		}
-		mem[uint64(uint32(t23))+169] = byte(t24 + p25)
+		mem[uint64(uint32(t27))+169] = byte(t28 + p29)
 		m._rlk_lock_wake_at(v1, v4)
 		mem = m.memory
 	}
@@ -46606,7 +46670,7 @@ func (m *Module) _rlk_node_remove_if_due(v0 int32, v1 int64) int32 {
 		v7 = t34
 		t35 := int32(load32(mem, uint64(uint32(v0))+4))
 		store32(mem, uint32(v2), uint32(t35+i32(1)))
-		m._rlk_trace(v7, i32(27854), v2)
+		m._rlk_trace(v7, i32(28104), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(16)
@@ -47479,7 +47543,7 @@ func (m *Module) _rlk_probe_waits(v0 int32) int32 {
 				goto l3
 			}
 		l2:
-			t26 := m.fn473(v0+i32(240), v2)
+			t26 := m.fn475(v0+i32(240), v2)
 			mem = m.memory
 			if t26 != 0 {
 				goto l1
@@ -47530,7 +47594,7 @@ l1:
 l4:
 	return v2
 }
-func (m *Module) fn473(v0, v1 int32) int32 {
+func (m *Module) fn475(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	t0 := int32(mem[uint32(v0+i32(45))])
@@ -48135,7 +48199,7 @@ func (m *Module) _rlk_retries_repeat(v0, v1, v2 int32, v3 int64) int32 {
 				}
 			l5:
 				v5 = i32(1)
-				t22 := m.fn480(v10, v6)
+				t22 := m.fn482(v10, v6)
 				mem = m.memory
 				if t22 == 0 {
 					goto l3
@@ -48370,7 +48434,7 @@ l24:
 	m.___stack_pointer = v4 + i32(16)
 	return v9
 }
-func (m *Module) fn480(v0, v1 int32) int32 {
+func (m *Module) fn482(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	t0 := int32(mem[uint32(v0+i32(45))])
@@ -48589,7 +48653,7 @@ func (m *Module) _rlk_retries_break_tie(v0 int32) int32 {
 				goto l0
 			}
 		l1:
-			t10 := m.fn480(v0+i32(240), v2)
+			t10 := m.fn482(v0+i32(240), v2)
 			mem = m.memory
 			if t10 == 0 {
 				goto l0
@@ -48913,7 +48977,7 @@ func (m *Module) _rlk_retries_await_releases(v0 int32, v1 int64) int32 {
 						goto l5
 					}
 					t11 := int64(load64(mem, uint32(v4+i32(104))))
-					t12 := int64(load64(mem, uint64(uint32(v0))+208))
+					t12 := int64(load64(mem, uint64(uint32(v0))+240))
 					if uint64(t11) > uint64(t12) {
 						goto l5
 					}
@@ -49028,7 +49092,7 @@ func (m *Module) _rlk_retries_came_too_soon(v0 int32) int32 {
 			return p20
 		}
 	l4:
-		t21 := m.fn480(v0+i32(240), v3)
+		t21 := m.fn482(v0+i32(240), v3)
 		v1 = t21
 	}
 l0:
@@ -49045,6 +49109,45 @@ func (m *Module) _rlk_retries_drop_query(v0 int32) {
 		m._rlk_attempt_leave(v1)
 		store32(m.memory, uint64(uint32(v0))+144, uint32(i32(0)))
 	}
+}
+func (m *Module) _rlk_retries_pause_again(v0 int32, v1 int64) int32 {
+	var v2, v3 int32
+	var v4 int64
+	v2 = i32(0)
+	mem := m.memory
+	{
+		t0 := int32(load32(mem, uint64(uint32(v0))+224))
+		v3 = t0
+		t1 := int64(load64(mem, uint32(v3+i32(104))))
+		t2 := int64(load64(mem, uint64(uint32(v0))+240))
+		if uint64(t1) <= uint64(t2) {
+			goto l0
+		}
+		t3 := int32(load32(mem, uint32(v0+i32(260))))
+		if t3 == 0 {
+			goto l0
+		}
+		t4 := int32(mem[uint32(v0+i32(173))])
+		if t4 != 0 {
+			goto l0
+		}
+		t5 := m._rlk_random(v3 + i32(416))
+		mem = m.memory
+		if t5 > i64(-1) {
+			goto l0
+		}
+		t6 := int64(load32(mem, uint32(v3+i32(28))))
+		t7 := v0
+		v4 = v1 + t6*i64(1000)
+		p8 := v4
+		if uint64(v4) < uint64(v1) {
+			p8 = i64(-1)
+		}
+		m._rlk_lock_wake_at(t7, p8)
+		v2 = i32(1)
+	}
+l0:
+	return v2
 }
 func (m *Module) _rlk_retries_back_off(v0 int32, v1 int64) {
 	var v2, v3 int64
@@ -50253,7 +50356,7 @@ func (m *Module) _serve(v0 int32) {
 										if uint32(v19) > uint32(i32(3)) {
 											goto l13
 										}
-										t40 := int32(load32(mem, uint32(v19<<2+i32(77904))))
+										t40 := int32(load32(mem, uint32(v19<<2+i32(78112))))
 										v18 = t40
 									}
 								l13:
@@ -50263,7 +50366,7 @@ func (m *Module) _serve(v0 int32) {
 										if uint32(v19) > uint32(i32(3)) {
 											goto l14
 										}
-										t42 := int32(load32(mem, uint32(v19<<2+i32(77904))))
+										t42 := int32(load32(mem, uint32(v19<<2+i32(78112))))
 										v17 = t42
 									}
 								l14:
@@ -51208,7 +51311,7 @@ func (m *Module) _rlk_slot_answered(v0, v1 int32) int32 {
 					if uint32(v10) > uint32(i32(3)) {
 						goto l23
 					}
-					t62 := int32(load32(mem, uint32(v10<<2+i32(77904))))
+					t62 := int32(load32(mem, uint32(v10<<2+i32(78112))))
 					v7 = t62
 				}
 			l23:
@@ -51218,7 +51321,7 @@ func (m *Module) _rlk_slot_answered(v0, v1 int32) int32 {
 					if uint32(v10) > uint32(i32(3)) {
 						goto l24
 					}
-					t64 := int32(load32(mem, uint32(v10<<2+i32(77904))))
+					t64 := int32(load32(mem, uint32(v10<<2+i32(78112))))
 					v5 = t64
 				}
 			l24:
@@ -51442,7 +51545,7 @@ func (m *Module) _rlk_slots_init(v0, v1, v2, v3 int32) {
 	store32(mem, uint32(v0+i32(12)), uint32(v1))
 	store32(mem, uint64(uint32(v0))+8, uint32(v0))
 }
-func (m *Module) fn509(v0 int32, v1 int64) {
+func (m *Module) fn512(v0 int32, v1 int64) {
 	var v2, v3 int32
 	var v4 int64
 	var v5 int32
@@ -52216,7 +52319,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 				mem = m.memory
 				store32(mem, uint64(uint32(v3))+4, uint32(t39))
 				store32(mem, uint32(v3), uint32(v10))
-				m._rlk_trace(v9, i32(36028), v3)
+				m._rlk_trace(v9, i32(36174), v3)
 				mem = m.memory
 				t40 := int32(load32(mem, uint64(uint32(v1))+224))
 				v9 = t40
@@ -52418,7 +52521,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 				goto l39
 			case 8:
 				t82 := int32(load32(mem, uint64(uint32(v1))+224))
-				m._rlk_trace(t82, i32(27613), i32(0))
+				m._rlk_trace(t82, i32(27863), i32(0))
 				mem = m.memory
 				store32(mem, uint32(v1+i32(164)), uint32(i32(0)))
 				store32(mem, uint32(v1+i32(148)), uint32(i32(0)))
@@ -52699,7 +52802,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 					mem = m.memory
 					goto l69
 				case 4:
-					m.fn528(v0, v1)
+					m.fn531(v0, v1)
 					mem = m.memory
 					goto l15
 				case 5:
@@ -52815,57 +52918,73 @@ l0:
 		if t1 == 0 {
 			goto l1
 		}
-		t2 := int32(load32(mem, uint64(uint32(v1))+224))
-		t3 := v1
-		v2 = t2
-		t4 := int32(load32(mem, uint64(uint32(v2))+4))
-		t5 := int32(load32(mem, uint32(v2)))
-		t6 := int32(load32(mem, uint32(t5)))
-		t7 := m.t0[uint(t6)].(func(int32) int64)(t4)
-		mem = m.memory
-		t8 := m._rlk_retries_await_releases(t3, t7)
-		mem = m.memory
-		if t8 == 0 {
-			goto l1
+		{
+			t2 := int32(load32(mem, uint64(uint32(v1))+224))
+			t3 := v1
+			v2 = t2
+			t4 := int32(load32(mem, uint64(uint32(v2))+4))
+			t5 := int32(load32(mem, uint32(v2)))
+			t6 := int32(load32(mem, uint32(t5)))
+			t7 := m.t0[uint(t6)].(func(int32) int64)(t4)
+			mem = m.memory
+			t8 := m._rlk_retries_await_releases(t3, t7)
+			mem = m.memory
+			if t8 != 0 {
+				goto l2
+			}
+			t9 := int32(load32(mem, uint64(uint32(v1))+224))
+			t10 := v1
+			v2 = t9
+			t11 := int32(load32(mem, uint64(uint32(v2))+4))
+			t12 := int32(load32(mem, uint32(v2)))
+			t13 := int32(load32(mem, uint32(t12)))
+			t14 := m.t0[uint(t13)].(func(int32) int64)(t11)
+			mem = m.memory
+			t15 := m._rlk_retries_pause_again(t10, t14)
+			mem = m.memory
+			if t15 == 0 {
+				goto l1
+			}
 		}
+	l2:
 		store64(mem, uint32(v0), uint64(i64(0)))
 		return
 	}
 l1:
 	{
-		t9 := int32(mem[uint32(v1+i32(173))])
-		if t9 != 0 {
-			goto l2
+		t16 := int32(mem[uint32(v1+i32(173))])
+		if t16 != 0 {
+			goto l3
 		}
 		{
-			t10 := int64(load64(mem, uint32(v1+i32(120))))
-			if t10 != i64(0) {
+			t17 := int64(load64(mem, uint32(v1+i32(120))))
+			if t17 != i64(0) {
+				goto l4
+			}
+			t18 := int32(load32(mem, uint64(uint32(v1))+228))
+			t19 := int32(mem[uint64(uint32(t18))+24])
+			if t19 == 0 {
 				goto l3
 			}
-			t11 := int32(load32(mem, uint64(uint32(v1))+228))
-			t12 := int32(mem[uint64(uint32(t11))+24])
-			if t12 == 0 {
-				goto l2
-			}
 		}
-	l3:
-		t13 := int32(mem[uint32(v1+i32(178))])
-		if t13 == 0 {
-			goto l2
+	l4:
+		t20 := int32(mem[uint32(v1+i32(178))])
+		if t20 == 0 {
+			goto l3
 		}
-		t14 := int32(mem[uint32(v1+i32(172))])
-		if t14 != 0 {
-			goto l2
+		t21 := int32(mem[uint32(v1+i32(172))])
+		if t21 != 0 {
+			goto l3
 		}
-		t15 := m._join_node_queue(v1)
+		t22 := m._join_node_queue(v1)
 		mem = m.memory
-		if t15 == 0 {
-			goto l2
+		if t22 == 0 {
+			goto l3
 		}
 		store64(mem, uint32(v0), uint64(i64(0)))
 		return
 	}
-l2:
+l3:
 	m._new_round(v0, v1)
 }
 func (m *Module) _join_node_queue(v0 int32) int32 {
@@ -53573,7 +53692,7 @@ func (m *Module) _not_renewed(v0, v1 int32) {
 	t3 := m._redlock_strerror(v1)
 	mem = m.memory
 	store32(mem, uint32(v2), uint32(t3))
-	m._rlk_trace(v3, i32(36233), v2)
+	m._rlk_trace(v3, i32(36379), v2)
 	mem = m.memory
 	{
 		t4 := int32(mem[uint64(uint32(v0))+236])
@@ -53650,12 +53769,12 @@ func (m *Module) _lose_lease(v0, v1 int32) {
 	t8 := int32(load32(mem, uint64(uint32(v0))+224))
 	v3 = t8
 	t10 := v2
-	p9 := i32(27543)
+	p9 := i32(27793)
 	if v1 == i32(-8) {
-		p9 = i32(29467)
+		p9 = i32(29717)
 	}
 	store32(mem, uint32(t10), uint32(p9))
-	m._rlk_trace(v3, i32(36039), v2)
+	m._rlk_trace(v3, i32(36185), v2)
 	mem = m.memory
 	{
 		{
@@ -53855,7 +53974,7 @@ l6:
 l5:
 	m.___stack_pointer = v2 + i32(16)
 }
-func (m *Module) fn528(v0, v1 int32) {
+func (m *Module) fn531(v0, v1 int32) {
 	var v2 int32
 	var v3, v4, v5 int64
 	var v6, v7, v8 int32
@@ -53923,7 +54042,7 @@ func (m *Module) fn528(v0, v1 int32) {
 						m._rlk_timer_stop(t16+i32(96), v1+i32(40))
 						mem = m.memory
 						t17 := int32(load32(mem, uint64(uint32(v1))+224))
-						m._rlk_trace(t17, i32(28769), i32(0))
+						m._rlk_trace(t17, i32(29019), i32(0))
 						mem = m.memory
 						t18 := int32(load32(mem, uint64(uint32(v1))+232))
 						store32(mem, uint64(uint32(v6))+232, uint32(t18))
@@ -54613,7 +54732,7 @@ l0:
 func (m *Module) _rlk_lock_set_alarm(v0 int32) {
 	store32(m.memory, uint32(v0+i32(72)), uint32(i32(65)))
 }
-func (m *Module) fn538(v0 int32, v1 int64) {
+func (m *Module) fn541(v0 int32, v1 int64) {
 	var v2, v3, v4 int32
 	var v5 int64
 	var v6 int32
@@ -54950,7 +55069,7 @@ func (m *Module) _rlk_survey_start(v0, v1, v2 int32) {
 	mem := m.memory
 	store32(mem, uint64(uint32(v0))+16, uint32(v2))
 	store32(mem, uint64(uint32(v0))+12, uint32(v1))
-	store32(mem, uint32(v0), uint32(i32(77920)))
+	store32(mem, uint32(v0), uint32(i32(78128)))
 	store32(mem, uint32(v0+i32(56)), uint32(i32(66)))
 	t0 := int32(load32(mem, uint64(uint32(v1))+64))
 	t1 := v0
@@ -54999,7 +55118,7 @@ l0:
 	}
 	m._rlk_timer_set(t15, t16, p17)
 }
-func (m *Module) fn541(v0 int32, v1 int64) {
+func (m *Module) fn544(v0 int32, v1 int64) {
 	var v2, v3 int32
 	var v4, v5 int64
 	var v6, v7, v8, v9, v10 int32
@@ -55260,7 +55379,7 @@ func (m *Module) _rlk_surveys_close(v0 int32) {
 		}
 	}
 }
-func (m *Module) fn544(v0, v1, v2 int32) {
+func (m *Module) fn547(v0, v1, v2 int32) {
 	mem := m.memory
 	{
 		t0 := int32(mem[uint64(uint32(v1))+20])
@@ -55280,7 +55399,7 @@ l0:
 	t5 := int32(load16(mem, uint64(uint32(v0))+98))
 	store16(mem, uint64(uint32(v2))+58, uint16(t5))
 }
-func (m *Module) fn545(v0, v1, v2, v3 int32) {
+func (m *Module) fn548(v0, v1, v2, v3 int32) {
 	var v4, v5, v6, v7, v8 int32
 	var v9 int64
 	var v10, v11, v12, v13 int32
@@ -55359,7 +55478,7 @@ func (m *Module) fn545(v0, v1, v2, v3 int32) {
 					v6 = i32(9)
 				l4:
 					{
-						t21 := m._memcmp(v13+v6+i32(-9), i32(77928), i32(9))
+						t21 := m._memcmp(v13+v6+i32(-9), i32(78136), i32(9))
 						mem = m.memory
 						v7 = t21
 						var p22 int32
@@ -55825,7 +55944,7 @@ func (m *Module) _rlk_switch_note(v0, v1 int32, v2, v3 int64) {
 			}
 			t69 := int32(load32(mem, uint64(uint32(v0))+4))
 			store32(mem, uint32(v4), uint32(t69+i32(1)))
-			m._rlk_trace(v9, i32(52081), v4)
+			m._rlk_trace(v9, i32(52271), v4)
 			mem = m.memory
 			store64(mem, uint32(v0+i32(1560)), uint64(v3))
 			t70 := int64(load64(mem, uint64(uint32(v1))+16))
@@ -56898,13 +57017,13 @@ l2:
 l1:
 	mem := m.memory
 	store32(mem, uint64(uint32(v0))+24, uint32(i32(1936487540)))
-	t2 := int32(mem[uint32(v2+i32(27227))])
+	t2 := int32(mem[uint32(v2+i32(27477))])
 	mem[uint64(uint32(v0))+28] = byte(t2)
-	t3 := int32(mem[uint32(v3&i32(15)+i32(27227))])
+	t3 := int32(mem[uint32(v3&i32(15)+i32(27477))])
 	mem[uint64(uint32(v0))+31] = byte(t3)
-	t4 := int32(mem[uint32(int32(uint32(v3)>>4)&i32(15)+i32(27227))])
+	t4 := int32(mem[uint32(int32(uint32(v3)>>4)&i32(15)+i32(27477))])
 	mem[uint64(uint32(v0))+30] = byte(t4)
-	t5 := int32(mem[uint32(int32(uint32(v3)>>8)&i32(15)+i32(27227))])
+	t5 := int32(mem[uint32(int32(uint32(v3)>>8)&i32(15)+i32(27477))])
 	mem[uint64(uint32(v0))+29] = byte(t5)
 }
 func (m *Module) _rlk_token_ttl_read(v0, v1 int32) int32 {
@@ -56921,39 +57040,39 @@ func (m *Module) _rlk_token_ttl_read(v0, v1 int32) int32 {
 			goto l0
 		}
 		t1 := int32(int8(mem[uint64(uint32(v0))+28]))
-		t2 := m._memchr(i32(27227), t1, i32(16))
+		t2 := m._memchr(i32(27477), t1, i32(16))
 		mem = m.memory
 		v1 = t2
 		if v1 == 0 {
 			goto l0
 		}
 		t3 := int32(int8(mem[uint64(uint32(v0))+29]))
-		t4 := m._memchr(i32(27227), t3, i32(16))
+		t4 := m._memchr(i32(27477), t3, i32(16))
 		mem = m.memory
 		v3 = t4
 		if v3 == 0 {
 			goto l0
 		}
 		t5 := int32(int8(mem[uint64(uint32(v0))+30]))
-		t6 := m._memchr(i32(27227), t5, i32(16))
+		t6 := m._memchr(i32(27477), t5, i32(16))
 		mem = m.memory
 		v4 = t6
 		if v4 == 0 {
 			goto l0
 		}
 		t7 := int32(int8(mem[uint64(uint32(v0))+31]))
-		t8 := m._memchr(i32(27227), t7, i32(16))
+		t8 := m._memchr(i32(27477), t7, i32(16))
 		v0 = t8
 		if v0 == 0 {
 			goto l0
 		}
-		v5 = int64(uint32((v4-i32(27227))<<4 | (v3-i32(27227))<<8 | (v0 - i32(27227))))
-		v0 = v1 - i32(27227)
+		v5 = int64(uint32((v4-i32(27477))<<4 | (v3-i32(27477))<<8 | (v0 - i32(27477))))
+		v0 = v1 - i32(27477)
 		if v0 == 0 {
 			goto l1
 		}
 		v2 = v0 & i32(7)
-		if uint32(v1+(i32(27227)^i32(-1))) < uint32(i32(7)) {
+		if uint32(v1+(i32(27477)^i32(-1))) < uint32(i32(7)) {
 			goto l2
 		}
 		v1 = v0 & i32(-8)
@@ -57012,7 +57131,7 @@ func (m *Module) _rlk_unless_held_init(v0, v1, v2 int32) {
 	store32(mem, uint64(uint32(v0))+40, uint32(v1))
 	store32(mem, uint64(uint32(v0))+32, uint32(i32(69)))
 }
-func (m *Module) fn565(v0 int32, v1 int64) {
+func (m *Module) fn568(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10, v11 int32
 	var v12 int64
 	mem := m.memory
@@ -57299,7 +57418,7 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 							if t14 != i32(14) {
 								goto l5
 							}
-							t15 := m._memcmp(v1, i32(50669), i32(14))
+							t15 := m._memcmp(v1, i32(50859), i32(14))
 							mem = m.memory
 							if t15 == 0 {
 								goto l4
@@ -58096,7 +58215,7 @@ func (m *Module) _on_survey_answer(v0, v1, v2 int32) {
 				if t40 != i32(14) {
 					goto l6
 				}
-				t41 := m._memcmp(v4+i32(168), i32(50669), i32(14))
+				t41 := m._memcmp(v4+i32(168), i32(50859), i32(14))
 				mem = m.memory
 				if t41 == 0 {
 					return
@@ -58276,7 +58395,7 @@ l4:
 				if t3 != i32(14) {
 					goto l3
 				}
-				t4 := m._memcmp(v3+i32(30), i32(50669), i32(14))
+				t4 := m._memcmp(v3+i32(30), i32(50859), i32(14))
 				if t4 == 0 {
 					goto l2
 				}
@@ -58572,7 +58691,7 @@ func (m *Module) _rlk_votes_open(v0 int32, v1 int64) {
 	{
 		t4 := int32(load32(mem, uint64(uint32(v3))+84))
 		if t4 == 0 {
-			m.___assert_fail(i32(64202), i32(43091), i32(51), i32(41313))
+			m.___assert_fail(i32(64392), i32(43281), i32(51), i32(41503))
 			panic("unreachable")
 		}
 		v5 = v3 + i32(84)
@@ -59071,7 +59190,7 @@ l9:
 						}
 					l18:
 						v5 = i32(1)
-						t60 := m.fn580(v0+i32(240), v3)
+						t60 := m.fn583(v0+i32(240), v3)
 						mem = m.memory
 						if t60 != 0 {
 							goto l20
@@ -59116,7 +59235,7 @@ l9:
 					goto l24
 				l22:
 					v5 = i32(0)
-					t68 := m.fn580(v0+i32(240), v3)
+					t68 := m.fn583(v0+i32(240), v3)
 					mem = m.memory
 					if t68 != 0 {
 						goto l20
@@ -59156,7 +59275,7 @@ l9:
 			}
 		l25:
 			v5 = i32(3)
-			t75 := m.fn580(v0+i32(240), v3)
+			t75 := m.fn583(v0+i32(240), v3)
 			mem = m.memory
 			if t75 == 0 {
 				goto l20
@@ -59168,7 +59287,7 @@ l9:
 		mem[uint64(uint32(v0))+288] = byte(v5)
 	}
 }
-func (m *Module) fn580(v0, v1 int32) int32 {
+func (m *Module) fn583(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	t0 := int32(mem[uint32(v0+i32(45))])
@@ -59549,7 +59668,7 @@ func (m *Module) _rlk_votes_why_refused(v0 int32) int32 {
 			}
 		l14:
 			v1 = i32(-4)
-			t15 := m.fn580(v0+i32(240), v6)
+			t15 := m.fn583(v0+i32(240), v6)
 			if t15 != 0 {
 				goto l0
 			}
@@ -60267,7 +60386,7 @@ func (m *Module) _rlk_votes_note_why(v0, v1 int32) {
 			goto l2
 		}
 	l0:
-		t8 := m.fn580(v0+i32(240), v2|(v3|v4^i32(-1)))
+		t8 := m.fn583(v0+i32(240), v2|(v3|v4^i32(-1)))
 		mem = m.memory
 		if t8 == 0 {
 			goto l1
@@ -61016,12 +61135,29 @@ func (m *Module) _rlk_votes_came_late(v0 int32, v1 int64) int32 {
 		if t3 != 0 {
 			goto l0
 		}
+		v2 = i32(1)
+		v1 = v1 - v4
 		t4 := int64(load32(mem, uint32(v3+i32(16))))
-		var p5 int32
-		if uint64(v1-v4) > uint64(t4*i64(1000)) {
-			p5 = 1
+		if uint64(v1) > uint64(t4*i64(1000)) {
+			goto l0
 		}
-		v2 = p5
+		v2 = i32(0)
+		t5 := int64(load64(mem, uint64(uint32(v0))+80))
+		v4 = t5
+		if v4 == 0 {
+			goto l0
+		}
+		t6 := int64(uint64(v4*i64(1000)) / uint64(i64(20)))
+		t8 := v1
+		p7 := t6
+		if uint64(v4) > uint64(i64(18446744073709551)) {
+			p7 = i64(0xccccccccccccccc)
+		}
+		var p9 int32
+		if uint64(t8) > uint64(p7) {
+			p9 = 1
+		}
+		v2 = p9
 	}
 l0:
 	return v2
@@ -61120,7 +61256,7 @@ l0:
 					goto l8
 				}
 			l6:
-				t14 := m.fn580(v0+i32(240), v12)
+				t14 := m.fn583(v0+i32(240), v12)
 				mem = m.memory
 				if t14 != 0 {
 					goto l8
@@ -61350,7 +61486,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 				goto l1
 			}
 			t3 := int32(load32(mem, uint64(uint32(v5))+88))
-			t4 := m._rlk_error(t3, i32(-1), i32(51321), i32(0))
+			t4 := m._rlk_error(t3, i32(-1), i32(51511), i32(0))
 			mem = m.memory
 			v4 = t4
 			goto l0
@@ -61366,7 +61502,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 		l2:
 			store32(mem, uint32(v5), uint32(i32(16)))
 			t5 := int32(load32(mem, uint64(uint32(v5))+88))
-			t6 := m._rlk_error(t5, i32(-1), i32(51548), v5)
+			t6 := m._rlk_error(t5, i32(-1), i32(51738), v5)
 			mem = m.memory
 			v4 = t6
 			goto l0
@@ -61381,13 +61517,13 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 			}
 		l4:
 			t8 := v5
-			p7 := i32(56429)
+			p7 := i32(56619)
 			if v0 != 0 {
-				p7 = i32(59033)
+				p7 = i32(59223)
 			}
 			store32(mem, uint64(uint32(t8))+16, uint32(p7))
 			t9 := int32(load32(mem, uint64(uint32(v5))+88))
-			t10 := m._rlk_error(t9, i32(-1), i32(36432), v5+i32(16))
+			t10 := m._rlk_error(t9, i32(-1), i32(36578), v5+i32(16))
 			mem = m.memory
 			v4 = t10
 			goto l0
@@ -61553,10 +61689,10 @@ func (m *Module) _redlock_lock_free(v0 int32) {
 	}
 	return
 l6:
-	m.___assert_fail(i32(74316), i32(51888), i32(95), i32(47937))
+	m.___assert_fail(i32(74506), i32(52078), i32(95), i32(0xbbff))
 	panic("unreachable")
 l3:
-	m.___assert_fail(i32(74463), i32(51888), i32(94), i32(47937))
+	m.___assert_fail(i32(74653), i32(52078), i32(94), i32(0xbbff))
 	panic("unreachable")
 }
 func (m *Module) _redlock_acquire(v0 int32, v1 int64, v2, v3 int32) int32 {
@@ -62632,12 +62768,12 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 					v7 = i32(1)
 					goto l3
 				}
-				v6 = i32(40537)
+				v6 = i32(40727)
 				t1 := int32(mem[uint64(uint32(v4))+25])
 				if t1 != 0 {
 					goto l1
 				}
-				v6 = i32(48083)
+				v6 = i32(48273)
 				t2 := int32(mem[uint64(uint32(v4))+48])
 				if t2 != 0 {
 					goto l1
@@ -62655,7 +62791,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 				if v10 != 0 {
 					goto l4
 				}
-				v6 = i32(56440)
+				v6 = i32(56630)
 				goto l1
 			}
 		l4:
@@ -62711,7 +62847,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 					if v13 != 0 {
 						goto l6
 					}
-					v6 = i32(48284)
+					v6 = i32(48474)
 					goto l1
 				}
 				t17 := int64(load64(mem, uint32(v6)))
@@ -62779,10 +62915,10 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 						goto l13
 					}
 					v14 = v4 + i32(56)
-					v12 = i32(34119)
+					v12 = i32(34265)
 					goto l14
 				l13:
-					v12 = i32(41391)
+					v12 = i32(41581)
 					t26 := int32(load32(mem, uint64(uint32(v4))+28))
 					if t26 != 0 {
 						goto l12
@@ -62790,7 +62926,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 					t27 := int32(mem[uint64(uint32(v4))+48])
 					p28 := i32(0)
 					if t27 != 0 {
-						p28 = i32(50677)
+						p28 = i32(50867)
 					}
 					v12 = p28
 				}
@@ -62832,7 +62968,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 				l17:
 					store32(mem, uint64(uint32(v5))+68, uint32(v13))
 					store32(mem, uint64(uint32(v5))+64, uint32(i32(65536)))
-					t32 := m._rlk_error(v10, i32(-1), i32(27244), v5+i32(64))
+					t32 := m._rlk_error(v10, i32(-1), i32(27494), v5+i32(64))
 					mem = m.memory
 					v6 = t32
 					goto l19
@@ -62852,7 +62988,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 					t33 := int32(load32(mem, uint32(v14)))
 					v6 = t33
 					store32(mem, uint64(uint32(v5))+32, uint32(v12))
-					t34 := m._rlk_error(v6, i32(-11), i32(47673), v5+i32(32))
+					t34 := m._rlk_error(v6, i32(-11), i32(47863), v5+i32(32))
 					mem = m.memory
 					v6 = t34
 					goto l22
@@ -62876,7 +63012,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 					t38 := int32(load32(mem, uint32(v14)))
 					v6 = t38
 					store32(mem, uint64(uint32(v5))+48, uint32(i32(2)))
-					t39 := m._rlk_error(v6, i32(-1), i32(32086), v5+i32(48))
+					t39 := m._rlk_error(v6, i32(-1), i32(32336), v5+i32(48))
 					mem = m.memory
 					v6 = t39
 					goto l22
@@ -63210,10 +63346,10 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 									if uint32(v6) < uint32(i32(6)) {
 										goto l49
 									}
-									v14 = i32(48126)
+									v14 = i32(48316)
 									t104 := int32(load32(mem, uint64(uint32(v5))+248))
 									v12 = t104 + v6
-									t105 := m._memcmp(v12+i32(-6), i32(48126), i32(6))
+									t105 := m._memcmp(v12+i32(-6), i32(48316), i32(6))
 									mem = m.memory
 									if t105 == 0 {
 										goto l50
@@ -63229,10 +63365,10 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 											if t107 != i64(8318822943511900730) {
 												goto l49
 											}
-											v14 = i32(31598)
+											v14 = i32(31848)
 											goto l50
 										}
-										v14 = i32(41170)
+										v14 = i32(41360)
 										goto l50
 									}
 								}
@@ -63246,7 +63382,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 							}
 						l50:
 							store32(mem, uint64(uint32(v5))+16, uint32(v14))
-							t109 := m._rlk_error(v15, i32(-1), i32(40434), v5+i32(16))
+							t109 := m._rlk_error(v15, i32(-1), i32(40624), v5+i32(16))
 							mem = m.memory
 							v6 = t109
 							if v6 != 0 {
@@ -63340,7 +63476,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 			store64(mem, uint64(uint32(v13))+16, uint64(t132))
 			t133 := int32(load32(mem, uint64(uint32(v4))+44))
 			store32(mem, uint64(uint32(v13))+64, uint32(t133))
-			m._rlk_lock_init(v13+i32(80), v1+i32(280), v11, v5+i32(216), i32(77940))
+			m._rlk_lock_init(v13+i32(80), v1+i32(280), v11, v5+i32(216), i32(78148))
 			mem = m.memory
 			store32(mem, uint32(v0), uint32(v13))
 			v6 = i32(0)
@@ -63350,7 +63486,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 		t134 := int32(load32(mem, uint64(uint32(v4))+56))
 		v11 = t134
 		store32(mem, uint32(v5), uint32(v6))
-		t135 := m._rlk_error(v11, i32(-1), i32(36432), v5)
+		t135 := m._rlk_error(v11, i32(-1), i32(36578), v5)
 		v6 = t135
 	}
 l23:
@@ -64386,7 +64522,7 @@ l2:
 			if uint32(v2) >= uint32(i32(3)) {
 				goto l4
 			}
-			t17 := int32(load32(mem, uint32(v2<<2+i32(77968))))
+			t17 := int32(load32(mem, uint32(v2<<2+i32(78176))))
 			v2 = t17
 			goto l8
 		}
@@ -64544,7 +64680,7 @@ l1:
 				}
 			l2:
 				t7 := int32(load32(mem, uint64(uint32(v4))+56))
-				t8 := m._rlk_error(t7, i32(-1), i32(49874), i32(0))
+				t8 := m._rlk_error(t7, i32(-1), i32(50064), i32(0))
 				mem = m.memory
 				v6 = t8
 				goto l4
@@ -64558,7 +64694,7 @@ l1:
 				v3 = t9
 				store32(mem, uint64(uint32(v5))+20, uint32(v7))
 				store32(mem, uint64(uint32(v5))+16, uint32(i32(65533)))
-				t10 := m._rlk_error(v3, i32(-1), i32(27244), v5+i32(16))
+				t10 := m._rlk_error(v3, i32(-1), i32(27494), v5+i32(16))
 				mem = m.memory
 				v6 = t10
 				goto l4
@@ -64573,7 +64709,7 @@ l1:
 			v6 = t12
 			store32(mem, uint64(uint32(v5))+36, uint32(v3))
 			store32(mem, uint64(uint32(v5))+32, uint32(i32(64)))
-			t13 := m._rlk_error(v6, i32(-1), i32(27377), v5+i32(32))
+			t13 := m._rlk_error(v6, i32(-1), i32(27627), v5+i32(32))
 			mem = m.memory
 			v6 = t13
 		}
@@ -64631,7 +64767,7 @@ l1:
 		store32(mem, uint64(uint32(t26))+244, uint32(p25))
 		t27 := int32(load32(mem, uint64(uint32(v3))+36))
 		store32(mem, uint32(v5), uint32(t27))
-		t28 := m._snprintf(v2+v7, i32(4), i32(27373), v5)
+		t28 := m._snprintf(v2+v7, i32(4), i32(27623), v5)
 		mem = m.memory
 		v1 = t28
 		store32(mem, uint64(uint32(v3))+236, uint32(v3+i32(24)))
@@ -64676,7 +64812,7 @@ l1:
 	l9:
 		t37 := int32(load32(mem, uint64(uint32(v5))+52))
 		t38 := int32(load32(mem, uint64(uint32(v4))+72))
-		m._rlk_slots_init(v3+i32(16), t37+i32(80), i32(77948), t38)
+		m._rlk_slots_init(v3+i32(16), t37+i32(80), i32(78156), t38)
 		mem = m.memory
 		store32(mem, uint32(v0), uint32(v3+i32(336)))
 		v6 = i32(0)
@@ -64998,7 +65134,7 @@ func (m *Module) _create_slot(v0, v1, v2 int32) int32 {
 		store32(mem, uint32(v3), uint32(v1))
 		t5 := v0
 		v1 = v4 + v0 + i32(697)
-		t6 := m._snprintf(t5+v1, i32(4), i32(27373), v3)
+		t6 := m._snprintf(t5+v1, i32(4), i32(27623), v3)
 		mem = m.memory
 		v6 = t6
 		store32(mem, uint64(uint32(v4))+220, uint32(v5))
@@ -65316,7 +65452,7 @@ func (m *Module) _rlk_admit(v0 int32) {
 			mem = m.memory
 			v3 = t4
 			store32(mem, uint64(uint32(v1))+16, uint32(v2))
-			m._rlk_node_error_set(v0+i32(9580), v3, i32(26953), v1+i32(16))
+			m._rlk_node_error_set(v0+i32(9580), v3, i32(27203), v1+i32(16))
 			mem = m.memory
 			mem[uint32(v0+i32(9576))] = byte(i32(1))
 			m._rlk_restart_guard_finish(v0, i64(0), i64(0))
@@ -65339,11 +65475,11 @@ func (m *Module) _rlk_admit(v0 int32) {
 		t10 := int64(load32(mem, uint32(v2+i32(12))))
 		t11 := int64(uint64(t10*v4+i64(999)) / uint64(i64(1000)))
 		store64(mem, uint32(t9), uint64(v4*i64(1000)+t11+i64(2000)))
-		_ = m._snprintf(v1+i32(64), i32(24), i32(27333), v1)
+		_ = m._snprintf(v1+i32(64), i32(24), i32(27583), v1)
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+28, uint32(v1+i32(32)))
 		store32(mem, uint64(uint32(v1))+24, uint32(v1+i32(64)))
-		t13 := int32(load32(mem, uint64(uint32(i32(81696)))+288))
+		t13 := int32(load32(mem, uint64(uint32(i32(81936)))+288))
 		m._rlk_restart_guard_run_script(v0, i32(102), t13, v1+i32(24), i32(2))
 	}
 l1:
@@ -65414,7 +65550,7 @@ func (m *Module) _decide(v0 int32) {
 			p11 = 1
 		}
 		v4 = p10 & p11
-		t12 := int32(load32(mem, uint64(uint32(i32(81696)))+288))
+		t12 := int32(load32(mem, uint64(uint32(i32(81936)))+288))
 		v8 = t12
 		v9 = v1 + i32(64)
 		v3 = i32(0)
@@ -65451,7 +65587,7 @@ func (m *Module) _decide(v0 int32) {
 				store64(mem, uint64(uint32(v1))+16, uint64(i64(172800000000)))
 				store64(mem, uint64(uint32(v1))+56, uint64(i64(0)))
 				store64(mem, uint64(uint32(v1))+48, uint64(i64(0)))
-				_ = m._snprintf(v1+i32(48), i32(24), i32(27333), v1+i32(16))
+				_ = m._snprintf(v1+i32(48), i32(24), i32(27583), v1+i32(16))
 				mem = m.memory
 				t21 := int64(load32(mem, uint64(uint32(v6))+8))
 				t22 := v1
@@ -65459,7 +65595,7 @@ func (m *Module) _decide(v0 int32) {
 				t23 := int64(load32(mem, uint32(v6+i32(12))))
 				t24 := int64(uint64(t23*v10+i64(999)) / uint64(i64(1000)))
 				store64(mem, uint32(t22), uint64(v10*i64(1000)+t24+i64(2000)))
-				_ = m._snprintf(v1+i32(80), i32(24), i32(27333), v1)
+				_ = m._snprintf(v1+i32(80), i32(24), i32(27583), v1)
 				mem = m.memory
 				store32(mem, uint64(uint32(v1))+44, uint32(v1+i32(48)))
 				store32(mem, uint64(uint32(v1))+40, uint32(v1+i32(80)))
@@ -65471,7 +65607,7 @@ func (m *Module) _decide(v0 int32) {
 			t26 := int32(load32(mem, uint64(uint32(v5))+4))
 			t27 := int32(load32(mem, uint64(uint32(t26))+4))
 			store32(mem, uint64(uint32(v1))+32, uint32(t27+i32(1)))
-			m._rlk_node_error_set(v7+i32(9580), i32(1), i32(26781), v1+i32(32))
+			m._rlk_node_error_set(v7+i32(9580), i32(1), i32(27031), v1+i32(32))
 			mem = m.memory
 			m._rlk_restart_guard_finish(v7, i64(0), i64(0))
 			mem = m.memory
@@ -65505,7 +65641,7 @@ func (m *Module) _on_verdict(v0, v1, v2 int32) {
 			default:
 				goto l2
 			case 4:
-				m._refuse_for_error(v0, v1, i32(29659))
+				m._refuse_for_error(v0, v1, i32(29909))
 				mem = m.memory
 				goto l0
 			case 0:
@@ -65522,12 +65658,12 @@ func (m *Module) _on_verdict(v0, v1, v2 int32) {
 						goto l4
 					}
 					t7 := int32(load32(mem, uint64(uint32(v4))+28))
-					t8 := m._strcmp(t7, i32(27223))
+					t8 := m._strcmp(t7, i32(27473))
 					mem = m.memory
 					if t8 != 0 {
 						goto l4
 					}
-					m._scan_for_locks(v0, i32(64221))
+					m._scan_for_locks(v0, i32(64411))
 					mem = m.memory
 					goto l0
 				}
@@ -65541,19 +65677,19 @@ func (m *Module) _on_verdict(v0, v1, v2 int32) {
 						goto l5
 					}
 					t12 := int32(load32(mem, uint64(uint32(v4))+28))
-					t13 := m._strcmp(t12, i32(50427))
+					t13 := m._strcmp(t12, i32(50617))
 					mem = m.memory
 					if t13 != 0 {
 						goto l5
 					}
 					t14 := int32(load32(mem, uint32(v0+i32(1676))))
 					t16 := v3
-					p15 := i32(50333)
+					p15 := i32(50523)
 					if t14 != 0 {
-						p15 = i32(39036)
+						p15 = i32(39182)
 					}
 					store32(mem, uint32(t16), uint32(p15))
-					m._rlk_node_error_set(v0+i32(9580), i32(1), i32(50599), v3)
+					m._rlk_node_error_set(v0+i32(9580), i32(1), i32(50789), v3)
 					mem = m.memory
 					mem[uint32(v0+i32(9576))] = byte(i32(1))
 					m._rlk_restart_guard_finish(v0, i64(0), i64(0))
@@ -65572,7 +65708,7 @@ func (m *Module) _on_verdict(v0, v1, v2 int32) {
 					goto l2
 				}
 				t21 := int32(load32(mem, uint64(uint32(v4))+28))
-				t22 := m._strcmp(t21, i32(32416))
+				t22 := m._strcmp(t21, i32(32666))
 				mem = m.memory
 				if t22 != 0 {
 					goto l2
@@ -65626,7 +65762,7 @@ func (m *Module) _refuse_for_error(v0, v1, v2 int32) {
 		store32(mem, uint64(uint32(v3))+4, uint32(i32(128)))
 		store32(mem, uint32(v3), uint32(v2))
 		store32(mem, uint64(uint32(v3))+8, uint32(v3+i32(152)|i32(4)))
-		m._rlk_node_error_set(v0+i32(9580), i32(25), i32(34378), v3)
+		m._rlk_node_error_set(v0+i32(9580), i32(25), i32(34524), v3)
 		mem = m.memory
 		goto l1
 	}
@@ -65675,9 +65811,9 @@ func (m *Module) _scan_for_locks(v0, v1 int32) {
 	}
 l1:
 	store32(mem, uint64(uint32(v2))+44, uint32(v1))
-	store32(mem, uint64(uint32(v2))+40, uint32(i32(64221)))
-	store32(mem, uint64(uint32(v2))+32, uint32(i32(56474)))
-	t9 := int32(load32(mem, uint64(uint32(i32(81696)))+304))
+	store32(mem, uint64(uint32(v2))+40, uint32(i32(64411)))
+	store32(mem, uint64(uint32(v2))+32, uint32(i32(56664)))
+	t9 := int32(load32(mem, uint64(uint32(i32(81936)))+304))
 	t10 := v2
 	v5 = t9
 	store32(mem, uint64(uint32(t10))+36, uint32(v5))
@@ -65736,7 +65872,7 @@ func (m *Module) _on_scanned(v0, v1, v2 int32) {
 			default:
 				goto l2
 			case 4:
-				m._refuse_for_error(v0, v1, i32(29796))
+				m._refuse_for_error(v0, v1, i32(30046))
 				mem = m.memory
 				return
 			case 0:
@@ -65756,7 +65892,7 @@ func (m *Module) _on_scanned(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		m._rlk_link_unexpected(v0, i32(56474))
+		m._rlk_link_unexpected(v0, i32(56664))
 		mem = m.memory
 		return
 	l4:
@@ -65778,7 +65914,7 @@ func (m *Module) _on_scanned(v0, v1, v2 int32) {
 		{
 			t8 := int32(load32(mem, uint64(uint32(v1))+28))
 			v1 = t8
-			t9 := m._strcmp(v1, i32(64221))
+			t9 := m._strcmp(v1, i32(64411))
 			mem = m.memory
 			if t9 != 0 {
 				goto l6
@@ -65803,7 +65939,7 @@ func (m *Module) _found_lock(v0, v1 int32) {
 	m._rlk_server_text(v0, v2+i32(16), i32(64), t1, t2)
 	mem = m.memory
 	store32(mem, uint32(v2), uint32(v2+i32(16)))
-	m._rlk_node_error_set(v0+i32(9580), i32(1), i32(26884), v2)
+	m._rlk_node_error_set(v0+i32(9580), i32(1), i32(27134), v2)
 	mem = m.memory
 	mem[uint32(v0+i32(9576))] = byte(i32(1))
 	m._rlk_restart_guard_finish(v0, i64(0), i64(0))
@@ -65905,7 +66041,7 @@ func (m *Module) _connect_to_host(v0 int32) {
 							v4 = t17
 							store32(mem, uint64(uint32(v1))+36, uint32(v3))
 							store32(mem, uint64(uint32(v1))+32, uint32(v4+i32(1)))
-							m._rlk_trace(v2, i32(30822), v1+i32(32))
+							m._rlk_trace(v2, i32(31072), v1+i32(32))
 							mem = m.memory
 							mem[uint64(uint32(v0))+8261] = byte(i32(1))
 							store32(mem, uint64(uint32(v0))+9292, uint32(i32(0)))
@@ -65914,7 +66050,7 @@ func (m *Module) _connect_to_host(v0 int32) {
 					l8:
 						store32(mem, uint64(uint32(v0))+9292, uint32(v4))
 						store32(mem, uint64(uint32(v1))+16, uint32(v3))
-						m._rlk_node_error_set(v2, i32(7), i32(36163), v1+i32(16))
+						m._rlk_node_error_set(v2, i32(7), i32(36309), v1+i32(16))
 						mem = m.memory
 						t18 := int32(load32(mem, uint64(uint32(v0))+11424))
 						m._rlk_link_fail(v0, t18, v0+i32(11428))
@@ -65981,7 +66117,7 @@ func (m *Module) _connect_to_host(v0 int32) {
 		}
 		store32(mem, uint64(uint32(v1))+4, uint32(v3))
 		store32(mem, uint32(v1), uint32(i32(63)))
-		_ = m._snprintf(v0+i32(8262), i32(64), i32(34403), v1)
+		_ = m._snprintf(v0+i32(8262), i32(64), i32(34549), v1)
 	}
 l1:
 	m._connect_to_next(v0)
@@ -66025,7 +66161,7 @@ func (m *Module) _connect_to_master(v0 int32) {
 		if v3 != 0 {
 			goto l2
 		}
-		m._rlk_link_fail(v0, i32(0), i32(75173))
+		m._rlk_link_fail(v0, i32(0), i32(75363))
 		mem = m.memory
 		goto l1
 	l2:
@@ -66071,7 +66207,7 @@ func (m *Module) _use_found(v0, v1 int32) {
 	}
 l1:
 	store32(mem, uint64(uint32(v2))+32, uint32(v1+i32(1028)))
-	_ = m._snprintf(v2+i32(48), i32(128), i32(36432), v2+i32(32))
+	_ = m._snprintf(v2+i32(48), i32(128), i32(36578), v2+i32(32))
 	mem = m.memory
 	m._rlk_link_forget_lookup(v0)
 	mem = m.memory
@@ -66098,7 +66234,7 @@ l1:
 			t11 := int32(load32(mem, uint64(uint32(v3))+4))
 			store32(mem, uint64(uint32(v2))+16, uint32(t11+i32(1)))
 			store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(48)))
-			m._rlk_trace(v1, i32(30822), v2+i32(16))
+			m._rlk_trace(v1, i32(31072), v2+i32(16))
 			mem = m.memory
 			mem[uint32(v0+i32(8261))] = byte(i32(1))
 			store32(mem, uint32(v0+i32(9292)), uint32(i32(0)))
@@ -66107,7 +66243,7 @@ l1:
 	l3:
 		store32(mem, uint32(v0+i32(9292)), uint32(v1))
 		store32(mem, uint32(v2), uint32(v2+i32(48)))
-		m._rlk_node_error_set(v0+i32(11424), i32(7), i32(36163), v2)
+		m._rlk_node_error_set(v0+i32(11424), i32(7), i32(36309), v2)
 		mem = m.memory
 		t12 := int32(load32(mem, uint64(uint32(v0))+11424))
 		m._rlk_link_fail(v0, t12, v0+i32(11428))
@@ -66153,7 +66289,7 @@ l0:
 	mem[uint32(v0+i32(9572))] = byte(i32(0))
 	mem[uint32(v0+i32(9296))] = byte(v1)
 	{
-		t6 := m._rlk_io_open(v0+i32(6940), i32(77980), v0, v0+i32(7232), v0+i32(11424))
+		t6 := m._rlk_io_open(v0+i32(6940), i32(78188), v0, v0+i32(7232), v0+i32(11424))
 		mem = m.memory
 		if t6 != 0 {
 			goto l1
@@ -66277,7 +66413,7 @@ func (m *Module) _on_lookups_answered(v0 int32) {
 		}
 	}
 }
-func (m *Module) fn666(v0 int32, v1 int64) {
+func (m *Module) fn669(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(32)
@@ -66326,9 +66462,9 @@ func (m *Module) fn666(v0 int32, v1 int64) {
 					v0 = t9
 					t10 := int32(load32(mem, uint64(uint32(v4))+4))
 					v4 = t10
-					store32(mem, uint64(uint32(v2))+20, uint32(i32(29617)))
+					store32(mem, uint64(uint32(v2))+20, uint32(i32(29867)))
 					store32(mem, uint64(uint32(v2))+16, uint32(v4+i32(1)))
-					m._rlk_trace(v0, i32(30822), v2+i32(16))
+					m._rlk_trace(v0, i32(31072), v2+i32(16))
 					mem = m.memory
 					mem[uint32(v3+i32(8261))] = byte(i32(1))
 					store32(mem, uint32(v3+i32(9292)), uint32(i32(0)))
@@ -66338,8 +66474,8 @@ func (m *Module) fn666(v0 int32, v1 int64) {
 				}
 			l4:
 				store32(mem, uint32(v3+i32(9292)), uint32(v0))
-				store32(mem, uint32(v2), uint32(i32(29617)))
-				m._rlk_node_error_set(v3+i32(11424), i32(7), i32(36163), v2)
+				store32(mem, uint32(v2), uint32(i32(29867)))
+				m._rlk_node_error_set(v3+i32(11424), i32(7), i32(36309), v2)
 				mem = m.memory
 				t11 := int32(load32(mem, uint64(uint32(v3))+11424))
 				m._rlk_link_fail(v3, t11, v3+i32(11428))
@@ -66357,7 +66493,7 @@ func (m *Module) fn666(v0 int32, v1 int64) {
 					if t12 == 0 {
 						goto l5
 					}
-					m._rlk_node_error_set(v3+i32(11424), i32(1), i32(44290), i32(0))
+					m._rlk_node_error_set(v3+i32(11424), i32(1), i32(44480), i32(0))
 					mem = m.memory
 					goto l6
 				}
@@ -66485,7 +66621,7 @@ l1:
 }
 func (m *Module) _on_vanished(v0 int32) {
 	m._rlk_link_close(v0)
-	m._rlk_link_lost(v0, i32(78000))
+	m._rlk_link_lost(v0, i32(78208))
 }
 func (m *Module) _rlk_link_move(v0, v1, v2, v3 int32) {
 	mem := m.memory
@@ -66616,7 +66752,7 @@ func (m *Module) _on_ready(v0 int32) {
 		m._rlk_login_start(v0)
 	}
 }
-func (m *Module) fn672(v0, v1 int32) {
+func (m *Module) fn675(v0, v1 int32) {
 	m._rlk_link_close(v0)
 	mem := m.memory
 	{
@@ -66652,7 +66788,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				mem = m.memory
 				v3 = t1
 				if v3 < i32(0) {
-					t5 := int32(load32(mem, uint32(m.___tls_base+i32(91480))))
+					t5 := int32(load32(mem, uint32(m.___tls_base+i32(91720))))
 					t6 := m._strerror(t5)
 					mem = m.memory
 					v4 = t6
@@ -66663,14 +66799,14 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				if t2 == 0 {
 					goto l1
 				}
-				t3 := int32(load32(mem, uint32(m.___tls_base+i32(91480))))
+				t3 := int32(load32(mem, uint32(m.___tls_base+i32(91720))))
 				t4 := m._strerror(t3)
 				mem = m.memory
 				v4 = t4
 				goto l2
 			}
 		l1:
-			v4 = i32(41013)
+			v4 = i32(41203)
 			t7 := int32(load32(mem, uint64(uint32(v2))+24))
 			if t7&i32(57344) == i32(0x8000) {
 				goto l4
@@ -66707,14 +66843,14 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				if v1 > i32(-1) {
 					goto l8
 				}
-				t12 := int32(load32(mem, uint32(m.___tls_base+i32(91480))))
+				t12 := int32(load32(mem, uint32(m.___tls_base+i32(91720))))
 				t13 := m._strerror(t12)
 				mem = m.memory
 				v4 = t13
 				goto l9
 			}
 		l8:
-			v4 = i32(78208)
+			v4 = i32(78416)
 			if uint32(v1) > uint32(i32(0x20000)) {
 				goto l9
 			}
@@ -66726,15 +66862,15 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 			if v6 != 0 {
 				goto l10
 			}
-			v4 = i32(27464)
+			v4 = i32(27714)
 			goto l9
 		l10:
 			t16 := m._strlen(v6)
 			mem = m.memory
 			v1 = t16
-			store32(mem, uint64(uint32(v0))+4, uint32(i32(75173)))
+			store32(mem, uint64(uint32(v0))+4, uint32(i32(75363)))
 			store32(mem, uint64(uint32(v0))+12, uint32(v1))
-			store32(mem, uint32(v0), uint32(i32(75173)))
+			store32(mem, uint32(v0), uint32(i32(75363)))
 		l16:
 			v7 = i32(0)
 			{
@@ -66780,7 +66916,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 					if t22 == 0 {
 						goto l15
 					}
-					v4 = i32(48470)
+					v4 = i32(48660)
 					goto l9
 				}
 			l15:
@@ -66801,7 +66937,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				if t25 != 0 {
 					goto l17
 				}
-				v4 = i32(17104)
+				v4 = i32(17354)
 				goto l9
 			}
 		l17:
@@ -66815,7 +66951,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 			mem = m.memory
 			p29 := i32(0)
 			if uint32(t28) > uint32(i32(0xffff)) {
-				p29 = i32(78208)
+				p29 = i32(78416)
 			}
 			v4 = p29
 		}
@@ -66902,7 +67038,7 @@ func (m *Module) _redlock_credentials_set(v0, v1, v2 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		p1 := i32(75173)
+		p1 := i32(75363)
 		if v1 != 0 {
 			p1 = v1
 		}
@@ -67075,8 +67211,8 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 	v7 = v4 + i32(4)
 	store32(mem, uint64(uint32(t2))+20, uint32(v7))
 	store64(mem, uint64(uint32(v0))+12, uint64(i64(0)))
-	store32(mem, uint64(uint32(v0))+8, uint32(i32(75173)))
-	store32(mem, uint64(uint32(v0))+4, uint32(i32(75173)))
+	store32(mem, uint64(uint32(v0))+8, uint32(i32(75363)))
+	store32(mem, uint64(uint32(v0))+4, uint32(i32(75363)))
 	store32(mem, uint32(v0), uint32(v6))
 	{
 		{
@@ -67084,17 +67220,17 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 			if t3 == 0 {
 				goto l0
 			}
-			t4 := int32(load16(mem, uint64(uint32(i32(0)))+44766))
+			t4 := int32(load16(mem, uint64(uint32(i32(0)))+44956))
 			store16(mem, uint32(v7+i32(40)), uint16(t4))
-			t5 := int64(load64(mem, uint64(uint32(i32(0)))+44758))
+			t5 := int64(load64(mem, uint64(uint32(i32(0)))+44948))
 			store64(mem, uint32(v7+i32(32)), uint64(t5))
-			t6 := int64(load64(mem, uint64(uint32(i32(0)))+44750))
+			t6 := int64(load64(mem, uint64(uint32(i32(0)))+44940))
 			store64(mem, uint32(v7+i32(24)), uint64(t6))
-			t7 := int64(load64(mem, uint64(uint32(i32(0)))+44742))
+			t7 := int64(load64(mem, uint64(uint32(i32(0)))+44932))
 			store64(mem, uint32(v7+i32(16)), uint64(t7))
-			t8 := int64(load64(mem, uint64(uint32(i32(0)))+44734))
+			t8 := int64(load64(mem, uint64(uint32(i32(0)))+44924))
 			store64(mem, uint32(v7+i32(8)), uint64(t8))
-			t9 := int64(load64(mem, uint64(uint32(i32(0)))+44726))
+			t9 := int64(load64(mem, uint64(uint32(i32(0)))+44916))
 			store64(mem, uint32(v7), uint64(t9))
 			t10 := int32(load32(mem, uint64(uint32(v1))+8))
 			t11 := int32(load32(mem, uint64(uint32(v1))+4))
@@ -67108,11 +67244,11 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 		if v3 == 0 {
 			goto l2
 		}
-		t14 := int32(mem[uint64(uint32(i32(0)))+74793])
+		t14 := int32(mem[uint64(uint32(i32(0)))+74983])
 		mem[uint32(v7+i32(16))] = byte(t14)
-		t15 := int64(load64(mem, uint64(uint32(i32(0)))+74785))
+		t15 := int64(load64(mem, uint64(uint32(i32(0)))+74975))
 		store64(mem, uint32(v7+i32(8)), uint64(t15))
-		t16 := int64(load64(mem, uint64(uint32(i32(0)))+74777))
+		t16 := int64(load64(mem, uint64(uint32(i32(0)))+74967))
 		store64(mem, uint32(v7), uint64(t16))
 		v7 = i32(-1)
 		{
@@ -67158,7 +67294,7 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 	l3:
 		store32(mem, uint64(uint32(v5))+4, uint32(v1))
 		store32(mem, uint32(v5), uint32(v3))
-		_ = m._snprintf(v5+i32(16), i32(512), i32(36138), v5)
+		_ = m._snprintf(v5+i32(16), i32(512), i32(36284), v5)
 		mem = m.memory
 		t25 := int32(load32(mem, uint64(uint32(v0))+20))
 		v1 = t25
@@ -67260,7 +67396,7 @@ func (m *Module) _rlk_credentials_explain(v0, v1 int32) {
 						if v6 == 0 {
 							goto l1
 						}
-						v7 = i32(48547)
+						v7 = i32(48737)
 						if v4 == 0 {
 							goto l2
 						}
@@ -67298,7 +67434,7 @@ func (m *Module) _rlk_credentials_explain(v0, v1 int32) {
 					if v6 == 0 {
 						goto l5
 					}
-					v7 = i32(46725)
+					v7 = i32(46915)
 					if v4 == 0 {
 						goto l2
 					}
@@ -67324,7 +67460,7 @@ func (m *Module) _rlk_credentials_explain(v0, v1 int32) {
 		store32(mem, uint32(v2), uint32(v7))
 		store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(8)|i32(4)))
 		t12 := int32(load32(mem, uint64(uint32(v2))+8))
-		m._rlk_node_error_set(v1, t12, i32(36191), v2)
+		m._rlk_node_error_set(v1, t12, i32(36337), v2)
 	}
 l4:
 	m.___stack_pointer = v2 + i32(208)
@@ -67400,7 +67536,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			t3 := v2
 			v1 = t2
 			store32(mem, uint64(uint32(t3))+44, uint32(v1))
-			t4 := m._rlk_wire_is_error(v1, i32(56903))
+			t4 := m._rlk_wire_is_error(v1, i32(57093))
 			mem = m.memory
 			v3 = t4
 			v1 = i32(1)
@@ -67433,7 +67569,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 					goto l9
 				}
 				t6 := int32(load32(mem, uint64(uint32(v1))+28))
-				t7 := m._strcmp(t6, i32(56491))
+				t7 := m._strcmp(t6, i32(56681))
 				mem = m.memory
 				if t7 == 0 {
 					goto l7
@@ -67441,7 +67577,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			}
 		l9:
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(78288)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(78496)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 3:
@@ -67498,14 +67634,14 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 					}
 				l15:
 					store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-					store32(mem, uint64(uint32(v2))+44, uint32(i32(78288)))
+					store32(mem, uint64(uint32(v2))+44, uint32(i32(78496)))
 					store32(mem, uint32(v2), uint32(i32(6)))
 					goto l7
 				}
 			}
 		l12:
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(78288)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(78496)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 1, 4, 6:
@@ -67546,7 +67682,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 						goto l7
 					l21:
 						store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-						store32(mem, uint64(uint32(v2))+44, uint32(i32(78288)))
+						store32(mem, uint64(uint32(v2))+44, uint32(i32(78496)))
 						store32(mem, uint32(v2), uint32(i32(6)))
 						goto l7
 					}
@@ -67575,7 +67711,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 				goto l7
 			}
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(78288)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(78496)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 7:
@@ -67651,7 +67787,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 							goto l7
 						default:
 							store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-							store32(mem, uint64(uint32(v2))+44, uint32(i32(78288)))
+							store32(mem, uint64(uint32(v2))+44, uint32(i32(78496)))
 							store32(mem, uint32(v2), uint32(i32(6)))
 							goto l7
 						}
@@ -67660,7 +67796,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			}
 		l24:
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(78288)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(78496)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		}
@@ -67674,7 +67810,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 		}
 		t46 := int32(load32(mem, uint64(uint32(v2))+44))
 		var p47 int32
-		if t46 != i32(78288) {
+		if t46 != i32(78496) {
 			p47 = 1
 		}
 		v1 = p47
@@ -67715,7 +67851,7 @@ func (m *Module) _decode_fenced(v0, v1, v2 int32) {
 	}
 l0:
 	store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-	store32(mem, uint64(uint32(v2))+44, uint32(i32(78288)))
+	store32(mem, uint64(uint32(v2))+44, uint32(i32(78496)))
 	store32(mem, uint32(v2), uint32(i32(6)))
 	return
 l1:
@@ -67768,7 +67904,7 @@ l2:
 		v8 = t14 + i64(4)
 		if uint64(v8) > uint64(i64(5)) {
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(78288)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(78496)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			return
 		}
@@ -67784,19 +67920,19 @@ l2:
 		case 4:
 			store64(mem, uint64(uint32(v2))+24, uint64(v5))
 			store32(mem, uint32(v2), uint32(i32(1)))
-			t15 := m._is_text(v4, i32(60215))
+			t15 := m._is_text(v4, i32(60405))
 			mem = m.memory
 			mem[uint64(uint32(v2))+8] = byte(t15)
 			return
 		case 1:
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(54)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(78320)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(78528)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			return
 		default:
 			if v0 != i32(3) {
 				store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-				store32(mem, uint64(uint32(v2))+44, uint32(i32(78288)))
+				store32(mem, uint64(uint32(v2))+44, uint32(i32(78496)))
 				store32(mem, uint32(v2), uint32(i32(6)))
 				return
 			}
@@ -67813,7 +67949,7 @@ l8:
 		return
 	}
 	store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-	store32(mem, uint64(uint32(v2))+44, uint32(i32(78288)))
+	store32(mem, uint64(uint32(v2))+44, uint32(i32(78496)))
 	store32(mem, uint32(v2), uint32(i32(6)))
 }
 func (m *Module) _read_place(v0, v1, v2 int32) int32 {
@@ -68009,7 +68145,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 								goto l8
 							default:
 								store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-								store32(mem, uint64(uint32(v2))+44, uint32(i32(78288)))
+								store32(mem, uint64(uint32(v2))+44, uint32(i32(78496)))
 								v0 = i32(6)
 								store32(mem, uint32(v2), uint32(i32(6)))
 								goto l8
@@ -68047,7 +68183,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 								goto l12
 							}
 							t18 := int32(load32(mem, uint64(uint32(v1))+28))
-							t19 := m._strcmp(t18, i32(56491))
+							t19 := m._strcmp(t18, i32(56681))
 							mem = m.memory
 							if t19 != 0 {
 								goto l12
@@ -68063,7 +68199,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 						}
 					l12:
 						store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-						store32(mem, uint64(uint32(v2))+44, uint32(i32(78288)))
+						store32(mem, uint64(uint32(v2))+44, uint32(i32(78496)))
 						v0 = i32(6)
 						store32(mem, uint32(v2), uint32(i32(6)))
 						v1 = i32(0)
@@ -68091,7 +68227,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 				goto l2
 			}
 			t4 := int32(load32(mem, uint64(uint32(v1))+28))
-			t5 := m._rlk_reply_denies(t4, i32(73854))
+			t5 := m._rlk_reply_denies(t4, i32(74044))
 			mem = m.memory
 			if t5 == 0 {
 				goto l2
@@ -68140,7 +68276,7 @@ func (m *Module) _rlk_target_of(v0, v1 int32) {
 	t8 := int32(load32(mem, uint64(uint32(v1))+9292))
 	t9 := v0
 	v3 = t8
-	p10 := i32(75173)
+	p10 := i32(75363)
 	if v3 != 0 {
 		p10 = v3<<6 + v1 + i32(8198)
 	}
@@ -68185,7 +68321,7 @@ func (m *Module) _rlk_dial_failed(v0, v1 int32) {
 	v2 = t0 - i32(16)
 	m.___stack_pointer = v2
 	mem := m.memory
-	t1 := int32(load32(mem, uint32(m.___tls_base+i32(91480))))
+	t1 := int32(load32(mem, uint32(m.___tls_base+i32(91720))))
 	t2 := _rlk_errno_code(t1)
 	mem = m.memory
 	v3 = t2
@@ -68199,14 +68335,14 @@ func (m *Module) _rlk_dial_failed(v0, v1 int32) {
 			goto l1
 		}
 	l0:
-		t4 := int32(load32(mem, uint32(m.___tls_base+i32(91480))))
+		t4 := int32(load32(mem, uint32(m.___tls_base+i32(91720))))
 		t5 := m._strerror(t4)
 		mem = m.memory
 		v0 = t5
 	}
 l1:
 	store32(mem, uint32(v2), uint32(v0))
-	m._rlk_node_error_set(v1, v3, i32(36432), v2)
+	m._rlk_node_error_set(v1, v3, i32(36578), v2)
 	m.___stack_pointer = v2 + i32(16)
 }
 func (m *Module) _rlk_dial(v0, v1 int32) int32 {
@@ -68217,7 +68353,7 @@ func (m *Module) _rlk_dial(v0, v1 int32) int32 {
 	v3 = m.___tls_base
 	_rlk_socket_prepare()
 	mem := m.memory
-	store32(mem, uint32(v3+i32(91480)), uint32(i32(0)))
+	store32(mem, uint32(v3+i32(91720)), uint32(i32(0)))
 	{
 		{
 			t1 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -68239,7 +68375,7 @@ func (m *Module) _rlk_dial(v0, v1 int32) int32 {
 		v0 = t6
 	}
 l1:
-	t7 := int32(load32(mem, uint32(m.___tls_base+i32(91480))))
+	t7 := int32(load32(mem, uint32(m.___tls_base+i32(91720))))
 	v4 = t7
 	{
 		t8 := _rlk_hiredis_version_matches(v0, v1+i32(4), i32(192))
@@ -68255,7 +68391,7 @@ l1:
 				mem = m.memory
 				goto l4
 			}
-			store32(mem, uint32(m.___tls_base+i32(91480)), uint32(v4))
+			store32(mem, uint32(m.___tls_base+i32(91720)), uint32(v4))
 			t10 := _rlk_errno_code(v4)
 			mem = m.memory
 			v3 = t10
@@ -68269,19 +68405,19 @@ l1:
 					goto l7
 				}
 			l6:
-				t12 := int32(load32(mem, uint32(m.___tls_base+i32(91480))))
+				t12 := int32(load32(mem, uint32(m.___tls_base+i32(91720))))
 				t13 := m._strerror(t12)
 				mem = m.memory
 				v4 = t13
 			}
 		l7:
 			store32(mem, uint32(v2), uint32(v4))
-			m._rlk_node_error_set(v1, v3, i32(36432), v2)
+			m._rlk_node_error_set(v1, v3, i32(36578), v2)
 			mem = m.memory
 			goto l8
 		}
 		v0 = i32(0)
-		m._rlk_node_error_set(v1, i32(1), i32(17179), i32(0))
+		m._rlk_node_error_set(v1, i32(1), i32(17429), i32(0))
 		mem = m.memory
 		goto l4
 	}
@@ -68318,14 +68454,14 @@ func (m *Module) _rlk_dial_start_tls(v0, v1, v2, v3 int32) int32 {
 			t3 := int32(load32(mem, uint32(v7)))
 			store32(mem, uint32(v7), uint32(t3+i32(1)))
 			t4 := int32(load32(mem, uint64(uint32(v5))+40))
-			m._rlk_trace(t4, i32(51071), i32(0))
+			m._rlk_trace(t4, i32(51261), i32(0))
 			mem = m.memory
 			goto l2
 		case 1:
 			t5 := int32(load32(mem, uint64(uint32(v5))+40))
 			v7 = t5
 			store32(mem, uint64(uint32(v4))+16, uint32(v4+i32(32)))
-			m._rlk_trace(v7, i32(50371), v4+i32(16))
+			m._rlk_trace(v7, i32(50561), v4+i32(16))
 			mem = m.memory
 			m._rlk_warn_of_tls_files(v5, v4+i32(32))
 			mem = m.memory
@@ -68355,8 +68491,8 @@ l3:
 func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 	var v3 int32
 	mem := m.memory
-	store32(mem, uint64(uint32(v2))+4, uint32(i32(60209)))
-	store32(mem, uint32(v2), uint32(i32(54992)))
+	store32(mem, uint64(uint32(v2))+4, uint32(i32(60399)))
+	store32(mem, uint32(v2), uint32(i32(55182)))
 	v3 = i32(2)
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+8))
@@ -68364,12 +68500,12 @@ func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 		if t1 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v2))+8, uint32(i32(56521)))
+		store32(mem, uint64(uint32(v2))+8, uint32(i32(56711)))
 		t2 := int32(load32(mem, uint64(uint32(v0))+4))
 		t3 := v2
 		v3 = t2
 		t4 := int32(mem[uint32(v3)])
-		p5 := i32(29025)
+		p5 := i32(29275)
 		if t4 != 0 {
 			p5 = v3
 		}
@@ -68380,7 +68516,7 @@ func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 	}
 l0:
 	v2 = v2 + v3<<2
-	store32(mem, uint32(v2), uint32(i32(56918)))
+	store32(mem, uint32(v2), uint32(i32(57108)))
 	store32(mem, uint32(v2+i32(4)), uint32(v1))
 	return v3 + i32(2)
 }
@@ -68391,7 +68527,7 @@ func (m *Module) _rlk_dial_auth_args(v0, v1 int32) int32 {
 		t0 := int32(load32(mem, uint64(uint32(v0))+8))
 		t1 := int32(mem[uint32(t0)])
 		if t1 != 0 {
-			store32(mem, uint32(v1), uint32(i32(56521)))
+			store32(mem, uint32(v1), uint32(i32(56711)))
 			v2 = i32(1)
 			{
 				t2 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -68422,7 +68558,7 @@ func (m *Module) _rlk_dial_lacks_hello(v0 int32) int32 {
 		t1 := int32(load32(m.memory, uint64(uint32(v0))+28))
 		v2 = t1
 		v3 = i32(0)
-		v0 = i32(78384)
+		v0 = i32(78592)
 	l1:
 		{
 			t2 := int32(load32(m.memory, uint32(v0)))
@@ -68475,8 +68611,8 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 			}
 			m._rlk_server_error_quote(v5+i32(24), v7, v0+i32(24))
 			mem = m.memory
-			v1 = i32(75173)
-			v2 = i32(27724)
+			v1 = i32(75363)
+			v2 = i32(27974)
 			goto l1
 		}
 	l0:
@@ -68488,16 +68624,16 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 			m._rlk_node_error_of_tls(v5+i32(24), v3+i32(24))
 			mem = m.memory
 			t6 := int32(mem[uint64(uint32(v0))+20])
-			p7 := i32(54516)
+			p7 := i32(54706)
 			if t6 != 0 {
-				p7 = i32(27724)
+				p7 = i32(27974)
 			}
 			v2 = p7
-			v1 = i32(75173)
+			v1 = i32(75363)
 			goto l1
 		}
 	l2:
-		p8 := i32(50446)
+		p8 := i32(50636)
 		if v6 != 0 {
 			p8 = v7
 		}
@@ -68508,7 +68644,7 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 		mem = m.memory
 		t10 := int32(load32(mem, uint64(uint32(v1))+4))
 		v7 = t10
-		v1 = i32(75173)
+		v1 = i32(75363)
 		{
 			t11 := int32(mem[uint64(uint32(v0))+20])
 			if t11 != 0 {
@@ -68538,13 +68674,13 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 							if t14 == 0 {
 								goto l6
 							}
-							v1 = i32(26461)
+							v1 = i32(26711)
 							if v2&i32(255) == 0 {
 								goto l3
 							}
 						}
 					l6:
-						v1 = i32(16978)
+						v1 = i32(17228)
 						t15 := int32(mem[uint32(v3+i32(28))])
 						if t15 == 0 {
 							goto l7
@@ -68565,26 +68701,26 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 				if t19 != 0 {
 					goto l8
 				}
-				v1 = i32(64275)
+				v1 = i32(64465)
 				if v2&i32(255) == 0 {
 					goto l3
 				}
 			}
 		l8:
-			v1 = i32(75173)
+			v1 = i32(75363)
 		}
 	l3:
 		if v7 != i32(4) {
 			goto l9
 		}
 		store32(mem, uint64(uint32(v5))+24, uint32(i32(10)))
-		v2 = i32(26326)
+		v2 = i32(26576)
 		goto l1
 	l9:
 		t20 := int32(mem[uint32(v3+i32(28))])
-		p21 := i32(27724)
+		p21 := i32(27974)
 		if t20 != 0 {
-			p21 = i32(54516)
+			p21 = i32(54706)
 		}
 		v2 = p21
 	}
@@ -68593,7 +68729,7 @@ l1:
 	store32(mem, uint64(uint32(v5))+8, uint32(v1))
 	store32(mem, uint64(uint32(v5))+4, uint32(v5+i32(24)|i32(4)))
 	t22 := int32(load32(mem, uint64(uint32(v5))+24))
-	m._rlk_node_error_set(v4, t22, i32(35028), v5)
+	m._rlk_node_error_set(v4, t22, i32(35174), v5)
 	m.___stack_pointer = v5 + i32(224)
 }
 func (m *Module) _rlk_dial_silence(v0, v1, v2 int32) {
@@ -68605,11 +68741,11 @@ func (m *Module) _rlk_dial_silence(v0, v1, v2 int32) {
 		if t0 == 0 {
 			goto l0
 		}
-		m._rlk_node_error_set(v2, i32(11), i32(28120), i32(0))
+		m._rlk_node_error_set(v2, i32(11), i32(28370), i32(0))
 		return
 	}
 l0:
-	m._rlk_node_error_set(v2, i32(9), i32(43236), i32(0))
+	m._rlk_node_error_set(v2, i32(9), i32(43426), i32(0))
 }
 func (m *Module) _rlk_dial_error_rank(v0, v1 int32) int32 {
 	var v2 int32
@@ -68707,7 +68843,7 @@ func (m *Module) _rlk_wire_script(v0 int32) int32 {
 			if uint32(v0) >= uint32(i32(5)) {
 				goto l1
 			}
-			t2 := int32(load32(mem, uint32(v0<<2+i32(78500))))
+			t2 := int32(load32(mem, uint32(v0<<2+i32(78708))))
 			return t2
 		}
 	l0:
@@ -68722,7 +68858,7 @@ func (m *Module) _rlk_wire_script(v0 int32) int32 {
 			if uint32(v2) >= uint32(i32(6)) {
 				goto l1
 			}
-			t5 := int32(load32(mem, uint32(v2<<2+i32(78520))))
+			t5 := int32(load32(mem, uint32(v2<<2+i32(78728))))
 			return t5
 		}
 	l2:
@@ -69244,7 +69380,7 @@ func (m *Module) _rlk_encode_get(v0, v1, v2 int32) {
 	mem := m.memory
 	memory_zero(mem, uint32(v3+i32(28)), uint32(i32(384)))
 	store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
-	store32(mem, uint64(uint32(v3))+20, uint32(i32(54471)))
+	store32(mem, uint64(uint32(v3))+20, uint32(i32(54661)))
 	store32(mem, uint64(uint32(v3))+16, uint32(v2))
 	store32(mem, uint64(uint32(v3))+12, uint32(i32(1)))
 	t1 := m._strlen(v1)
@@ -69338,13 +69474,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(t5))+108, uint32(p4))
 			t7 := v3
-			p6 := i32(56474)
+			p6 := i32(56664)
 			if v5 != 0 {
-				p6 = i32(58929)
+				p6 = i32(59119)
 			}
 			store32(mem, uint64(uint32(t7))+20, uint32(p6))
 			t8 := v3 + i32(112)
-			v6 = i32(81696) + v4<<4
+			v6 = i32(81936) + v4<<4
 			p9 := v6
 			if v5 != 0 {
 				p9 = v6 + i32(4)
@@ -69578,9 +69714,9 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				v2 = v3 + i32(8) + v2<<2
 				t53 := int32(load32(mem, uint32(v1)))
 				t55 := v2 + i32(12)
-				p54 := i32(64221)
+				p54 := i32(64411)
 				if t53 == i32(2) {
-					p54 = i32(61975)
+					p54 = i32(62165)
 				}
 				store32(mem, uint32(t55), uint32(p54))
 				store32(mem, uint32(v2+i32(100)), uint32(i32(1)))
@@ -69607,25 +69743,25 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				t59 := int32(mem[uint64(uint32(v1))+57])
 				if t59 != i32(2) {
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(1)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(56858)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(57048)))
 					v2 = i32(4)
 					v6 = i32(0)
 					goto l25
 				}
-				store32(mem, uint32(v3+i32(24)), uint32(i32(53194)))
+				store32(mem, uint32(v3+i32(24)), uint32(i32(53384)))
 				store64(mem, uint32(v3+i32(112)), uint64(i64(0x400000004)))
-				store32(mem, uint32(v3+i32(28)), uint32(i32(56908)))
-				store32(mem, uint32(v3+i32(32)), uint32(i32(42358)))
+				store32(mem, uint32(v3+i32(28)), uint32(i32(57098)))
+				store32(mem, uint32(v3+i32(32)), uint32(i32(42548)))
 				v2 = i32(6)
 				store32(mem, uint64(uint32(v3))+108, uint32(i32(6)))
-				store32(mem, uint64(uint32(v3))+20, uint32(i32(54453)))
+				store32(mem, uint64(uint32(v3))+20, uint32(i32(54643)))
 				store32(mem, uint64(uint32(v3))+8, uint32(i32(4)))
 				v6 = i32(3)
 				goto l25
 			case 0:
 				store32(mem, uint32(v3+i32(24)), uint32(v11+i32(68)))
 				store32(mem, uint64(uint32(v3))+108, uint32(i32(4)))
-				store32(mem, uint64(uint32(v3))+20, uint32(i32(55343)))
+				store32(mem, uint64(uint32(v3))+20, uint32(i32(55533)))
 				store32(mem, uint64(uint32(v3))+8, uint32(i32(2)))
 				t60 := int32(load32(mem, uint64(uint32(v11))+64))
 				v2 = t60
@@ -69635,15 +69771,15 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(v3+i32(24)), uint32(v11+i32(68)))
 				t61 := int32(load32(mem, uint64(uint32(v1))+8))
 				store32(mem, uint32(v3+i32(28)), uint32(t61))
-				store32(mem, uint32(v3+i32(32)), uint32(i32(52916)))
-				store32(mem, uint32(v3+i32(36)), uint32(i32(52913)))
+				store32(mem, uint32(v3+i32(32)), uint32(i32(53106)))
+				store32(mem, uint32(v3+i32(36)), uint32(i32(53103)))
 				store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
 				t62 := int32(load32(mem, uint64(uint32(v11))+64))
 				store32(mem, uint32(v3+i32(112)), uint32(t62))
 				store64(mem, uint32(v3+i32(120)), uint64(i64(0x200000002)))
 				t63 := int32(load32(mem, uint64(uint32(v1))+12))
 				store32(mem, uint32(v3+i32(116)), uint32(t63))
-				store32(mem, uint64(uint32(v3))+20, uint32(i32(54460)))
+				store32(mem, uint64(uint32(v3))+20, uint32(i32(54650)))
 				store32(mem, uint64(uint32(v3))+8, uint32(i32(5)))
 				store32(mem, uint64(uint32(v3))+340, uint32(i32(1)))
 				t64 := int64(load32(mem, uint64(uint32(v1))+16))
@@ -69735,7 +69871,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 			store32(mem, uint32(v3+i32(8)+v6<<2+i32(100)), uint32(v2))
 			goto l33
 		}
-		m.___assert_fail(i32(42319), i32(51922), i32(518), i32(48072))
+		m.___assert_fail(i32(42509), i32(52112), i32(518), i32(48262))
 		mem = m.memory
 		panic("unreachable")
 	l19:
@@ -69748,13 +69884,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 		}
 		store32(mem, uint64(uint32(t78))+108, uint32(p77))
 		t80 := v3
-		p79 := i32(56474)
+		p79 := i32(56664)
 		if v5 != 0 {
-			p79 = i32(58929)
+			p79 = i32(59119)
 		}
 		store32(mem, uint64(uint32(t80))+20, uint32(p79))
 		t81 := v3 + i32(112)
-		v6 = i32(81696) + v4<<4
+		v6 = i32(81936) + v4<<4
 		p82 := v6
 		if v5 != 0 {
 			p82 = v6 + i32(4)
@@ -69765,7 +69901,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 		mem = m.memory
 		store32(mem, uint32(t81), uint32(t84))
 		store32(mem, uint32(v3+i32(24)), uint32(v6))
-		v6 = i32(31598)
+		v6 = i32(31848)
 		{
 			t85 := int32(mem[uint64(uint32(v1))+54])
 			v16 = t85
@@ -69775,7 +69911,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 			if uint32(v4) > uint32(i32(9)) {
 				goto l35
 			}
-			v6 = i32(46348)
+			v6 = i32(46538)
 			if i32_shl(i32(1), v4)&i32(832) != 0 {
 				goto l34
 			}
@@ -69783,7 +69919,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 			t86 := int64(load64(mem, uint64(uint32(v1))+24))
 			p87 := i32(0)
 			if t86 != i64(0) {
-				p87 = i32(48126)
+				p87 = i32(48316)
 			}
 			p88 := i32(0)
 			if v4 != 0 {
@@ -70216,13 +70352,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 								t169 := int32(load32(mem, uint32(v1)))
 								t170 := v11 + i32(12)
 								v10 = t169
-								p171 := i32(64221)
+								p171 := i32(64411)
 								if v10 == i32(3) {
-									p171 = i32(60209)
+									p171 = i32(60399)
 								}
 								p172 := p171
 								if v10 == i32(2) {
-									p172 = i32(61975)
+									p172 = i32(62165)
 								}
 								store32(mem, uint32(t170), uint32(p172))
 								store32(mem, uint32(v11+i32(100)), uint32(i32(1)))
@@ -70257,9 +70393,9 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 						}
 						v2 = v3 + i32(8) + v14<<2
 						t157 := v2 + i32(12)
-						p156 := i32(64221)
+						p156 := i32(64411)
 						if v13 == i32(2) {
-							p156 = i32(61975)
+							p156 = i32(62165)
 						}
 						store32(mem, uint32(t157), uint32(p156))
 						store32(mem, uint32(v2+i32(100)), uint32(i32(1)))
@@ -70405,7 +70541,7 @@ l20:
 		if v10 == 0 {
 			goto l75
 		}
-		t195 := m._strstr(v10, i32(41109))
+		t195 := m._strstr(v10, i32(41299))
 		mem = m.memory
 		var p196 int32
 		if t195 != i32(0) {
@@ -70415,30 +70551,30 @@ l20:
 	}
 l75:
 	memory_zero(mem, uint32(v3+i32(8)), uint32(i32(404)))
-	store32(mem, uint64(uint32(v3))+16, uint32(i32(42372)))
+	store32(mem, uint64(uint32(v3))+16, uint32(i32(42562)))
 	{
 		{
 			if v4 != i32(21) {
 				goto l76
 			}
 			store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
-			store32(mem, uint64(uint32(v3))+20, uint32(i32(54460)))
+			store32(mem, uint64(uint32(v3))+20, uint32(i32(54650)))
 			store32(mem, uint64(uint32(v3))+12, uint32(v11))
 			t197 := m._strlen(v6)
 			mem = m.memory
 			store32(mem, uint32(v3+i32(112)), uint32(t197))
 			store32(mem, uint32(v3+i32(24)), uint32(v6))
 			store32(mem, uint32(v3+i32(116)), uint32(i32(13)))
-			store32(mem, uint32(v3+i32(28)), uint32(i32(42365)))
+			store32(mem, uint32(v3+i32(28)), uint32(i32(42555)))
 			t199 := v3 + i32(32)
-			p198 := i32(52916)
+			p198 := i32(53106)
 			if v11 != 0 {
-				p198 = i32(52910)
+				p198 = i32(53100)
 			}
 			store32(mem, uint32(t199), uint32(p198))
 			store64(mem, uint32(v3+i32(120)), uint64(i64(0x200000002)))
-			store32(mem, uint32(v3+i32(36)), uint32(i32(52913)))
-			store32(mem, uint32(v3+i32(40)), uint32(i32(61975)))
+			store32(mem, uint32(v3+i32(36)), uint32(i32(53103)))
+			store32(mem, uint32(v3+i32(40)), uint32(i32(62165)))
 			store32(mem, uint64(uint32(v3))+8, uint32(i32(6)))
 			v2 = i32(1)
 			v6 = i32(5)
@@ -70452,13 +70588,13 @@ l75:
 		}
 		store32(mem, uint64(uint32(t201))+108, uint32(p200))
 		t203 := v3
-		p202 := i32(56474)
+		p202 := i32(56664)
 		if v5 != 0 {
-			p202 = i32(58929)
+			p202 = i32(59119)
 		}
 		store32(mem, uint64(uint32(t203))+20, uint32(p202))
 		t204 := v3 + i32(112)
-		v10 = i32(81696) + v4<<4
+		v10 = i32(81936) + v4<<4
 		p205 := v10
 		if v5 != 0 {
 			p205 = v10 + i32(4)
@@ -70506,8 +70642,8 @@ l75:
 		t213 := v11
 		v6 = v10 << 2
 		v13 = t213 + v6
-		store32(mem, uint32(v13), uint32(i32(42365)))
-		store32(mem, uint32(v13+i32(4)), uint32(i32(61975)))
+		store32(mem, uint32(v13), uint32(i32(42555)))
+		store32(mem, uint32(v13+i32(4)), uint32(i32(62165)))
 		store64(mem, uint32(v3+i32(8)+v6+i32(100)), uint64(i64(0x10000000d)))
 		t214 := v3
 		v6 = v10 + i32(2)
@@ -70609,40 +70745,40 @@ func (m *Module) _add_ticket(v0, v1 int32) {
 	t19 := int32(load32(mem, uint64(uint32(t18))+8))
 	t20 := v0 + i32(391)
 	v2 = t19
-	t21 := int32(mem[uint32(v2&i32(15)+i32(78480))])
+	t21 := int32(mem[uint32(v2&i32(15)+i32(78688))])
 	mem[uint32(t20)] = byte(t21)
-	t22 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(78480))])
+	t22 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(78688))])
 	mem[uint32(v0+i32(384))] = byte(t22)
-	t23 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(78480))])
+	t23 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(78688))])
 	mem[uint32(v0+i32(390))] = byte(t23)
-	t24 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(78480))])
+	t24 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(78688))])
 	mem[uint32(v0+i32(389))] = byte(t24)
-	t25 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(78480))])
+	t25 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(78688))])
 	mem[uint32(v0+i32(388))] = byte(t25)
-	t26 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(78480))])
+	t26 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(78688))])
 	mem[uint32(v0+i32(387))] = byte(t26)
-	t27 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(78480))])
+	t27 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(78688))])
 	mem[uint32(v0+i32(386))] = byte(t27)
-	t28 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(78480))])
+	t28 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(78688))])
 	mem[uint32(v0+i32(385))] = byte(t28)
 	t29 := int32(load32(mem, uint32(v1+i32(40))))
 	t30 := v0 + i32(399)
 	v2 = t29
-	t31 := int32(mem[uint32(v2&i32(15)+i32(78480))])
+	t31 := int32(mem[uint32(v2&i32(15)+i32(78688))])
 	mem[uint32(t30)] = byte(t31)
-	t32 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(78480))])
+	t32 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(78688))])
 	mem[uint32(v0+i32(392))] = byte(t32)
-	t33 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(78480))])
+	t33 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(78688))])
 	mem[uint32(v0+i32(398))] = byte(t33)
-	t34 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(78480))])
+	t34 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(78688))])
 	mem[uint32(v0+i32(397))] = byte(t34)
-	t35 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(78480))])
+	t35 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(78688))])
 	mem[uint32(v0+i32(396))] = byte(t35)
-	t36 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(78480))])
+	t36 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(78688))])
 	mem[uint32(v0+i32(395))] = byte(t36)
-	t37 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(78480))])
+	t37 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(78688))])
 	mem[uint32(v0+i32(394))] = byte(t37)
-	t38 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(78480))])
+	t38 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(78688))])
 	mem[uint32(v0+i32(393))] = byte(t38)
 	v2 = v0 + i32(336)
 	{
@@ -70758,21 +70894,21 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 	m.___stack_pointer = v2
 	v3 = i32(0)
 	mem := m.memory
-	t1 := int64(load64(mem, uint64(uint32(i32(0)))+78440))
+	t1 := int64(load64(mem, uint64(uint32(i32(0)))+78648))
 	store64(mem, uint32(v2+i32(48)+i32(24)), uint64(t1))
-	t2 := int64(load64(mem, uint64(uint32(i32(0)))+78432))
+	t2 := int64(load64(mem, uint64(uint32(i32(0)))+78640))
 	store64(mem, uint32(v2+i32(48)+i32(16)), uint64(t2))
-	t3 := int64(load64(mem, uint64(uint32(i32(0)))+78424))
+	t3 := int64(load64(mem, uint64(uint32(i32(0)))+78632))
 	store64(mem, uint64(uint32(v2))+56, uint64(t3))
-	t4 := int64(load64(mem, uint64(uint32(i32(0)))+78416))
+	t4 := int64(load64(mem, uint64(uint32(i32(0)))+78624))
 	store64(mem, uint64(uint32(v2))+48, uint64(t4))
-	t5 := int64(load64(mem, uint64(uint32(i32(0)))+78472))
+	t5 := int64(load64(mem, uint64(uint32(i32(0)))+78680))
 	store64(mem, uint32(v2+i32(16)+i32(24)), uint64(t5))
-	t6 := int64(load64(mem, uint64(uint32(i32(0)))+78464))
+	t6 := int64(load64(mem, uint64(uint32(i32(0)))+78672))
 	store64(mem, uint32(v2+i32(16)+i32(16)), uint64(t6))
-	t7 := int64(load64(mem, uint64(uint32(i32(0)))+78456))
+	t7 := int64(load64(mem, uint64(uint32(i32(0)))+78664))
 	store64(mem, uint64(uint32(v2))+24, uint64(t7))
-	t8 := int64(load64(mem, uint64(uint32(i32(0)))+78448))
+	t8 := int64(load64(mem, uint64(uint32(i32(0)))+78656))
 	store64(mem, uint64(uint32(v2))+16, uint64(t8))
 	{
 		t9 := int32(mem[uint64(uint32(v1))+54])
@@ -70805,15 +70941,15 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 		default:
 			goto l0
 		case 0, 2:
-			store32(mem, uint64(uint32(v2))+64, uint32(i32(52913)))
-			v6 = i32(52916)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(52916)))
+			store32(mem, uint64(uint32(v2))+64, uint32(i32(53103)))
+			v6 = i32(53106)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(53106)))
 			v3 = i32(5)
 			goto l5
 		case 1:
-			v6 = i32(54956)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(54956)))
-			store32(mem, uint64(uint32(v2))+68, uint32(i32(52913)))
+			v6 = i32(55146)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(55146)))
+			store32(mem, uint64(uint32(v2))+68, uint32(i32(53103)))
 			t15 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v2))+64, uint32(t15))
 			t16 := int32(load32(mem, uint64(uint32(v1))+20))
@@ -70827,9 +70963,9 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 			v3 = i32(6)
 			goto l5
 		case 4:
-			v6 = i32(54956)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(54956)))
-			store32(mem, uint64(uint32(v2))+68, uint32(i32(54482)))
+			v6 = i32(55146)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(55146)))
+			store32(mem, uint64(uint32(v2))+68, uint32(i32(54672)))
 			t19 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v2))+64, uint32(t19))
 			v3 = i32(6)
@@ -70837,7 +70973,7 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 		}
 	l5:
 		store32(mem, uint32(v2), uint32(v4))
-		_ = m._snprintf(v2+i32(4), i32(12), i32(27461), v2)
+		_ = m._snprintf(v2+i32(4), i32(12), i32(27711), v2)
 		mem = m.memory
 		store32(mem, uint32(v2+i32(48)+v3<<2), uint32(v2+i32(4)))
 		v7 = v3 + i32(1)
@@ -70846,7 +70982,7 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 			if t21 != i32(1) {
 				goto l6
 			}
-			store32(mem, uint32(v2+i32(48)+v7<<2), uint32(i32(54471)))
+			store32(mem, uint32(v2+i32(48)+v7<<2), uint32(i32(54661)))
 			v7 = v3 + i32(2)
 		}
 	l6:
@@ -70953,14 +71089,14 @@ l0:
 }
 func (m *Module) _rlk_group_witnesses_name(v0 int32) int32 {
 	t0 := int32(load32(m.memory, uint32(v0+i32(5468))))
-	p1 := i32(31219)
+	p1 := i32(31469)
 	if t0 == i32(1) {
-		p1 = i32(32231)
+		p1 = i32(32481)
 	}
 	return p1
 }
 func (m *Module) _rlk_group_name_master(v0, v1 int32) {
-	var v2, v3 int32
+	var v2, v3, v4 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(496)
 	m.___stack_pointer = v2
@@ -70971,54 +71107,53 @@ func (m *Module) _rlk_group_name_master(v0, v1 int32) {
 		if t1 == 0 {
 			goto l0
 		}
-		t2 := int32(load32(mem, uint64(uint32(v2))+24))
-		t3 := _is_about_address(t2)
-		mem = m.memory
-		if t3 == 0 {
-			goto l0
+		{
+			t2 := int32(load32(mem, uint64(uint32(v2))+24))
+			v3 = t2
+			switch v3 + i32(-2) {
+			default:
+				goto l0
+			case 0, 3, 5, 7, 9, 12, 29, 55, 57:
+				v4 = v2 + i32(24) | i32(4)
+				t3 := m._strstr(v4, i32(31331))
+				mem = m.memory
+				if t3 != 0 {
+					goto l0
+				}
+				switch v3 + i32(-2) {
+				default:
+					goto l0
+				case 0, 3, 5, 7, 9, 12, 29, 57:
+					m._rlk_node_error_set(v1, v3, i32(39156), i32(0))
+					mem = m.memory
+					t4 := int32(load32(mem, uint64(uint32(v0))+260))
+					m._rlk_address_show(v2+i32(224), v0+i32(4), t4)
+					mem = m.memory
+					t5 := m._strlen(v2 + i32(224))
+					mem = m.memory
+					v0 = t5
+					store32(mem, uint32(v2+i32(16)), uint32(v4))
+					store32(mem, uint32(v2), uint32(i32(74803)))
+					store32(mem, uint64(uint32(v2))+4, uint32(i32(48)))
+					t7 := v2
+					p6 := i32(75363)
+					if uint32(v0) > uint32(i32(48)) {
+						p6 = i32(66213)
+					}
+					store32(mem, uint64(uint32(t7))+12, uint32(p6))
+					store32(mem, uint64(uint32(v2))+8, uint32(v2+i32(224)))
+					_ = m._rlk_append(v1+i32(4), i32(192), i32(36236), v2)
+				}
+			}
 		}
-		m._rlk_node_error_set(v1, i32(63), i32(39010), i32(0))
-		mem = m.memory
-		t4 := int32(load32(mem, uint64(uint32(v0))+260))
-		m._rlk_address_show(v2+i32(224), v0+i32(4), t4)
-		mem = m.memory
-		t5 := int32(load32(mem, uint32(v1)))
-		v0 = t5
-		t6 := m._strlen(v2 + i32(224))
-		mem = m.memory
-		v3 = t6
-		store32(mem, uint32(v2+i32(16)), uint32(v2+i32(24)|i32(4)))
-		t8 := v2
-		p7 := i32(75173)
-		if v0 == i32(63) {
-			p7 = i32(74613)
-		}
-		store32(mem, uint32(t8), uint32(p7))
-		store32(mem, uint64(uint32(v2))+4, uint32(i32(48)))
-		t10 := v2
-		p9 := i32(75173)
-		if uint32(v3) > uint32(i32(48)) {
-			p9 = i32(66023)
-		}
-		store32(mem, uint64(uint32(t10))+12, uint32(p9))
-		store32(mem, uint64(uint32(v2))+8, uint32(v2+i32(224)))
-		_ = m._rlk_append(v1+i32(4), i32(192), i32(36090), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(496)
 }
-func _is_about_address(v0 int32) int32 {
-	v0 = v0 + i32(-2)
-	var p0 int32
-	if uint32(v0) < uint32(i32(58)) {
-		p0 = 1
-	}
-	return p0 & int32(i64_shr_u(i64(0x2000000200012a9), int64(uint32(v0))))
-}
 func (m *Module) _rlk_group_explain(v0, v1, v2 int32) {
-	var v3, v4, v5, v6, v7, v8, v9, v10, v11 int32
-	var v12 int64
-	var v13, v14, v15, v16, v17 int32
+	var v3, v4, v5, v6, v7, v8, v9, v10 int32
+	var v11 int64
+	var v12, v13, v14, v15, v16, v17 int32
 	t0 := m.___stack_pointer
 	v3 = t0 - i32(416)
 	m.___stack_pointer = v3
@@ -71034,7 +71169,7 @@ func (m *Module) _rlk_group_explain(v0, v1, v2 int32) {
 		v7 = v0 + i32(60)
 		v6 = i32(0)
 		v8 = i32(0)
-	l6:
+	l3:
 		{
 			{
 				t2 := int32(load32(mem, uint32(v7)))
@@ -71052,47 +71187,14 @@ func (m *Module) _rlk_group_explain(v0, v1, v2 int32) {
 					if v6 == 0 {
 						goto l2
 					}
-					{
-						{
-							t5 := int32(load32(mem, uint64(uint32(v6))+572))
-							v10 = t5
-							if uint32(v10) > uint32(i32(9)) {
-								goto l3
-							}
-							if i32_shl(i32(1), v10)&i32(678) != 0 {
-								goto l4
-							}
-						}
-					l3:
-						t6 := int32(mem[uint64(uint32(v6))+560])
-						if t6 == 0 {
-							goto l1
-						}
-						t7 := _is_about_address(v10)
-						mem = m.memory
-						if t7 == 0 {
-							goto l1
-						}
-					}
-				l4:
-					{
-						t8 := int32(load32(mem, uint64(uint32(v9))+572))
-						v10 = t8
-						if uint32(v10) > uint32(i32(9)) {
-							goto l5
-						}
-						if i32_shl(i32(1), v10)&i32(678) != 0 {
-							goto l1
-						}
-					}
-				l5:
-					t9 := int32(mem[uint64(uint32(v9))+560])
-					if t9 == 0 {
-						goto l2
-					}
-					t10 := _is_about_address(v10)
+					t5 := m._is_absent(v6)
 					mem = m.memory
-					if t10 != 0 {
+					if t5 == 0 {
+						goto l1
+					}
+					t6 := m._is_absent(v9)
+					mem = m.memory
+					if t6 != 0 {
 						goto l1
 					}
 				}
@@ -71102,309 +71204,326 @@ func (m *Module) _rlk_group_explain(v0, v1, v2 int32) {
 		l1:
 			v7 = v7 + i32(4)
 			v8 = v8 + i32(1)
-			t11 := int32(load32(mem, uint64(uint32(v0))+56))
-			if uint32(v8) < uint32(t11) {
-				goto l6
+			t7 := int32(load32(mem, uint64(uint32(v0))+56))
+			if uint32(v8) < uint32(t7) {
+				goto l3
 			}
 		}
 	}
 l0:
-	t12 := m._rlk_strangers_culprit(v4)
+	t8 := m._rlk_strangers_culprit(v4)
 	mem = m.memory
-	v11 = t12
-	t13 := int32(load32(mem, uint32(v0)))
-	t14 := v3 + i32(400)
-	t15 := v4
-	t16 := v1
-	v7 = t13
-	t17 := int32(load32(mem, uint64(uint32(v7))+4))
-	t18 := int32(load32(mem, uint32(v7)))
-	t19 := int32(load32(mem, uint32(t18)))
-	t20 := m.t0[uint(t19)].(func(int32) int64)(t17)
+	v10 = t8
+	t9 := int32(load32(mem, uint32(v0)))
+	t10 := v3 + i32(400)
+	t11 := v4
+	t12 := v1
+	v7 = t9
+	t13 := int32(load32(mem, uint64(uint32(v7))+4))
+	t14 := int32(load32(mem, uint32(v7)))
+	t15 := int32(load32(mem, uint32(t14)))
+	t16 := m.t0[uint(t15)].(func(int32) int64)(t13)
 	mem = m.memory
-	v12 = t20
-	m._rlk_witnesses_tally(t14, t15, t16, v12)
+	v11 = t16
+	m._rlk_witnesses_tally(t10, t11, t12, v11)
 	mem = m.memory
-	v13 = i32(0)
+	v12 = i32(0)
 	{
-		t21 := int32(load32(mem, uint64(uint32(v0))+56))
-		v10 = t21
-		if v10 == 0 {
-			goto l7
+		t17 := int32(load32(mem, uint64(uint32(v0))+56))
+		v13 = t17
+		if v13 == 0 {
+			goto l4
 		}
-		t22 := int32(load32(mem, uint64(uint32(v3))+400))
-		v14 = t22
+		t18 := int32(load32(mem, uint64(uint32(v3))+400))
+		v14 = t18
 		v7 = v0 + i32(60)
 		v5 = i32(0)
 		v15 = v1 * i32(584)
-		v13 = i32(0)
+		v12 = i32(0)
 		v16 = i32(0)
 		v8 = i32(0)
-	l10:
+	l7:
 		{
-			t23 := int32(load32(mem, uint32(v7)))
-			v9 = t23
-			t24 := int32(load32(mem, uint32(v9+i32(828))))
-			if t24 == 0 {
-				goto l8
+			t19 := int32(load32(mem, uint32(v7)))
+			v9 = t19
+			t20 := int32(load32(mem, uint32(v9+i32(828))))
+			if t20 == 0 {
+				goto l5
 			}
-			t25 := int32(load32(mem, uint64(uint32(v9))+568))
-			if t25 != 0 {
-				goto l8
+			t21 := int32(load32(mem, uint64(uint32(v9))+568))
+			if t21 != 0 {
+				goto l5
 			}
-			t26 := int32(mem[uint64(uint32(v9))+565])
-			if t26 != 0 {
-				goto l8
+			t22 := int32(mem[uint64(uint32(v9))+565])
+			if t22 != 0 {
+				goto l5
 			}
 			{
 				v17 = v9 + v15
 				v9 = v17 + i32(840)
-				t27 := int32(mem[uint32(v9)])
-				if t27 != 0 {
-					goto l9
+				t23 := int32(mem[uint32(v9)])
+				if t23 != 0 {
+					goto l6
 				}
-				t28 := int32(load32(mem, uint32(v17+i32(1140))))
-				if t28 != 0 {
-					goto l9
+				t24 := int32(load32(mem, uint32(v17+i32(1140))))
+				if t24 != 0 {
+					goto l6
 				}
 				v5 = v5 + i32(1)
-				goto l8
+				goto l5
 			}
-		l9:
+		l6:
 			if v14 == 0 {
-				goto l8
+				goto l5
 			}
-			t29 := v16
-			v10 = v16 + i32(1)
-			t30 := m._rlk_master_same(v9, v14)
+			t25 := v16
+			v13 = v16 + i32(1)
+			t26 := m._rlk_master_same(v9, v14)
 			mem = m.memory
-			t31 := v10
-			v9 = t30
-			p32 := t31
+			t27 := v13
+			v9 = t26
+			p28 := t27
 			if v9 != 0 {
-				p32 = t29
+				p28 = t25
 			}
-			v16 = p32
-			p33 := v10
+			v16 = p28
+			p29 := v13
 			if v9 != 0 {
-				p33 = v13
+				p29 = v12
 			}
-			v13 = p33
-			t34 := int32(load32(mem, uint64(uint32(v0))+56))
-			v10 = t34
+			v12 = p29
+			t30 := int32(load32(mem, uint64(uint32(v0))+56))
+			v13 = t30
 		}
-	l8:
+	l5:
 		v7 = v7 + i32(4)
 		v8 = v8 + i32(1)
-		if uint32(v8) < uint32(v10) {
-			goto l10
+		if uint32(v8) < uint32(v13) {
+			goto l7
 		}
 	}
-l7:
+l4:
 	{
 		{
-			if v11 == 0 {
-				goto l11
+			if v10 == 0 {
+				goto l8
 			}
-			t35 := int32(load32(mem, uint32(v11+i32(300))))
-			m._rlk_address_show(v3+i32(128), v11+i32(44), t35)
+			t31 := int32(load32(mem, uint32(v10+i32(300))))
+			m._rlk_address_show(v3+i32(128), v10+i32(44), t31)
 			mem = m.memory
 			store32(mem, uint64(uint32(v3))+112, uint32(v3+i32(128)))
-			m._rlk_node_error_set(v2, i32(64), i32(40088), v3+i32(112))
+			m._rlk_node_error_set(v2, i32(64), i32(40278), v3+i32(112))
 			mem = m.memory
-			goto l12
+			goto l9
 		}
-	l11:
-		t36 := int32(load32(mem, uint32(v0+i32(5468))))
-		p37 := i32(31219)
-		if t36 == i32(1) {
-			p37 = i32(32231)
+	l8:
+		t32 := int32(load32(mem, uint32(v0+i32(5468))))
+		p33 := i32(31469)
+		if t32 == i32(1) {
+			p33 = i32(32481)
 		}
-		v8 = p37
+		v8 = p33
 		{
-			t38 := int32(load32(mem, uint32(v0+i32(40))))
-			v7 = t38
+			t34 := int32(load32(mem, uint32(v0+i32(40))))
+			v7 = t34
 			if uint32(v7) < uint32(i32(65)) {
-				goto l13
+				goto l10
 			}
 			store32(mem, uint64(uint32(v3))+8, uint32(i32(64)))
 			store32(mem, uint64(uint32(v3))+4, uint32(v8))
 			store32(mem, uint32(v3), uint32(v7))
-			m._rlk_node_error_set(v2, i32(58), i32(51492), v3)
+			m._rlk_node_error_set(v2, i32(58), i32(51682), v3)
 			mem = m.memory
-			goto l12
+			goto l9
 		}
-	l13:
+	l10:
 		v9 = v7
 		{
-			t39 := int64(load64(mem, uint64(uint32(v3))+408))
-			if t39 == 0 {
-				goto l14
+			t35 := int64(load64(mem, uint64(uint32(v3))+408))
+			if t35 == 0 {
+				goto l11
 			}
-			t40 := int32(load32(mem, uint64(uint32(v3))+400))
-			t41 := m._rlk_master_has_moved_on(v4, t40, v1, v12)
+			t36 := int32(load32(mem, uint64(uint32(v3))+400))
+			t37 := m._rlk_master_has_moved_on(v4, t36, v1, v11)
 			mem = m.memory
-			if t41 != 0 {
-				t50 := int32(load32(mem, uint64(uint32(v0))+40))
-				v7 = t50
-				t51 := int32(load32(mem, uint64(uint32(v3))+404))
-				store32(mem, uint64(uint32(v3))+96, uint32(t51))
+			if t37 != 0 {
+				t48 := int32(load32(mem, uint64(uint32(v0))+40))
+				v7 = t48
+				t49 := int32(load32(mem, uint64(uint32(v3))+404))
+				store32(mem, uint64(uint32(v3))+96, uint32(t49))
 				store32(mem, uint64(uint32(v3))+100, uint32(v7))
 				store32(mem, uint64(uint32(v3))+104, uint32(v8))
-				m._rlk_node_error_set(v2, i32(57), i32(43454), v3+i32(96))
-				mem = m.memory
-				goto l12
+				m._rlk_node_error_set(v2, i32(57), i32(43644), v3+i32(96))
+				goto l9
 			}
-			t42 := int32(load32(mem, uint64(uint32(v0))+40))
-			v9 = t42
+			t38 := int32(load32(mem, uint64(uint32(v0))+40))
+			v9 = t38
 		}
-	l14:
+	l11:
 		{
 			v7 = int32(uint32(v7)>>1) + i32(1)
 			if uint32(v7+v5) <= uint32(v9) {
 				{
 					{
 						if v6 == 0 {
-							t48 := int32(load32(mem, uint64(uint32(v3))+404))
-							store32(mem, uint64(uint32(v3))+48, uint32(t48))
+							t43 := int32(load32(mem, uint64(uint32(v3))+404))
+							store32(mem, uint64(uint32(v3))+48, uint32(t43))
 							store32(mem, uint64(uint32(v3))+52, uint32(v9))
 							store32(mem, uint64(uint32(v3))+56, uint32(v8))
 							store32(mem, uint64(uint32(v3))+60, uint32(v7))
-							m._rlk_node_error_set(v2, i32(57), i32(27411), v3+i32(48))
+							m._rlk_node_error_set(v2, i32(57), i32(27661), v3+i32(48))
 							mem = m.memory
-							if v13 == 0 {
-								goto l12
+							if v12 != 0 {
+								goto l19
 							}
-							goto l23
+							goto l9
 						}
-						t44 := int32(load32(mem, uint64(uint32(v6))+572))
-						v10 = t44
 						{
 							{
-								t45 := int64(load64(mem, uint32(v0+i32(48))))
-								if !(t45 == 0) {
-									goto l18
+								t40 := int64(load64(mem, uint32(v0+i32(48))))
+								if !(t40 == 0) {
+									goto l15
 								}
-								v0 = i32(47517)
-								goto l19
+								v0 = i32(47707)
+								goto l16
 							}
-						l18:
-							if uint32(v10) > uint32(i32(9)) {
-								goto l20
-							}
-							if i32_shl(i32(1), v10)&i32(678) != 0 {
-								goto l21
-							}
-						l20:
-							v0 = i32(42803)
-							t46 := int32(mem[uint64(uint32(v6))+560])
-							if t46 == 0 {
-								goto l19
-							}
-							t47 := _is_about_address(v10)
+						l15:
+							v0 = i32(42993)
+							t41 := m._is_absent(v6)
 							mem = m.memory
-							if t47 != 0 {
-								goto l21
+							if t41 != 0 {
+								goto l17
 							}
 						}
-					l19:
+					l16:
+						t42 := int32(load32(mem, uint64(uint32(v6))+572))
+						v7 = t42
 						store32(mem, uint64(uint32(v3))+68, uint32(v8))
 						store32(mem, uint64(uint32(v3))+64, uint32(v0))
-						m._rlk_node_error_set(v2, v10, i32(35573), v3+i32(64))
+						m._rlk_node_error_set(v2, v7, i32(35719), v3+i32(64))
 						mem = m.memory
-						goto l22
+						goto l18
 					}
-				l21:
-					t49 := int32(load32(mem, uint64(uint32(v3))+404))
-					store32(mem, uint64(uint32(v3))+80, uint32(t49))
+				l17:
+					t44 := int32(load32(mem, uint64(uint32(v3))+404))
+					store32(mem, uint64(uint32(v3))+80, uint32(t44))
 					store32(mem, uint64(uint32(v3))+84, uint32(v9))
 					store32(mem, uint64(uint32(v3))+88, uint32(v8))
 					store32(mem, uint64(uint32(v3))+92, uint32(v7))
-					m._rlk_node_error_set(v2, i32(57), i32(27411), v3+i32(80))
+					m._rlk_node_error_set(v2, i32(57), i32(27661), v3+i32(80))
 					mem = m.memory
-					if v13 != 0 {
-						goto l23
+					if v12 == 0 {
+						goto l18
 					}
 				}
-			l22:
-				m._add_witness(v2, v6)
+			l19:
+				store32(mem, uint64(uint32(v3))+32, uint32(v12))
+				t46 := v3
+				p45 := i32(46920)
+				if v12 == i32(1) {
+					p45 = i32(33492)
+				}
+				store32(mem, uint64(uint32(t46))+36, uint32(p45))
+				_ = m._rlk_append(v2+i32(4), i32(192), i32(43022), v3+i32(32))
 				mem = m.memory
-				goto l12
+				goto l9
 			}
-			t43 := int32(load32(mem, uint32(v0+v1<<2+i32(10728))))
-			v7 = t43
+			t39 := int32(load32(mem, uint32(v0+v1<<2+i32(10728))))
+			v7 = t39
 			store32(mem, uint64(uint32(v3))+28, uint32(v8))
 			store32(mem, uint64(uint32(v3))+24, uint32(v9))
 			store32(mem, uint64(uint32(v3))+20, uint32(v5))
 			store32(mem, uint64(uint32(v3))+16, uint32(v7))
-			m._rlk_node_error_set(v2, i32(61), i32(35419), v3+i32(16))
+			m._rlk_node_error_set(v2, i32(61), i32(35565), v3+i32(16))
 			mem = m.memory
-			goto l12
+			goto l9
 		}
-	l23:
-		store32(mem, uint64(uint32(v3))+32, uint32(v13))
-		t53 := v3
-		p52 := i32(46730)
-		if v13 == i32(1) {
-			p52 = i32(33242)
-		}
-		store32(mem, uint64(uint32(t53))+36, uint32(p52))
-		_ = m._rlk_append(v2+i32(4), i32(192), i32(42832), v3+i32(32))
+	l18:
+		m._add_witness(v2, v6)
 	}
-l12:
+l9:
 	m.___stack_pointer = v3 + i32(416)
+}
+func (m *Module) _is_absent(v0 int32) int32 {
+	var v1, v2, v3 int32
+	mem := m.memory
+	{
+		{
+			t0 := int32(load32(mem, uint64(uint32(v0))+572))
+			v1 = t0
+			v2 = v1 + i32(-1)
+			if uint32(v2) >= uint32(i32(9)) {
+				goto l0
+			}
+			v3 = i32(1)
+			if i32_shr_u(i32(339), v2&i32(0xffff))&i32(1) != 0 {
+				goto l1
+			}
+		}
+	l0:
+		v3 = i32(0)
+		t1 := int32(mem[uint64(uint32(v0))+560])
+		if t1 == 0 {
+			goto l1
+		}
+		v0 = v1 + i32(-2)
+		if uint32(v0) >= uint32(i32(58)) {
+			goto l1
+		}
+		v3 = int32(i64_shr_u(i64(0x200000020001289), int64(uint32(v0)))) & i32(1)
+	}
+l1:
+	return v3
 }
 func (m *Module) _add_witness(v0, v1 int32) {
 	var v2, v3, v4 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(304)
 	m.___stack_pointer = v2
+	v3 = i32(75363)
 	mem := m.memory
 	{
 		t1 := int32(mem[uint64(uint32(v1))+564])
 		if t1 != 0 {
 			goto l0
 		}
+		v3 = i32(75363)
 		t2 := int32(mem[uint64(uint32(v1))+560])
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(v1))+572))
-		t4 := _is_about_address(t3)
-		mem = m.memory
-		if t4 == 0 {
-			goto l0
+		v3 = i32(74803)
+		{
+			t3 := int32(load32(mem, uint64(uint32(v1))+572))
+			switch t3 + i32(-2) {
+			case 0, 3, 5, 7, 9, 12, 29, 57:
+				goto l0
+			default:
+				v3 = i32(75363)
+			}
 		}
-		store32(mem, uint32(v0), uint32(i32(63)))
 	}
 l0:
-	v3 = v0 + i32(4)
-	_ = m._rlk_append(v3, i32(192), i32(59390), i32(0))
+	v0 = v0 + i32(4)
+	_ = m._rlk_append(v0, i32(192), i32(59580), i32(0))
 	mem = m.memory
-	t6 := int32(load32(mem, uint32(v1+i32(300))))
-	m._rlk_address_show(v2+i32(32), v1+i32(44), t6)
+	t5 := int32(load32(mem, uint32(v1+i32(300))))
+	m._rlk_address_show(v2+i32(32), v1+i32(44), t5)
 	mem = m.memory
-	t7 := int32(load32(mem, uint32(v0)))
-	v0 = t7
-	t8 := m._strlen(v2 + i32(32))
+	t6 := m._strlen(v2 + i32(32))
 	mem = m.memory
-	v4 = t8
+	v4 = t6
 	store32(mem, uint32(v2+i32(16)), uint32(v1+i32(576)))
-	t10 := v2
-	p9 := i32(75173)
-	if v0 == i32(63) {
-		p9 = i32(74613)
-	}
-	store32(mem, uint32(t10), uint32(p9))
+	store32(mem, uint32(v2), uint32(v3))
 	store32(mem, uint64(uint32(v2))+4, uint32(i32(48)))
-	t12 := v2
-	p11 := i32(75173)
+	t8 := v2
+	p7 := i32(75363)
 	if uint32(v4) > uint32(i32(48)) {
-		p11 = i32(66023)
+		p7 = i32(66213)
 	}
-	store32(mem, uint64(uint32(t12))+12, uint32(p11))
+	store32(mem, uint64(uint32(t8))+12, uint32(p7))
 	store32(mem, uint64(uint32(v2))+8, uint32(v2+i32(32)))
-	_ = m._rlk_append(v3, i32(192), i32(36090), v2)
+	_ = m._rlk_append(v0, i32(192), i32(36236), v2)
 	m.___stack_pointer = v2 + i32(304)
 }
 func (m *Module) _rlk_groups_open(v0, v1, v2 int32) int32 {
@@ -71618,7 +71737,7 @@ l24:
 				if v5 != i32(0) {
 					p42 = 1
 				}
-				m._rlk_group_init(t39, t40, i32(78544), t41, p42)
+				m._rlk_group_init(t39, t40, i32(78752), t41, p42)
 				mem = m.memory
 				store32(mem, uint64(uint32(v6))+3796, uint32(v0))
 				t43 := int32(load32(mem, uint64(uint32(v0))+324))
@@ -71942,7 +72061,7 @@ func (m *Module) _warn_of_url(v0, v1 int32) {
 			t10 := int32(load32(mem, uint32(v0+i32(36))))
 			store32(mem, uint64(uint32(v2))+4, uint32(t10))
 			store32(mem, uint32(v2), uint32(v3))
-			m._rlk_warn(v4, i32(9), v5, v3, i32(49523), v2)
+			m._rlk_warn(v4, i32(9), v5, v3, i32(49713), v2)
 			mem = m.memory
 			goto l8
 		}
@@ -72012,7 +72131,7 @@ func (m *Module) _warn_of_url(v0, v1 int32) {
 		store32(mem, uint64(uint32(v2))+24, uint32(t21))
 		store32(mem, uint64(uint32(v2))+16, uint32(v3))
 		store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(32)))
-		m._rlk_warn(v8, i32(9), v5, v3, i32(35938), v2+i32(16))
+		m._rlk_warn(v8, i32(9), v5, v3, i32(36084), v2+i32(16))
 	}
 l8:
 	m.___stack_pointer = v2 + i32(304)
@@ -72048,7 +72167,7 @@ func (m *Module) _rlk_key_format_has_hash_tag(v0 int32) int32 {
 			v2 = i32(0)
 		l3:
 			{
-				t1 := m._strncmp(v0, i32(36432), i32(2))
+				t1 := m._strncmp(v0, i32(36578), i32(2))
 				if t1 == 0 {
 					goto l1
 				}
@@ -72109,12 +72228,12 @@ func (m *Module) _rlk_hash_tag_check(v0, v1 int32) int32 {
 		if t1 == 0 {
 			goto l0
 		}
-		v2 = i32(30166)
+		v2 = i32(30416)
 		t2 := int32(load32(mem, uint64(uint32(v0))+1672))
 		if uint32(t2) > uint32(i32(1)) {
 			goto l0
 		}
-		v2 = i32(73493)
+		v2 = i32(73683)
 		t3 := int32(mem[uint32(v1)])
 		v3 = t3
 		if v3 == 0 {
@@ -72123,7 +72242,7 @@ func (m *Module) _rlk_hash_tag_check(v0, v1 int32) int32 {
 		v0 = i32(0)
 	l3:
 		{
-			t4 := m._strncmp(v1, i32(36432), i32(2))
+			t4 := m._strncmp(v1, i32(36578), i32(2))
 			mem = m.memory
 			if t4 == 0 {
 				goto l0
@@ -72162,7 +72281,7 @@ func (m *Module) _rlk_hash_tag_check(v0, v1 int32) int32 {
 			}
 		l2:
 		}
-		p11 := i32(73493)
+		p11 := i32(73683)
 		if uint32(v1) > uint32(v0+i32(1)) {
 			p11 = i32(0)
 		}
@@ -72177,7 +72296,7 @@ func (m *Module) _rlk_hash_tag_init(v0, v1, v2, v3, v4 int32) {
 	v5 = t0 - i32(16)
 	m.___stack_pointer = v5
 	v6 = i32(0)
-	v7 = i32(75173)
+	v7 = i32(75363)
 	mem := m.memory
 	{
 		{
@@ -72199,7 +72318,7 @@ func (m *Module) _rlk_hash_tag_init(v0, v1, v2, v3, v4 int32) {
 			v9 = v3
 		l5:
 			{
-				t3 := m._strncmp(v9, i32(36432), i32(2))
+				t3 := m._strncmp(v9, i32(36578), i32(2))
 				mem = m.memory
 				if t3 == 0 {
 					goto l2
@@ -72244,7 +72363,7 @@ func (m *Module) _rlk_hash_tag_init(v0, v1, v2, v3, v4 int32) {
 			}
 		}
 	l2:
-		t10 := int32(load32(mem, uint32(v2<<2+i32(78572))))
+		t10 := int32(load32(mem, uint32(v2<<2+i32(78780))))
 		v7 = t10
 		v8 = v7
 	}
@@ -72273,7 +72392,7 @@ l7:
 	store32(mem, uint32(v5), uint32(v6))
 	store32(mem, uint64(uint32(v5))+4, uint32(v4))
 	store32(mem, uint64(uint32(v5))+12, uint32(v4+v6))
-	_ = m._snprintf(v0+i32(8), i32(1072), i32(34874), v5)
+	_ = m._snprintf(v0+i32(8), i32(1072), i32(0x88cc), v5)
 	m.___stack_pointer = v5 + i32(16)
 }
 func (m *Module) _rlk_hash_tag_apply(v0, v1, v2, v3 int32) int32 {
@@ -72553,12 +72672,12 @@ func (m *Module) _rlk_group_find_missing(v0, v1 int32) {
 					store32(mem, uint64(uint32(v2))+4, uint32(v14))
 					t15 := int32(mem[uint64(uint32(v2))+16])
 					t17 := v2
-					p16 := i32(75173)
+					p16 := i32(75363)
 					if t15 != 0 {
-						p16 = i32(74964)
+						p16 = i32(75154)
 					}
 					store32(mem, uint32(t17), uint32(p16))
-					_ = m._rlk_append(v8, i32(328), i32(35032), v2)
+					_ = m._rlk_append(v8, i32(328), i32(35178), v2)
 					mem = m.memory
 					t19 := int32(load32(mem, uint64(uint32(v10))+832))
 					v12 = t19
@@ -72708,16 +72827,16 @@ func (m *Module) _rlk_group_warn(v0, v1 int32) {
 		store32(mem, uint32(v2+i32(20)), uint32(int32(uint32(t19)>>1)+i32(1)))
 		store32(mem, uint64(uint32(v2))+4, uint32(v4))
 		t21 := v2 + i32(16)
-		p20 := i32(40503)
+		p20 := i32(40693)
 		if v4 == i32(1) {
-			p20 = i32(32874)
+			p20 = i32(33124)
 		}
 		store32(mem, uint32(t21), uint32(p20))
 		store32(mem, uint32(v2+i32(24)), uint32(v2+i32(32)))
 		store32(mem, uint64(uint32(v2))+12, uint32(v8))
 		store32(mem, uint64(uint32(v2))+8, uint32(v3))
 		store32(mem, uint32(v2), uint32(v6))
-		m._rlk_warn(v5, i32(9), v7+int64(uint32(v4))+v10<<32, v6, i32(35776), v2)
+		m._rlk_warn(v5, i32(9), v7+int64(uint32(v4))+v10<<32, v6, i32(35922), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(1072)
@@ -72967,8 +73086,8 @@ func (m *Module) _rlk_term_record_identify(v0 int32) {
 			goto l0
 		}
 		store32(mem, uint32(v0+i32(10088)), uint32(i32(118)))
-		store32(mem, uint64(uint32(v1))+12, uint32(i32(54704)))
-		store32(mem, uint64(uint32(v1))+8, uint32(i32(54738)))
+		store32(mem, uint64(uint32(v1))+12, uint32(i32(54894)))
+		store32(mem, uint64(uint32(v1))+8, uint32(i32(54928)))
 		m._rlk_link_ask(v0, i32(111), i32(2), v1+i32(8), i32(0))
 	}
 l0:
@@ -73026,7 +73145,7 @@ func (m *Module) _on_nodes(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		m._rlk_link_fail(v0, i32(1), i32(29553))
+		m._rlk_link_fail(v0, i32(1), i32(29803))
 		mem = m.memory
 		goto l0
 	l3:
@@ -73064,7 +73183,7 @@ func (m *Module) _rlk_term_record_write(v0, v1 int32) {
 			if t4 != 0 {
 				goto l0
 			}
-			m._rlk_link_fail(v0, i32(1), i32(38241))
+			m._rlk_link_fail(v0, i32(1), i32(38387))
 			mem = m.memory
 			goto l1
 		}
@@ -73085,25 +73204,25 @@ func (m *Module) _rlk_term_record_write(v0, v1 int32) {
 		}
 	l3:
 		store32(mem, uint64(uint32(v2))+80, uint32(v3))
-		_ = m._snprintf(v2+i32(304), i32(1078), i32(41530), v2+i32(80))
+		_ = m._snprintf(v2+i32(304), i32(1078), i32(41720), v2+i32(80))
 		mem = m.memory
 		store32(mem, uint32(v0+i32(10084)), uint32(v1))
-		t9 := int32(load32(mem, uint64(uint32(i32(81696)))+320))
+		t9 := int32(load32(mem, uint64(uint32(i32(81936)))+320))
 		store32(mem, uint64(uint32(v2))+92, uint32(t9))
-		store32(mem, uint64(uint32(v2))+88, uint32(i32(56474)))
+		store32(mem, uint64(uint32(v2))+88, uint32(i32(56664)))
 		t10 := int32(load32(mem, uint64(uint32(v2))+1384))
 		store32(mem, uint64(uint32(v2))+104, uint32(t10))
 		t11 := int64(load64(mem, uint64(uint32(v2))+1408))
 		store64(mem, uint64(uint32(v2))+64, uint64(t11))
 		store32(mem, uint64(uint32(v2))+100, uint32(v2+i32(304)))
-		store32(mem, uint64(uint32(v2))+96, uint32(i32(61975)))
-		_ = m._snprintf(v2+i32(176), i32(24), i32(27333), v2+i32(64))
+		store32(mem, uint64(uint32(v2))+96, uint32(i32(62165)))
+		_ = m._snprintf(v2+i32(176), i32(24), i32(27583), v2+i32(64))
 		mem = m.memory
 		t13 := int64(load64(mem, uint64(uint32(v2))+136))
 		store64(mem, uint64(uint32(v2))+48, uint64(t13))
 		store32(mem, uint64(uint32(v2))+108, uint32(v2+i32(176)))
 		v1 = v2 + i32(176) + i32(24)
-		_ = m._snprintf(v1, i32(24), i32(27333), v2+i32(48))
+		_ = m._snprintf(v1, i32(24), i32(27583), v2+i32(48))
 		mem = m.memory
 		store32(mem, uint64(uint32(v2))+112, uint32(v1))
 		t15 := int32(mem[uint32(v0+i32(10064))])
@@ -73111,32 +73230,32 @@ func (m *Module) _rlk_term_record_write(v0, v1 int32) {
 		t16 := int64(load64(mem, uint64(uint32(v2))+144))
 		store64(mem, uint64(uint32(v2))+32, uint64(t16))
 		t18 := v2
-		p17 := i32(64221)
+		p17 := i32(64411)
 		if v1 != 0 {
-			p17 = i32(61975)
+			p17 = i32(62165)
 		}
 		store32(mem, uint64(uint32(t18))+116, uint32(p17))
 		v1 = v2 + i32(224)
-		_ = m._snprintf(v1, i32(24), i32(27333), v2+i32(32))
+		_ = m._snprintf(v1, i32(24), i32(27583), v2+i32(32))
 		mem = m.memory
 		store32(mem, uint64(uint32(v2))+120, uint32(v1))
 		t20 := int64(load64(mem, uint64(uint32(v2))+152))
 		store64(mem, uint64(uint32(v2))+16, uint64(t20))
 		v1 = v2 + i32(248)
-		_ = m._snprintf(v1, i32(24), i32(27333), v2+i32(16))
+		_ = m._snprintf(v1, i32(24), i32(27583), v2+i32(16))
 		mem = m.memory
 		store32(mem, uint64(uint32(v2))+124, uint32(v1))
 		t22 := int64(load64(mem, uint64(uint32(v2))+160))
 		store64(mem, uint32(v2), uint64(t22))
 		v1 = v2 + i32(272)
-		_ = m._snprintf(v1, i32(24), i32(27333), v2)
+		_ = m._snprintf(v1, i32(24), i32(27583), v2)
 		mem = m.memory
 		store32(mem, uint64(uint32(v2))+128, uint32(v1))
 		t24 := int32(mem[uint64(uint32(v2))+168])
 		t26 := v2
-		p25 := i32(64221)
+		p25 := i32(64411)
 		if t24 != 0 {
-			p25 = i32(61975)
+			p25 = i32(62165)
 		}
 		store32(mem, uint64(uint32(t26))+132, uint32(p25))
 		m._rlk_link_ask(v0, i32(119), i32(12), v2+i32(88), i32(0))
@@ -73146,8 +73265,8 @@ func (m *Module) _rlk_term_record_write(v0, v1 int32) {
 			goto l1
 		}
 		store32(mem, uint32(v0+i32(10088)), uint32(i32(118)))
-		store32(mem, uint64(uint32(v2))+1564, uint32(i32(54704)))
-		store32(mem, uint64(uint32(v2))+1560, uint32(i32(54738)))
+		store32(mem, uint64(uint32(v2))+1564, uint32(i32(54894)))
+		store32(mem, uint64(uint32(v2))+1560, uint32(i32(54928)))
 		m._rlk_link_ask(v0, i32(111), i32(2), v2+i32(1560), i32(0))
 	}
 l1:
@@ -73219,7 +73338,7 @@ func (m *Module) _on_written(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		m._rlk_link_unexpected(v0, i32(28314))
+		m._rlk_link_unexpected(v0, i32(28564))
 		mem = m.memory
 		goto l0
 	l4:
@@ -73246,8 +73365,8 @@ func (m *Module) _rlk_term_record_check(v0 int32) {
 	v1 = t0 - i32(16)
 	m.___stack_pointer = v1
 	mem := m.memory
-	store32(mem, uint64(uint32(v1))+12, uint32(i32(41129)))
-	store32(mem, uint64(uint32(v1))+8, uint32(i32(55074)))
+	store32(mem, uint64(uint32(v1))+12, uint32(i32(41319)))
+	store32(mem, uint64(uint32(v1))+8, uint32(i32(55264)))
 	t1 := int32(load32(mem, uint32(v0)))
 	m._rlk_encode_args(t1+i32(48), i32(2), v1+i32(8), i32(0))
 	mem = m.memory
@@ -73269,7 +73388,7 @@ func (m *Module) _rlk_term_record_check(v0 int32) {
 		v3 = t4
 	}
 l1:
-	m._rlk_encode_get(v2+i32(48), v3, i32(41532))
+	m._rlk_encode_get(v2+i32(48), v3, i32(41722))
 	m._rlk_link_write(v0, i32(121), i32(0))
 	m.___stack_pointer = v1 + i32(16)
 }
@@ -73300,7 +73419,7 @@ func (m *Module) _on_read(v0, v1, v2 int32) {
 					goto l1
 				}
 				t5 := int32(load32(mem, uint64(uint32(v1))+28))
-				t6 := m._rlk_wire_is_error(t5, i32(58557))
+				t6 := m._rlk_wire_is_error(t5, i32(58747))
 				mem = m.memory
 				v0 = t6 ^ i32(1)
 				goto l2
@@ -73317,7 +73436,7 @@ func (m *Module) _on_read(v0, v1, v2 int32) {
 		t8 := int32(mem[uint64(uint32(v0))+10080])
 		store32(mem, uint64(uint32(v3))+8, uint32(t8))
 		store64(mem, uint32(v3), uint64(v7))
-		_ = m._snprintf(v3+i32(16), i32(48), i32(51483), v3)
+		_ = m._snprintf(v3+i32(16), i32(48), i32(51673), v3)
 		if v6 != 0 {
 			goto l3
 		}
@@ -73352,7 +73471,7 @@ func (m *Module) _rlk_read_sentinel_id(v0, v1 int32) int32 {
 		t2 := int32(load32(mem, uint64(uint32(v1))+28))
 		memory_copy(mem, uint32(v0), uint32(t2), uint32(v3))
 		mem[uint32(v0+v3)] = byte(i32(0))
-		t3 := m._strspn(v0, i32(52508))
+		t3 := m._strspn(v0, i32(52698))
 		var p4 int32
 		if t3 == v3 {
 			p4 = 1
@@ -73390,7 +73509,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 						goto l2
 					}
 					t6 := int32(load32(mem, uint64(uint32(v5))+28))
-					t7 := m._memcmp(t6, i32(50013), i32(5))
+					t7 := m._memcmp(t6, i32(50203), i32(5))
 					mem = m.memory
 					if t7 != 0 {
 						goto l2
@@ -73415,7 +73534,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 				}
 			l3:
 				v6 = i32(0)
-				v7 = i32(75173)
+				v7 = i32(75363)
 			l4:
 				if uint32(v2) >= uint32(i32(2)) {
 					v4 = i32(1)
@@ -73435,7 +73554,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 							goto l7
 						}
 						t16 := int32(load32(mem, uint64(uint32(v5))+28))
-						t17 := m._memcmp(t16, i32(32211), i32(19))
+						t17 := m._memcmp(t16, i32(32461), i32(19))
 						mem = m.memory
 						if t17 != 0 {
 							goto l7
@@ -73556,7 +73675,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 											}
 										l22:
 											v5 = i32(0)
-											v6 = i32(75173)
+											v6 = i32(75363)
 										l23:
 											v3 = i32(1)
 										l28:
@@ -73596,7 +73715,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 											}
 										l26:
 											v4 = i32(0)
-											v3 = i32(75173)
+											v3 = i32(75363)
 										l27:
 											{
 												if uint32(v5+i32(-1)) > uint32(i32(254)) {
@@ -73604,7 +73723,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 												}
 												memory_copy(mem, uint32(v7), uint32(v6), uint32(v5))
 												mem[uint32(v0+v5+i32(100))] = byte(i32(0))
-												t49 := m._strspn(v7, i32(74215))
+												t49 := m._strspn(v7, i32(74405))
 												mem = m.memory
 												if t49 != v5 {
 													goto l29
@@ -73664,7 +73783,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 														goto l33
 													}
 													t58 := int32(load32(mem, uint64(uint32(v5))+28))
-													t59 := m._memcmp(t58, i32(42819), i32(12))
+													t59 := m._memcmp(t58, i32(43009), i32(12))
 													mem = m.memory
 													if t59 != 0 {
 														goto l33
@@ -73772,8 +73891,8 @@ func (m *Module) _rlk_read_sentinel_address(v0, v1 int32) int32 {
 			goto l0
 		}
 		v5 = i32(0)
-		v4 = i32(75173)
-		v6 = i32(75173)
+		v4 = i32(75363)
+		v6 = i32(75363)
 		v7 = i32(0)
 		{
 			t4 := int32(load32(mem, uint64(uint32(v1))+40))
@@ -73809,7 +73928,7 @@ func (m *Module) _rlk_read_sentinel_address(v0, v1 int32) int32 {
 			}
 			memory_copy(mem, uint32(v3), uint32(v6), uint32(v7))
 			mem[uint32(v0+v7+i32(100))] = byte(i32(0))
-			t13 := m._strspn(v3, i32(74215))
+			t13 := m._strspn(v3, i32(74405))
 			mem = m.memory
 			if t13 != v7 {
 				goto l3
@@ -73951,10 +74070,10 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 					}
 				l4:
 					v18 = i32(0)
-					v19 = i32(75173)
+					v19 = i32(75363)
 				l5:
 					v20 = i32(0)
-					v21 = i32(75173)
+					v21 = i32(75363)
 					{
 						if v15 != 0 {
 							goto l7
@@ -74004,7 +74123,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 					}
 					memory_copy(mem, uint32(v6), uint32(v19), uint32(v18))
 					mem[uint32(v3+i32(8)+v18+i32(44))] = byte(i32(0))
-					t28 := m._strspn(v6, i32(74215))
+					t28 := m._strspn(v6, i32(74405))
 					mem = m.memory
 					if t28 != v18 {
 						goto l2
@@ -74071,7 +74190,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 							goto l15
 						}
 						t36 := int32(load32(mem, uint64(uint32(v17))+28))
-						t37 := m._memcmp(t36, i32(32296), i32(5))
+						t37 := m._memcmp(t36, i32(32546), i32(5))
 						mem = m.memory
 						if t37 != 0 {
 							goto l15
@@ -74104,7 +74223,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 								if v21 != i32(6) {
 									goto l17
 								}
-								t44 := m._memcmp(v4, i32(40514), i32(6))
+								t44 := m._memcmp(v4, i32(40704), i32(6))
 								mem = m.memory
 								if t44 != 0 {
 									goto l17
@@ -74156,7 +74275,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 							goto l20
 						}
 						t52 := int32(load32(mem, uint64(uint32(v17))+28))
-						t53 := m._memcmp(t52, i32(50013), i32(5))
+						t53 := m._memcmp(t52, i32(50203), i32(5))
 						mem = m.memory
 						if t53 != 0 {
 							goto l20
@@ -74175,7 +74294,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 						t57 := int32(load32(mem, uint64(uint32(v4))+28))
 						memory_copy(mem, uint32(v3+i32(8)), uint32(t57), uint32(v16))
 						mem[uint32(v3+i32(8)+v16)] = byte(i32(0))
-						t58 := m._strspn(v3+i32(8), i32(52508))
+						t58 := m._strspn(v3+i32(8), i32(52698))
 						mem = m.memory
 						if t58 != v16 {
 							goto l13
@@ -74447,7 +74566,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 				}
 				memory_copy(mem, uint32(v4+i32(8)), uint32(v12), uint32(v16))
 				mem[uint32(v4+i32(8)+v16)] = byte(i32(0))
-				t53 := m._strspn(v4+i32(8), i32(52508))
+				t53 := m._strspn(v4+i32(8), i32(52698))
 				mem = m.memory
 				if t53 != v16 {
 					goto l2
@@ -74536,7 +74655,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 							if v16 != i32(9) {
 								goto l6
 							}
-							t67 := m._memcmp(v3, i32(47507), i32(9))
+							t67 := m._memcmp(v3, i32(47697), i32(9))
 							mem = m.memory
 							if t67 == 0 {
 								goto l7
@@ -74572,7 +74691,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 							if v16 != i32(6) {
 								goto l9
 							}
-							t73 := m._memcmp(v3, i32(43447), i32(6))
+							t73 := m._memcmp(v3, i32(43637), i32(6))
 							mem = m.memory
 							if t73 != 0 {
 								goto l9
@@ -74704,7 +74823,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 							}
 							memory_copy(mem, uint32(v11), uint32(int32(v34)), uint32(v19))
 							mem[uint32(v4+i32(8)+v19+i32(304))] = byte(i32(0))
-							t102 := m._strspn(v11, i32(74215))
+							t102 := m._strspn(v11, i32(74405))
 							mem = m.memory
 							if t102 == v19 {
 								goto l16
@@ -74731,7 +74850,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 						}
 						memory_copy(mem, uint32(v10), uint32(v18), uint32(v15))
 						mem[uint32(v4+i32(8)+v15+i32(44))] = byte(i32(0))
-						t105 := m._strspn(v10, i32(74215))
+						t105 := m._strspn(v10, i32(74405))
 						mem = m.memory
 						v16 = t105
 						if v12 == 0 {
@@ -74826,7 +74945,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 								if v16 != i32(6) {
 									goto l24
 								}
-								t117 := m._memcmp(v3, i32(39882), i32(6))
+								t117 := m._memcmp(v3, i32(40028), i32(6))
 								mem = m.memory
 								if t117 != 0 {
 									goto l24
@@ -74862,7 +74981,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 								if v12 != i32(5) {
 									goto l26
 								}
-								t123 := m._memcmp(v21, i32(59027), i32(5))
+								t123 := m._memcmp(v21, i32(59217), i32(5))
 								mem = m.memory
 								if t123 != 0 {
 									goto l26
@@ -75135,7 +75254,7 @@ func (m *Module) _rlk_url_next_host(v0, v1, v2 int32) int32 {
 		{
 			t1 := int32(load32(mem, uint32(v0)))
 			v4 = t1
-			t2 := m._strcspn(v4, i32(74964))
+			t2 := m._strcspn(v4, i32(75154))
 			mem = m.memory
 			v5 = t2
 			if v5 != 0 {
@@ -75147,11 +75266,11 @@ func (m *Module) _rlk_url_next_host(v0, v1, v2 int32) int32 {
 	l0:
 		store32(mem, uint64(uint32(v3))+20, uint32(v4))
 		store32(mem, uint64(uint32(v3))+16, uint32(v5))
-		_ = m._snprintf(v1, i32(256), i32(34403), v3+i32(16))
+		_ = m._snprintf(v1, i32(256), i32(34549), v3+i32(16))
 		mem = m.memory
 		t4 := int32(load32(mem, uint32(v0)))
 		v5 = t4 + v5 + i32(1)
-		t5 := m._strcspn(v5, i32(74964))
+		t5 := m._strcspn(v5, i32(75154))
 		mem = m.memory
 		t6 := v0
 		t7 := v5
@@ -75176,7 +75295,7 @@ func (m *Module) _rlk_url_lists_host(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		v0 = v0 + i32(1680)
-		t1 := m._strcspn(v0, i32(74964))
+		t1 := m._strcspn(v0, i32(75154))
 		mem = m.memory
 		v4 = t1
 		if v4 == 0 {
@@ -75187,11 +75306,11 @@ func (m *Module) _rlk_url_lists_host(v0, v1, v2 int32) int32 {
 		{
 			store32(mem, uint64(uint32(v3))+20, uint32(v0))
 			store32(mem, uint64(uint32(v3))+16, uint32(v4))
-			_ = m._snprintf(v3+i32(32), i32(256), i32(34403), v3+i32(16))
+			_ = m._snprintf(v3+i32(32), i32(256), i32(34549), v3+i32(16))
 			mem = m.memory
 			t3 := v3
 			v0 = v0 + v4 + i32(1)
-			t4 := m._strcspn(v0, i32(74964))
+			t4 := m._strcspn(v0, i32(75154))
 			mem = m.memory
 			v4 = t4
 			store32(mem, uint64(uint32(t3))+300, uint32(v4))
@@ -75217,7 +75336,7 @@ func (m *Module) _rlk_url_lists_host(v0, v1, v2 int32) int32 {
 			}
 		l2:
 			v0 = v0 + v4 + i32(1)
-			t9 := m._strcspn(v0, i32(74964))
+			t9 := m._strcspn(v0, i32(75154))
 			mem = m.memory
 			v4 = t9
 			if v4 != 0 {
@@ -75254,7 +75373,7 @@ func (m *Module) _rlk_url_same_group(v0, v1 int32) int32 {
 	l2:
 		{
 			{
-				t4 := m._strcspn(v0, i32(74964))
+				t4 := m._strcspn(v0, i32(75154))
 				mem = m.memory
 				v3 = t4
 				if v3 != 0 {
@@ -75266,11 +75385,11 @@ func (m *Module) _rlk_url_same_group(v0, v1 int32) int32 {
 		l1:
 			store32(mem, uint64(uint32(v2))+20, uint32(v0))
 			store32(mem, uint64(uint32(v2))+16, uint32(v3))
-			_ = m._snprintf(v2+i32(32), i32(256), i32(34403), v2+i32(16))
+			_ = m._snprintf(v2+i32(32), i32(256), i32(34549), v2+i32(16))
 			mem = m.memory
 			t6 := v2
 			v0 = v0 + v3 + i32(1)
-			t7 := m._strcspn(v0, i32(74964))
+			t7 := m._strcspn(v0, i32(75154))
 			mem = m.memory
 			v5 = t7
 			store32(mem, uint64(uint32(t6))+300, uint32(v5))
@@ -75327,7 +75446,7 @@ func (m *Module) _has_three_hosts(v0 int32) int32 {
 	mem := m.memory
 	{
 		v0 = v0 + i32(1680)
-		t1 := m._strcspn(v0, i32(74964))
+		t1 := m._strcspn(v0, i32(75154))
 		mem = m.memory
 		v2 = t1
 		if v2 != 0 {
@@ -75343,11 +75462,11 @@ l2:
 	{
 		store32(mem, uint64(uint32(v1))+20, uint32(v0))
 		store32(mem, uint64(uint32(v1))+16, uint32(v2))
-		_ = m._snprintf(v1+i32(32), i32(256), i32(34403), v1+i32(16))
+		_ = m._snprintf(v1+i32(32), i32(256), i32(34549), v1+i32(16))
 		mem = m.memory
 		t3 := v1
 		v0 = v0 + v2 + i32(1)
-		t4 := m._strcspn(v0, i32(74964))
+		t4 := m._strcspn(v0, i32(75154))
 		mem = m.memory
 		v2 = t4
 		store32(mem, uint64(uint32(t3))+300, uint32(v2))
@@ -75361,7 +75480,7 @@ l2:
 		}
 		v3 = v3 + i32(1)
 		v0 = v0 + v2 + i32(1)
-		t7 := m._strcspn(v0, i32(74964))
+		t7 := m._strcspn(v0, i32(75154))
 		mem = m.memory
 		v2 = t7
 		if v2 != 0 {
@@ -75392,7 +75511,7 @@ func (m *Module) _rlk_url_set_voter(v0, v1 int32) {
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(mem, uint32(v1<<2+i32(78584))))
+		t2 := int32(load32(mem, uint32(v1<<2+i32(78792))))
 		v3 = t2
 	}
 l1:
@@ -75400,7 +75519,7 @@ l1:
 	v1 = v0 + i32(4)
 	{
 		v4 = v0 + i32(1680)
-		t3 := m._strcspn(v4, i32(74964))
+		t3 := m._strcspn(v4, i32(75154))
 		mem = m.memory
 		v5 = t3
 		if v5 == 0 {
@@ -75408,11 +75527,11 @@ l1:
 		}
 		store32(mem, uint64(uint32(v2))+36, uint32(v4))
 		store32(mem, uint64(uint32(v2))+32, uint32(v5))
-		_ = m._snprintf(v1, i32(256), i32(34403), v2+i32(32))
+		_ = m._snprintf(v1, i32(256), i32(34549), v2+i32(32))
 		mem = m.memory
 		t5 := v2
 		v5 = v0 + v5 + i32(1681)
-		t6 := m._strcspn(v5, i32(74964))
+		t6 := m._strcspn(v5, i32(75154))
 		mem = m.memory
 		store32(mem, uint64(uint32(t5))+52, uint32(t6))
 		store32(mem, uint64(uint32(v2))+48, uint32(v5))
@@ -75428,7 +75547,7 @@ l2:
 	store32(mem, uint64(uint32(v2))+8, uint32(v3))
 	store32(mem, uint32(v2), uint32(i32(143)))
 	store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(48)))
-	_ = m._snprintf(v0+i32(1396), i32(272), i32(35351), v2)
+	_ = m._snprintf(v0+i32(1396), i32(272), i32(35497), v2)
 	m.___stack_pointer = v2 + i32(320)
 }
 func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
@@ -75438,19 +75557,19 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 	m.___stack_pointer = v2
 	mem := m.memory
 	store32(mem, uint64(uint32(v2))+52, uint32(v1))
-	t1 := m._strcspn(v1, i32(74295))
+	t1 := m._strcspn(v1, i32(74485))
 	mem = m.memory
 	t2 := m._strchr(v1+t1, i32(64))
 	mem = m.memory
 	v3 = t2
-	t3 := m._strstr(v1, i32(52358))
+	t3 := m._strstr(v1, i32(52548))
 	mem = m.memory
 	v4 = t3
 	{
 		if v3 == 0 {
 			goto l0
 		}
-		v5 = i32(62018)
+		v5 = i32(62208)
 		if v4 == 0 {
 			goto l1
 		}
@@ -75458,35 +75577,35 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 			goto l1
 		}
 	l0:
-		t4 := m._strcspn(v1, i32(74283))
+		t4 := m._strcspn(v1, i32(74473))
 		mem = m.memory
 		t5 := v1
 		v4 = t4
 		v5 = t5 + v4
 		{
-			t6 := m._strcspn(v5, i32(74284))
+			t6 := m._strcspn(v5, i32(74474))
 			mem = m.memory
 			v3 = v5 + t6
 			t7 := int32(mem[uint32(v3)])
 			if t7 != i32(64) {
 				goto l2
 			}
-			v5 = i32(58722)
-			t8 := m._strcspn(v1, i32(66074))
+			v5 = i32(58912)
+			t8 := m._strcspn(v1, i32(66264))
 			mem = m.memory
 			if uint32(t8) < uint32(v4) {
 				goto l1
 			}
 		}
 	l2:
-		t9 := m._strcspn(v3, i32(74294))
+		t9 := m._strcspn(v3, i32(74484))
 		mem = m.memory
 		v1 = v3 + t9
-		t10 := m._strcspn(v1, i32(74289))
+		t10 := m._strcspn(v1, i32(74479))
 		mem = m.memory
 		v1 = v1 + t10
-		v5 = i32(58722)
-		t11 := m._strcspn(v1, i32(74284))
+		v5 = i32(58912)
+		t11 := m._strcspn(v1, i32(74474))
 		mem = m.memory
 		t12 := int32(mem[uint32(v1+t11)])
 		if t12 == i32(64) {
@@ -75509,12 +75628,12 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					if v7 != 0 {
 						goto l3
 					}
-					v5 = i32(31281)
+					v5 = i32(31531)
 					goto l1
 				l3:
 					t14 := int32(load32(mem, uint64(uint32(v2))+52))
 					v1 = t14
-					t15 := m._strcspn(v1, i32(74294))
+					t15 := m._strcspn(v1, i32(74484))
 					mem = m.memory
 					t16 := v2
 					t17 := v1
@@ -75544,23 +75663,23 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						v1 = t21
 						t22 := int32(load32(mem, uint64(uint32(v0))+1668))
 						if t22 != i32(1) {
-							p38 := i32(54228)
+							p38 := i32(54418)
 							if v1 == i32(1) {
-								p38 = i32(53935)
+								p38 = i32(54125)
 							}
 							v5 = p38
 							goto l7
 						}
-						p23 := i32(57625)
+						p23 := i32(57815)
 						if v1 == i32(1) {
-							p23 = i32(57086)
+							p23 = i32(57276)
 						}
 						v5 = p23
 						goto l7
 					}
 				l5:
 					{
-						t24 := m._strcspn(v1, i32(74175))
+						t24 := m._strcspn(v1, i32(74365))
 						mem = m.memory
 						if uint32(t24) >= uint32(v5) {
 							t29 := int64(load64(mem, uint64(uint32(v2))+56))
@@ -75572,7 +75691,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 								goto l7
 							}
 							{
-								t31 := m._strspn(v3, i32(59582))
+								t31 := m._strspn(v3, i32(59772))
 								mem = m.memory
 								t32 := int32(mem[uint32(v0+t31+i32(4))])
 								if t32 != 0 {
@@ -75585,18 +75704,18 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 										store32(mem, uint64(uint32(v2))+32, uint32(v3))
 										t36 := v0 + v4 + i32(1680)
 										v1 = i32(4096) - v4
-										t37 := m._snprintf(t36, v1, i32(74598), v2+i32(32))
+										t37 := m._snprintf(t36, v1, i32(74788), v2+i32(32))
 										mem = m.memory
 										if uint32(t37) < uint32(v1) {
 											goto l12
 										}
-										v5 = i32(58861)
+										v5 = i32(59051)
 										goto l7
 									}
-									v5 = i32(31019)
+									v5 = i32(31269)
 									goto l7
 								}
-								v5 = i32(38636)
+								v5 = i32(38782)
 								goto l7
 							}
 						}
@@ -75605,16 +75724,16 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						{
 							t26 := int32(load32(mem, uint64(uint32(v0))+1668))
 							if t26 != i32(1) {
-								p28 := i32(54143)
+								p28 := i32(54333)
 								if v1 == i32(1) {
-									p28 = i32(53849)
+									p28 = i32(54039)
 								}
 								v5 = p28
 								goto l7
 							}
-							p27 := i32(57539)
+							p27 := i32(57729)
 							if v1 == i32(1) {
-								p27 = i32(56999)
+								p27 = i32(57189)
 							}
 							v5 = p27
 							goto l7
@@ -75651,7 +75770,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				}
 				v1 = t47 + p48
 				store32(mem, uint64(uint32(t46))+52, uint32(v1))
-				t49 := m._strcspn(v1, i32(74295))
+				t49 := m._strcspn(v1, i32(74485))
 				mem = m.memory
 				t50 := v2
 				v5 = t49
@@ -75663,9 +75782,9 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						goto l15
 					}
 					t51 := int32(load32(mem, uint32(v0)))
-					p52 := i32(57962)
+					p52 := i32(58152)
 					if t51 == i32(1) {
-						p52 = i32(57427)
+						p52 = i32(0xe111)
 					}
 					v5 = p52
 					goto l7
@@ -75673,7 +75792,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 			l15:
 				t53 := int64(load64(mem, uint64(uint32(v2))+56))
 				store64(mem, uint64(uint32(v2))+24, uint64(t53))
-				v5 = i32(44611)
+				v5 = i32(44801)
 				t54 := v2 + i32(24)
 				v1 = v0 + i32(5776)
 				t55 := m._rlk_url_decode(t54, v1, i32(128))
@@ -75681,10 +75800,10 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				if t55 == 0 {
 					goto l7
 				}
-				v5 = i32(74118)
+				v5 = i32(74308)
 				t56 := int32(load32(mem, uint64(uint32(v2))+56))
 				v3 = t56
-				t57 := m._strcspn(v3, i32(59384))
+				t57 := m._strcspn(v3, i32(59574))
 				mem = m.memory
 				t58 := int32(load32(mem, uint64(uint32(v2))+60))
 				v4 = t58
@@ -75696,13 +75815,13 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				if t59 != 0 {
 					goto l7
 				}
-				v5 = i32(64316)
-				t60 := m._strcspn(v3, i32(16939))
+				v5 = i32(64506)
+				t60 := m._strcspn(v3, i32(17189))
 				mem = m.memory
 				if uint32(t60) < uint32(v4) {
 					goto l7
 				}
-				v5 = i32(39254)
+				v5 = i32(39400)
 				t61 := m._rlk_url_is_shown_safely(v1)
 				mem = m.memory
 				if t61 == 0 {
@@ -75712,7 +75831,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				mem = m.memory
 				p63 := i32(0)
 				if t62 != 0 {
-					p63 = i32(39254)
+					p63 = i32(39400)
 				}
 				v5 = p63
 			}
@@ -75735,7 +75854,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 		}
 		v1 = t68 + p69
 		store32(mem, uint64(uint32(t67))+52, uint32(v1))
-		t70 := m._strcspn(v1, i32(74296))
+		t70 := m._strcspn(v1, i32(74486))
 		mem = m.memory
 		t71 := v2
 		v5 = t70
@@ -75771,15 +75890,15 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					goto l17
 				}
 				t78 := int32(load32(mem, uint32(v0)))
-				p79 := i32(60122)
+				p79 := i32(60312)
 				if t78 == i32(1) {
-					p79 = i32(60053)
+					p79 = i32(60243)
 				}
 				v5 = p79
 				goto l1
 			}
 		l17:
-			v5 = i32(30365)
+			v5 = i32(30615)
 			if v3 == 0 {
 				goto l1
 			}
@@ -75823,7 +75942,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							if t129 != 0 {
 								goto l32
 							}
-							v5 = i32(40355)
+							v5 = i32(40545)
 							goto l1
 						}
 					l32:
@@ -75843,16 +75962,16 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					{
 						t125 := int32(load32(mem, uint64(uint32(v0))+1668))
 						if t125 != i32(1) {
-							p127 := i32(54332)
+							p127 := i32(54522)
 							if v1 == i32(1) {
-								p127 = i32(54040)
+								p127 = i32(54230)
 							}
 							v5 = p127
 							goto l1
 						}
-						p126 := i32(57859)
+						p126 := i32(58049)
 						if v1 == i32(1) {
-							p126 = i32(57323)
+							p126 = i32(57513)
 						}
 						v5 = p126
 						goto l1
@@ -75866,7 +75985,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					if t87 != i32(1) {
 						goto l20
 					}
-					t88 := m._strncmp(v1, i32(59307), i32(18))
+					t88 := m._strncmp(v1, i32(59497), i32(18))
 					mem = m.memory
 					t89 := v1
 					v5 = t88
@@ -75877,14 +75996,14 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					v1 = t89 + p90
 					{
 						if v5 != 0 {
-							t98 := m._strncmp(v1, i32(59175), i32(18))
+							t98 := m._strncmp(v1, i32(59365), i32(18))
 							mem = m.memory
 							v5 = t98
 							if v5 != 0 {
 								t108 := int32(load32(mem, uint32(v0)))
-								p109 := i32(58384)
+								p109 := i32(58574)
 								if t108 == i32(1) {
-									p109 = i32(58224)
+									p109 = i32(58414)
 								}
 								v5 = p109
 								goto l1
@@ -75895,13 +76014,13 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 								p99 = i32(0)
 							}
 							v1 = t100 + p99
-							v5 = i32(48162)
+							v5 = i32(48352)
 							t101 := int32(mem[uint32(v3)])
 							if t101 != 0 {
 								goto l22
 							}
 							store32(mem, uint64(uint32(v2))+56, uint32(v1))
-							t102 := m._strcspn(v1, i32(74299))
+							t102 := m._strcspn(v1, i32(74489))
 							mem = m.memory
 							t103 := v2
 							v5 = t102
@@ -75909,14 +76028,14 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							t104 := int64(load64(mem, uint64(uint32(v2))+56))
 							store64(mem, uint64(uint32(v2))+8, uint64(t104))
 							v1 = v1 + v5
-							v5 = i32(66819)
+							v5 = i32(67009)
 							t105 := m._rlk_url_decode(v2+i32(8), v3, i32(512))
 							mem = m.memory
 							if t105 == 0 {
 								goto l22
 							}
 							t106 := int32(mem[uint32(v3)])
-							p107 := i32(17055)
+							p107 := i32(17305)
 							if t106 != 0 {
 								p107 = i32(0)
 							}
@@ -75926,13 +76045,13 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							}
 							goto l1
 						}
-						v5 = i32(48162)
+						v5 = i32(48352)
 						t91 := int32(mem[uint32(v7)])
 						if t91 != 0 {
 							goto l22
 						}
 						store32(mem, uint64(uint32(v2))+56, uint32(v1))
-						t92 := m._strcspn(v1, i32(74299))
+						t92 := m._strcspn(v1, i32(74489))
 						mem = m.memory
 						t93 := v2
 						v5 = t92
@@ -75940,14 +76059,14 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						t94 := int64(load64(mem, uint64(uint32(v2))+56))
 						store64(mem, uint32(v2), uint64(t94))
 						v1 = v1 + v5
-						v5 = i32(66819)
+						v5 = i32(67009)
 						t95 := m._rlk_url_decode(v2, v7, i32(512))
 						mem = m.memory
 						if t95 == 0 {
 							goto l22
 						}
 						t96 := int32(mem[uint32(v7)])
-						p97 := i32(17055)
+						p97 := i32(17305)
 						if t96 != 0 {
 							p97 = i32(0)
 						}
@@ -75960,16 +76079,16 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				}
 			l20:
 				{
-					t110 := m._strncmp(v1, i32(59106), i32(7))
+					t110 := m._strncmp(v1, i32(59296), i32(7))
 					mem = m.memory
 					v5 = t110
 					if v5 == 0 {
 						goto l25
 					}
 					t111 := int32(load32(mem, uint32(v0)))
-					p112 := i32(52717)
+					p112 := i32(52907)
 					if t111 == i32(1) {
-						p112 = i32(52629)
+						p112 = i32(52819)
 					}
 					v5 = p112
 					goto l1
@@ -75980,7 +76099,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					if t113 == 0 {
 						goto l26
 					}
-					v5 = i32(48133)
+					v5 = i32(48323)
 					goto l1
 				}
 			l26:
@@ -76020,7 +76139,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					v1 = v1 + v4
 				}
 			l28:
-				t122 := m._strcspn(v1, i32(74299))
+				t122 := m._strcspn(v1, i32(74489))
 				mem = m.memory
 				v5 = t122
 				if v5 != 0 {
@@ -76036,7 +76155,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 			goto l1
 		}
 	l29:
-		v5 = i32(60024)
+		v5 = i32(60214)
 	}
 l1:
 	m.___stack_pointer = v2 + i32(64)
@@ -76139,7 +76258,7 @@ func (m *Module) _dial_found(v0, v1 int32) {
 		}
 	l0:
 		store32(mem, uint32(v2), uint32(v1+i32(1028)))
-		m._rlk_node_error_set(v2+i32(8), i32(7), i32(36163), v2)
+		m._rlk_node_error_set(v2+i32(8), i32(7), i32(36309), v2)
 		mem = m.memory
 		{
 			t9 := int32(mem[uint64(uint32(v0))+6141])
@@ -76185,7 +76304,7 @@ func (m *Module) _dial(v0 int32) {
 	m.___stack_pointer = v1
 	mem := m.memory
 	{
-		t1 := m._rlk_io_open(v0+i32(5880), i32(78596), v0, v0+i32(5884), v1+i32(8))
+		t1 := m._rlk_io_open(v0+i32(5880), i32(78804), v0, v0+i32(5884), v1+i32(8))
 		mem = m.memory
 		if t1 != 0 {
 			goto l0
@@ -76373,7 +76492,7 @@ l0:
 				p13 = i32(1)
 			}
 			v3 = p13
-			v4 = v3*i32(12) + i32(78816)
+			v4 = v3*i32(12) + i32(79024)
 		l3:
 			{
 				store32(mem, uint64(uint32(v2))+12, uint32(v0+i32(9576)))
@@ -76385,7 +76504,7 @@ l0:
 				if uint32(v3+i32(-5)) < uint32(i32(-3)) {
 					p15 = i32(2)
 				}
-				m.fn755(t16, t17, p15, v2+i32(4))
+				m.fn758(t16, t17, p15, v2+i32(4))
 				mem = m.memory
 				if v5 == v3 {
 					goto l2
@@ -76446,7 +76565,7 @@ func (m *Module) _on_retry(v0 int32, v1 int64) {
 		if t1 != i32(3) {
 			goto l0
 		}
-		memory_copy(mem, uint32(v2+i32(8)), uint32(i32(78888)), uint32(i32(196)))
+		memory_copy(mem, uint32(v2+i32(8)), uint32(i32(79096)), uint32(i32(196)))
 		{
 			t2 := int32(mem[uint64(uint32(v3))+4580])
 			if t2 != 0 {
@@ -76586,7 +76705,7 @@ l5:
 l10:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn755(v0, v1, v2, v3 int32) {
+func (m *Module) fn758(v0, v1, v2, v3 int32) {
 	var v4, v5, v6 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+4048))
@@ -76600,7 +76719,7 @@ func (m *Module) fn755(v0, v1, v2, v3 int32) {
 		p2 = i32(123)
 	}
 	v3 = p2
-	v6 = v1*i32(12) + i32(78816)
+	v6 = v1*i32(12) + i32(79024)
 	t3 := int32(mem[uint32(v4+i32(64))])
 	v2 = t3
 	{
@@ -76666,7 +76785,7 @@ func (m *Module) fn755(v0, v1, v2, v3 int32) {
 			return
 		}
 		t21 := int32(load32(mem, uint64(uint32(v0))+4048))
-		m._rlk_group_failed(t21, v0, i32(78616))
+		m._rlk_group_failed(t21, v0, i32(78824))
 	}
 }
 func (m *Module) _try_host(v0, v1 int32) {
@@ -76716,7 +76835,7 @@ l1:
 			store32(mem, uint32(v2), uint32(i32(63)))
 			store32(mem, uint64(uint32(v2))+1048, uint32(i32(1)))
 			store32(mem, uint64(uint32(v2))+4, uint32(v3))
-			_ = m._snprintf(v2+i32(24), i32(64), i32(34403), v2)
+			_ = m._snprintf(v2+i32(24), i32(64), i32(34549), v2)
 			mem = m.memory
 			m._dial_found(v0, v2+i32(24))
 			mem = m.memory
@@ -76753,7 +76872,7 @@ l1:
 			t14 := m._strerror(v3)
 			mem = m.memory
 			store32(mem, uint64(uint32(v2))+16, uint32(t14))
-			_ = m._snprintf(v2+i32(1052), i32(128), i32(36432), v2+i32(16))
+			_ = m._snprintf(v2+i32(1052), i32(128), i32(36578), v2+i32(16))
 			mem = m.memory
 			m._dial_found(v0, v2+i32(24))
 			mem = m.memory
@@ -76883,7 +77002,7 @@ func (m *Module) _rlk_witness_hang_up(v0, v1 int32) {
 		if t2 != 0 {
 			goto l0
 		}
-		memory_copy(mem, uint32(v2+i32(8)), uint32(i32(78888)), uint32(i32(196)))
+		memory_copy(mem, uint32(v2+i32(8)), uint32(i32(79096)), uint32(i32(196)))
 		v3 = i32(0)
 		{
 			t3 := int32(mem[uint32(v1+i32(4580))])
@@ -77095,7 +77214,7 @@ func (m *Module) _target_of(v0, v1 int32) {
 l0:
 	store32(mem, uint32(v0+i32(44)), uint32(v2))
 }
-func (m *Module) fn761(v0 int32) {
+func (m *Module) fn764(v0 int32) {
 	var v1, v2 int32
 	var v3, v4 int64
 	var v5, v6, v7 int32
@@ -77292,7 +77411,7 @@ l2:
 			if v2 < i32(1) {
 				goto l14
 			}
-			m.fn755(v0, i32(0), v2, v1)
+			m.fn758(v0, i32(0), v2, v1)
 			mem = m.memory
 		}
 	l14:
@@ -77316,7 +77435,7 @@ l2:
 			p58 = i32(1)
 		}
 		v2 = p58
-		v5 = v2*i32(12) + i32(78816)
+		v5 = v2*i32(12) + i32(79024)
 	l15:
 		{
 			store32(mem, uint64(uint32(v1))+236, uint32(v6+i32(9576)))
@@ -77328,7 +77447,7 @@ l2:
 			if uint32(v2+i32(-5)) < uint32(i32(-3)) {
 				p60 = i32(2)
 			}
-			m.fn755(t61, t62, p60, v1+i32(228))
+			m.fn758(t61, t62, p60, v1+i32(228))
 			mem = m.memory
 			if v7 == v2 {
 				goto l3
@@ -77343,7 +77462,7 @@ l2:
 l3:
 	m.___stack_pointer = v1 + i32(240)
 }
-func (m *Module) fn762(v0, v1 int32) {
+func (m *Module) fn765(v0, v1 int32) {
 	var v2 int32
 	mem := m.memory
 	{
@@ -77423,7 +77542,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 	t0 := m.___stack_pointer
 	v3 = t0 - i32(496)
 	m.___stack_pointer = v3
-	v4 = v2 - i32(78816)
+	v4 = v2 - i32(79024)
 	v5 = v4 / i32(12)
 	mem := m.memory
 	{
@@ -77489,9 +77608,9 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 						if t16 == i32(1) {
 							goto l4
 						}
-						v7 = i32(38148)
-						v2 = i32(38148)
-						t17 := m._rlk_reply_says(v6, i32(50861))
+						v7 = i32(38294)
+						v2 = i32(38294)
+						t17 := m._rlk_reply_says(v6, i32(51051))
 						mem = m.memory
 						if t17 == 0 {
 							goto l5
@@ -77499,27 +77618,27 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 						goto l6
 					}
 				l4:
-					v2 = i32(46669)
-					t18 := m._rlk_reply_says(v6, i32(39021))
+					v2 = i32(46859)
+					t18 := m._rlk_reply_says(v6, i32(39167))
 					mem = m.memory
 					if t18 != 0 {
 						goto l6
 					}
-					v2 = i32(39333)
-					t19 := m._rlk_reply_says(v6, i32(49129))
+					v2 = i32(39479)
+					t19 := m._rlk_reply_says(v6, i32(49319))
 					mem = m.memory
 					if t19 != 0 {
 						goto l6
 					}
-					v7 = i32(41900)
-					t20 := m._rlk_reply_says(v6, i32(30551))
+					v7 = i32(42090)
+					t20 := m._rlk_reply_says(v6, i32(30801))
 					mem = m.memory
 					if t20 != 0 {
 						goto l6
 					}
 				}
 			l5:
-				t21 := m._rlk_reply_says(v6, i32(49161))
+				t21 := m._rlk_reply_says(v6, i32(49351))
 				mem = m.memory
 				p22 := i32(0)
 				if t21 != 0 {
@@ -77592,18 +77711,18 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 				goto l11
 			}
 			store32(mem, uint64(uint32(v3))+32, uint32(v2))
-			m._rlk_node_error_set(v3+i32(248), i32(59), i32(36432), v3+i32(32))
+			m._rlk_node_error_set(v3+i32(248), i32(59), i32(36578), v3+i32(32))
 			mem = m.memory
 			goto l12
 		l11:
 			{
 				t34 := int32(load32(mem, uint64(uint32(v1))+28))
-				t35 := m._strcmp(t34, i32(27932))
+				t35 := m._strcmp(t34, i32(28182))
 				mem = m.memory
 				if t35 != 0 {
 					goto l13
 				}
-				m._rlk_node_error_set(v3+i32(248), i32(10), i32(43169), i32(0))
+				m._rlk_node_error_set(v3+i32(248), i32(10), i32(43359), i32(0))
 				mem = m.memory
 				goto l12
 			}
@@ -77612,9 +77731,9 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 				if v7 != i32(1) {
 					goto l14
 				}
-				t36 := int64(load64(mem, uint32(v5*i32(12)+i32(78816))))
+				t36 := int64(load64(mem, uint32(v5*i32(12)+i32(79024))))
 				store64(mem, uint32(v3), uint64(t36))
-				m._rlk_node_error_set(v3+i32(248), i32(25), i32(34470), v3)
+				m._rlk_node_error_set(v3+i32(248), i32(25), i32(34616), v3)
 				mem = m.memory
 				goto l12
 			}
@@ -77628,7 +77747,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 					goto l15
 				}
 				store32(mem, uint64(uint32(v3))+16, uint32(v3+i32(48)|i32(4)))
-				m._rlk_node_error_set(v3+i32(248), i32(60), i32(36347), v3+i32(16))
+				m._rlk_node_error_set(v3+i32(248), i32(60), i32(36493), v3+i32(16))
 				mem = m.memory
 				goto l12
 			}
@@ -77771,7 +77890,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 		switch v4 + i32(-48) {
 		case 0, 12:
 			t61 := int32(load32(mem, uint64(uint32(v0))+4048))
-			m.fn765(v0, t61+i32(10748))
+			m.fn768(v0, t61+i32(10748))
 			mem = m.memory
 			goto l0
 		default:
@@ -77780,7 +77899,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 				goto l0
 			}
 			t63 := int32(load32(mem, uint64(uint32(v0))+4048))
-			m.fn765(v0, t63+i32(10748))
+			m.fn768(v0, t63+i32(10748))
 			mem = m.memory
 			m._rlk_credentials_drop(v0 + i32(6112))
 			mem = m.memory
@@ -77792,12 +77911,12 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 			goto l0
 		}
 	l27:
-		m._fail_with(v0, i32(10), i32(26343))
+		m._fail_with(v0, i32(10), i32(26593))
 	}
 l0:
 	m.___stack_pointer = v3 + i32(496)
 }
-func (m *Module) fn765(v0, v1 int32) {
+func (m *Module) fn768(v0, v1 int32) {
 	var v2, v3, v4, v5 int32
 	mem := m.memory
 	{
@@ -77848,7 +77967,7 @@ func (m *Module) fn765(v0, v1 int32) {
 			goto l5
 		}
 	l3:
-		m._fail_with(v0, i32(1), i32(42864))
+		m._fail_with(v0, i32(1), i32(43054))
 		mem = m.memory
 		return
 	l4:
@@ -78059,7 +78178,7 @@ func (m *Module) fn765(v0, v1 int32) {
 		return
 	}
 l2:
-	m._fail_with(v0, i32(1), i32(30970))
+	m._fail_with(v0, i32(1), i32(31220))
 }
 func (m *Module) _fail_with(v0, v1, v2 int32) {
 	var v3 int32
@@ -78068,7 +78187,7 @@ func (m *Module) _fail_with(v0, v1, v2 int32) {
 	m.___stack_pointer = v3
 	mem := m.memory
 	store32(mem, uint32(v3), uint32(v2))
-	m._rlk_node_error_set(v3+i32(8), v1, i32(36432), v3)
+	m._rlk_node_error_set(v3+i32(8), v1, i32(36578), v3)
 	mem = m.memory
 	{
 		t1 := int32(mem[uint64(uint32(v0))+6141])
@@ -78178,7 +78297,7 @@ func (m *Module) _create_bounded_array(v0, v1 int32) int32 {
 		}
 	}
 l0:
-	store32(mem, uint64(uint32(v2))+60, uint32(i32(30602)))
+	store32(mem, uint64(uint32(v2))+60, uint32(i32(30852)))
 	return i32(0)
 }
 func (m *Module) _create_bounded_string(v0, v1, v2 int32) int32 {
@@ -78191,7 +78310,7 @@ func (m *Module) _create_bounded_string(v0, v1, v2 int32) int32 {
 		t2 := m.t0[uint(t1)].(func(int32, int32, int32) int32)(v0, v1, v2)
 		return t2
 	}
-	store32(mem, uint64(uint32(v3))+60, uint32(i32(43187)))
+	store32(mem, uint64(uint32(v3))+60, uint32(i32(43377)))
 	return i32(0)
 }
 func (m *Module) _rlk_slots_free(v0 int32) {
@@ -78839,7 +78958,7 @@ l0:
 									if uint32(v5) < uint32(i32(5)) {
 										goto l3
 									}
-									t12 := m._memcmp(v8, i32(75165), i32(5))
+									t12 := m._memcmp(v8, i32(75355), i32(5))
 									mem = m.memory
 									if t12 != 0 {
 										goto l3
@@ -78847,10 +78966,10 @@ l0:
 									v5 = i32(5)
 									store32(mem, uint64(uint32(v0))+128, uint32(i32(5)))
 									store64(mem, uint64(uint32(v7))+4, uint64(i64(0)))
-									t13 := int32(mem[uint64(uint32(i32(0)))+56493])
+									t13 := int32(mem[uint64(uint32(i32(0)))+56683])
 									mem[uint32(v0+i32(178))] = byte(t13)
 									v8 = v0 + i32(176)
-									t14 := int32(load16(mem, uint64(uint32(i32(0)))+56491))
+									t14 := int32(load16(mem, uint64(uint32(i32(0)))+56681))
 									store16(mem, uint32(v8), uint16(t14))
 									store64(mem, uint32(v7+i32(12)), uint64(i64(0)))
 									store32(mem, uint32(v7+i32(20)), uint32(i32(0)))
@@ -78992,7 +79111,7 @@ l0:
 						if v7 == 0 {
 							t46 := int32(load32(mem, uint64(uint32(v6))+176))
 							t47 := int32(load32(mem, uint32(t46)))
-							t48 := m.t0[uint(t47)].(func(int32, int32, int32) int32)(v3+i32(16), i32(79088), i32(28))
+							t48 := m.t0[uint(t47)].(func(int32, int32, int32) int32)(v3+i32(16), i32(79296), i32(28))
 							mem = m.memory
 							t49 := v3
 							v7 = t48
@@ -79075,7 +79194,7 @@ l0:
 			l18:
 				p65 := i32(0)
 				if uint32(v7) > uint32(v6) {
-					p65 = i32(43187)
+					p65 = i32(43377)
 				}
 				v6 = p65
 				goto l17
@@ -79154,7 +79273,7 @@ l0:
 							goto l17
 						}
 						mem[uint64(uint32(v0))+696] = byte(i32(0))
-						v6 = i32(28050)
+						v6 = i32(28300)
 						goto l22
 					}
 				l20:
@@ -79168,11 +79287,11 @@ l0:
 						if v6 == i32(6) {
 							goto l23
 						}
-						p76 := i32(28435)
+						p76 := i32(28685)
 						if v6 == i32(12) {
-							p76 = i32(28050)
+							p76 = i32(28300)
 						}
-						p77 := i32(28050)
+						p77 := i32(28300)
 						if v5 != 0 {
 							p77 = p76
 						}
@@ -79186,7 +79305,7 @@ l0:
 			l22:
 				store32(mem, uint32(v3), uint32(v6))
 				v6 = v0 + i32(568)
-				_ = m._snprintf(v6, i32(128), i32(36432), v3)
+				_ = m._snprintf(v6, i32(128), i32(36578), v3)
 				mem = m.memory
 				t80 := int32(load32(mem, uint64(uint32(v3))+12))
 				m._rlk_slots_free(t80)
@@ -79195,7 +79314,7 @@ l0:
 			}
 		}
 	l16:
-		store32(mem, uint32(v0+i32(68)), uint32(i32(17179)))
+		store32(mem, uint32(v0+i32(68)), uint32(i32(17429)))
 	l14:
 		t94 := int32(load32(mem, uint32(v0+i32(68))))
 		v0 = t94
@@ -79520,7 +79639,7 @@ l14:
 		mem = m.memory
 		goto l14
 	l15:
-		t13 := int32(load32(mem, uint32(m.___tls_base+i32(91480))))
+		t13 := int32(load32(mem, uint32(m.___tls_base+i32(91720))))
 		v4 = t13
 		if v4 == i32(27) {
 			goto l14
@@ -79819,7 +79938,7 @@ func (m *Module) _send_all(v0 int32) {
 				t13 := m._strerror(v3)
 				mem = m.memory
 				store32(mem, uint32(v1), uint32(t13))
-				_ = m._snprintf(v2+i32(8), i32(128), i32(36432), v1)
+				_ = m._snprintf(v2+i32(8), i32(128), i32(36578), v1)
 				mem = m.memory
 			}
 		l7:
@@ -80133,7 +80252,7 @@ func (m *Module) _rlk_io_open(v0, v1, v2, v3, v4 int32) int32 {
 		}
 	l1:
 		v7 = i32(0)
-		m._rlk_node_error_set(v4, i32(1), i32(17179), i32(0))
+		m._rlk_node_error_set(v4, i32(1), i32(17429), i32(0))
 		mem = m.memory
 		m._redisAsyncFree(v8)
 		mem = m.memory
@@ -80512,7 +80631,7 @@ l1:
 			}
 			t9 := int32(load32(mem, uint64(uint32(v3))+4))
 			v2 = t9
-			t10 := int32(load32(mem, uint32(m.___tls_base+i32(91480))))
+			t10 := int32(load32(mem, uint32(m.___tls_base+i32(91720))))
 			t12 := v0
 			p11 := i32(0)
 			if v2 == i32(1) {
@@ -80645,7 +80764,7 @@ l1:
 			}
 			mem[uint32(t37)] = byte(p38)
 			store32(mem, uint32(v1), uint32(v2))
-			_ = m._snprintf(v5+i32(8), i32(128), i32(36432), v1)
+			_ = m._snprintf(v5+i32(8), i32(128), i32(36578), v1)
 			mem = m.memory
 			t40 := int32(load32(mem, uint64(uint32(v0))+8))
 			m._redisAsyncHandleRead(t40)
@@ -80888,7 +81007,7 @@ func (m *Module) _ask_native(v0, v1 int32) int32 {
 	v5 = v1 + i32(68)
 	memory_copy(mem, uint32(t4), uint32(v5), uint32(v4))
 	store32(mem, uint64(uint32(v2))+20, uint32(v5))
-	store32(mem, uint64(uint32(v2))+16, uint32(i32(55343)))
+	store32(mem, uint64(uint32(v2))+16, uint32(i32(55533)))
 	t5 := int32(load32(mem, uint32(v0)))
 	v1 = t5
 	m._rlk_encode_args(v1+i32(48), i32(2), v2+i32(16), v2+i32(24))
@@ -80909,7 +81028,7 @@ func (m *Module) _ask_native(v0, v1 int32) int32 {
 			goto l0
 		}
 		store32(mem, uint64(uint32(v2))+12, uint32(v5))
-		store32(mem, uint64(uint32(v2))+8, uint32(i32(56908)))
+		store32(mem, uint64(uint32(v2))+8, uint32(i32(57098)))
 		t11 := int32(load32(mem, uint32(v0)))
 		v1 = t11
 		m._rlk_encode_args(v1+i32(48), i32(2), v2+i32(8), v2+i32(24))
@@ -80936,11 +81055,11 @@ func (m *Module) _ask_by_script(v0, v1 int32) int32 {
 	v3 = i32(0)
 	mem := m.memory
 	memory_zero(mem, uint32(v2+i32(96)), uint32(i32(76)))
-	t1 := int32(load32(mem, uint64(uint32(i32(81696)))+272))
+	t1 := int32(load32(mem, uint64(uint32(i32(81936)))+272))
 	t2 := v2
 	v4 = t1
 	store32(mem, uint64(uint32(t2))+100, uint32(v4))
-	store32(mem, uint64(uint32(v2))+96, uint32(i32(56474)))
+	store32(mem, uint64(uint32(v2))+96, uint32(i32(56664)))
 	store32(mem, uint64(uint32(v2))+104, uint32(v2+i32(180)))
 	memory_zero(mem, uint32(v2+i32(16)), uint32(i32(76)))
 	store32(mem, uint64(uint32(v2))+16, uint32(i32(4)))
@@ -80976,7 +81095,7 @@ func (m *Module) _ask_by_script(v0, v1 int32) int32 {
 	}
 l0:
 	store32(mem, uint32(v2), uint32(v5+i32(-3)))
-	t8 := m._snprintf(v2+i32(180), i32(12), i32(51573), v2)
+	t8 := m._snprintf(v2+i32(180), i32(12), i32(51763), v2)
 	mem = m.memory
 	store32(mem, uint64(uint32(v2))+24, uint32(t8))
 	t9 := int32(load32(mem, uint32(v0)))
@@ -81044,12 +81163,12 @@ l0:
 		}
 		t5 := int32(load32(mem, uint64(uint32(v1))+28))
 		v1 = t5
-		t6 := m._strcmp(v1, i32(43325))
+		t6 := m._strcmp(v1, i32(43515))
 		mem = m.memory
 		if t6 == 0 {
 			return
 		}
-		t7 := m._strcmp(v1, i32(44763))
+		t7 := m._strcmp(v1, i32(44953))
 		mem = m.memory
 		if t7 == 0 {
 			return
@@ -81122,7 +81241,7 @@ func (m *Module) _rlk_link_fail(v0, v1, v2 int32) {
 		goto l0
 	}
 	store32(mem, uint32(v3), uint32(v2))
-	m._rlk_node_error_set(v0+i32(11424), v1, i32(36432), v3)
+	m._rlk_node_error_set(v0+i32(11424), v1, i32(36578), v3)
 	mem = m.memory
 l0:
 	mem[uint32(v0+i32(9352))] = byte(i32(1))
@@ -81201,11 +81320,11 @@ func (m *Module) _rlk_link_write(v0, v1, v2 int32) {
 			}
 		}
 	l0:
-		if v0+i32(11428) == i32(43277) {
+		if v0+i32(11428) == i32(43467) {
 			goto l2
 		}
-		store32(mem, uint32(v3), uint32(i32(43277)))
-		m._rlk_node_error_set(v0+i32(11424), i32(1), i32(36432), v3)
+		store32(mem, uint32(v3), uint32(i32(43467)))
+		m._rlk_node_error_set(v0+i32(11424), i32(1), i32(36578), v3)
 		mem = m.memory
 	l2:
 		mem[uint32(v0+i32(9352))] = byte(i32(1))
@@ -81251,11 +81370,11 @@ func (m *Module) _rlk_link_write_secret(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		if v0+i32(11428) == i32(43277) {
+		if v0+i32(11428) == i32(43467) {
 			goto l4
 		}
-		store32(mem, uint32(v3), uint32(i32(43277)))
-		m._rlk_node_error_set(v0+i32(11424), i32(1), i32(36432), v3)
+		store32(mem, uint32(v3), uint32(i32(43467)))
+		m._rlk_node_error_set(v0+i32(11424), i32(1), i32(36578), v3)
 		mem = m.memory
 	l4:
 		mem[uint32(v0+i32(9352))] = byte(i32(1))
@@ -81300,11 +81419,11 @@ func (m *Module) _rlk_link_ask(v0, v1, v2, v3, v4 int32) {
 			}
 		}
 	l0:
-		if v0+i32(11428) == i32(43277) {
+		if v0+i32(11428) == i32(43467) {
 			goto l2
 		}
-		store32(mem, uint32(v5), uint32(i32(43277)))
-		m._rlk_node_error_set(v0+i32(11424), i32(1), i32(36432), v5)
+		store32(mem, uint32(v5), uint32(i32(43467)))
+		m._rlk_node_error_set(v0+i32(11424), i32(1), i32(36578), v5)
 		mem = m.memory
 	l2:
 		mem[uint32(v0+i32(9352))] = byte(i32(1))
@@ -81347,7 +81466,7 @@ func (m *Module) _rlk_link_refused(v0, v1 int32) {
 		}
 		store32(mem, uint32(v2), uint32(v2+i32(8)|i32(4)))
 		t1 := int32(load32(mem, uint64(uint32(v2))+8))
-		m._rlk_node_error_set(v1, t1, i32(36432), v2)
+		m._rlk_node_error_set(v1, t1, i32(36578), v2)
 		mem = m.memory
 	}
 l0:
@@ -81364,7 +81483,7 @@ func (m *Module) _rlk_link_unexpected(v0, v1 int32) {
 	m.___stack_pointer = v2
 	mem := m.memory
 	store32(mem, uint32(v2), uint32(v1))
-	m._rlk_node_error_set(v0+i32(11424), i32(10), i32(35590), v2)
+	m._rlk_node_error_set(v0+i32(11424), i32(10), i32(35736), v2)
 	mem = m.memory
 	mem[uint32(v0+i32(9352))] = byte(i32(1))
 	t1 := int32(load32(mem, uint32(v0)))
@@ -81382,9 +81501,9 @@ func (m *Module) _rlk_link_heard_list(v0, v1, v2 int32) {
 		return
 	}
 l0:
-	m.fn820(v0, v1, v2)
+	m.fn823(v0, v1, v2)
 }
-func (m *Module) fn820(v0, v1, v2 int32) {
+func (m *Module) fn823(v0, v1, v2 int32) {
 	var v3, v4 int32
 	var v5 int64
 	var v6, v7, v8, v9 int32
@@ -81421,7 +81540,7 @@ l0:
 			{
 				{
 					t6 := int32(load32(mem, uint64(uint32(v1))+28))
-					t7 := m._rlk_reply_denies(t6, i32(74040))
+					t7 := m._rlk_reply_denies(t6, i32(74230))
 					mem = m.memory
 					if t7 == 0 {
 						goto l2
@@ -81431,7 +81550,7 @@ l0:
 				}
 			l2:
 				t8 := int32(load32(mem, uint64(uint32(v1))+28))
-				t9 := m._rlk_wire_is_error(t8, i32(54434))
+				t9 := m._rlk_wire_is_error(t8, i32(54624))
 				mem = m.memory
 				if t9 == 0 {
 					goto l1
@@ -81491,11 +81610,11 @@ l0:
 						}
 					}
 				l8:
-					if v0+i32(11428) == i32(43277) {
+					if v0+i32(11428) == i32(43467) {
 						goto l9
 					}
-					store32(mem, uint32(v3), uint32(i32(43277)))
-					m._rlk_node_error_set(v0+i32(11424), i32(1), i32(36432), v3)
+					store32(mem, uint32(v3), uint32(i32(43467)))
+					m._rlk_node_error_set(v0+i32(11424), i32(1), i32(36578), v3)
 					mem = m.memory
 				l9:
 					mem[uint64(uint32(v0))+9352] = byte(i32(1))
@@ -81662,7 +81781,7 @@ l0:
 					if v7 != 0 {
 						p66 = i32(1)
 					}
-					m._rlk_node_error_set(t67, p66, i32(36432), v3+i32(32))
+					m._rlk_node_error_set(t67, p66, i32(36578), v3+i32(32))
 					mem = m.memory
 				}
 			l20:
@@ -81780,7 +81899,7 @@ l0:
 			m._rlk_timer_stop(t98+i32(96), v0+i32(9304))
 			mem = m.memory
 			t99 := int32(load32(mem, uint64(uint32(v0))+4))
-			m._rlk_node_down(t99, i32(79120))
+			m._rlk_node_down(t99, i32(79328))
 			mem = m.memory
 			goto l7
 		}
@@ -81792,22 +81911,22 @@ l0:
 		{
 			t101 := int32(load32(mem, uint64(uint32(v1))+28))
 			v2 = t101
-			t102 := m._rlk_wire_is_error(v2, i32(52901))
+			t102 := m._rlk_wire_is_error(v2, i32(53091))
 			mem = m.memory
 			if t102 != 0 {
 				goto l27
 			}
-			t103 := m._rlk_wire_is_error(v2, i32(56863))
+			t103 := m._rlk_wire_is_error(v2, i32(57053))
 			mem = m.memory
 			if t103 != 0 {
 				goto l27
 			}
-			t104 := m._rlk_wire_is_error(v2, i32(55091))
+			t104 := m._rlk_wire_is_error(v2, i32(55281))
 			mem = m.memory
 			if t104 != 0 {
 				goto l27
 			}
-			t105 := m._rlk_wire_is_error(v2, i32(58670))
+			t105 := m._rlk_wire_is_error(v2, i32(58860))
 			mem = m.memory
 			if t105 != 0 {
 				goto l27
@@ -81816,7 +81935,7 @@ l0:
 			v1 = t106
 			t107 := int32(load32(mem, uint64(uint32(v0))+4))
 			v4 = t107
-			t108 := m._rlk_wire_is_error(v2, i32(58557))
+			t108 := m._rlk_wire_is_error(v2, i32(58747))
 			mem = m.memory
 			v6 = t108
 			{
@@ -81827,7 +81946,7 @@ l0:
 					if v6 != 0 {
 						goto l29
 					}
-					t109 := m._rlk_wire_is_error(v2, i32(55079))
+					t109 := m._rlk_wire_is_error(v2, i32(55269))
 					mem = m.memory
 					if t109 == 0 {
 						goto l30
@@ -81888,7 +82007,7 @@ l0:
 			if t125 != 0 {
 				goto l7
 			}
-			t126 := m._rlk_reply_denies(v2, i32(73854))
+			t126 := m._rlk_reply_denies(v2, i32(74044))
 			mem = m.memory
 			if t126 == 0 {
 				goto l7
@@ -81918,7 +82037,7 @@ l0:
 			t130 := int32(load32(mem, uint32(v2)))
 			v2 = t130
 			store32(mem, uint64(uint32(v3))+16, uint32(v1))
-			m._rlk_node_error_set(v0+i32(11424), v2, i32(36432), v3+i32(16))
+			m._rlk_node_error_set(v0+i32(11424), v2, i32(36578), v3+i32(16))
 			mem = m.memory
 		}
 	l35:
@@ -82177,11 +82296,11 @@ l4:
 			}
 		}
 	l5:
-		if v0+i32(11428) == i32(43277) {
+		if v0+i32(11428) == i32(43467) {
 			goto l7
 		}
-		store32(mem, uint32(v2), uint32(i32(43277)))
-		m._rlk_node_error_set(v0+i32(11424), i32(1), i32(36432), v2)
+		store32(mem, uint32(v2), uint32(i32(43467)))
+		m._rlk_node_error_set(v0+i32(11424), i32(1), i32(36578), v2)
 		mem = m.memory
 	l7:
 		mem[uint32(v0+i32(9352))] = byte(i32(1))
@@ -82261,7 +82380,7 @@ func (m *Module) _rlk_liveness_init(v0, v1 int32) {
 	store32(mem, uint64(uint32(v0))+280, uint32(v1))
 	store32(mem, uint32(v0+i32(272)), uint32(i32(147)))
 }
-func (m *Module) fn826(v0 int32, v1 int64) {
+func (m *Module) fn829(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6 int32
 	var v7 int64
 	t0 := m.___stack_pointer
@@ -82280,7 +82399,7 @@ func (m *Module) fn826(v0 int32, v1 int64) {
 			t2 := int32(load32(mem, uint32(v3)))
 			t3 := int32(load32(mem, uint64(uint32(t2))+40))
 			v6 = t3
-			t4 := m._rlk_io_open(v3+i32(6948), i32(79316), v3, v3+i32(6952), v2+i32(8))
+			t4 := m._rlk_io_open(v3+i32(6948), i32(79524), v3, v3+i32(6952), v2+i32(8))
 			mem = m.memory
 			if t4 == 0 {
 				goto l0
@@ -82321,12 +82440,12 @@ func (m *Module) fn826(v0 int32, v1 int64) {
 l1:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn827(v0 int32) {
+func (m *Module) fn830(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+6948))
-		t1 := m._rlk_io_command(t0, i32(148), i32(0), i32(79336), i32(14))
+		t1 := m._rlk_io_command(t0, i32(148), i32(0), i32(79544), i32(14))
 		mem = m.memory
 		if t1 != 0 {
 			return
@@ -82355,13 +82474,13 @@ func (m *Module) _on_pong(v0, v1, v2 int32) {
 			goto l2
 		case 1:
 			t1 := int32(load32(mem, uint64(uint32(v1))+28))
-			t2 := m._rlk_wire_is_error(t1, i32(56494))
+			t2 := m._rlk_wire_is_error(t1, i32(56684))
 			mem = m.memory
 			if t2 != 0 {
 				goto l0
 			}
 			t3 := int32(load32(mem, uint64(uint32(v1))+28))
-			t4 := m._rlk_wire_is_error(t3, i32(55317))
+			t4 := m._rlk_wire_is_error(t3, i32(55507))
 			mem = m.memory
 			if t4 == 0 {
 				goto l2
@@ -82389,7 +82508,7 @@ l2:
 	}
 	m._rlk_timer_set(t11, t12, p13)
 }
-func (m *Module) fn829(v0, v1 int32) {
+func (m *Module) fn832(v0, v1 int32) {
 	var v2 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint32(v0)))
@@ -82437,7 +82556,7 @@ func (m *Module) _rlk_login_start(v0 int32) {
 			if t6 == 0 {
 				goto l2
 			}
-			t7 := m._strcmp(v4, i32(29025))
+			t7 := m._strcmp(v4, i32(29275))
 			mem = m.memory
 			var p8 int32
 			if t7 != i32(0) {
@@ -82477,7 +82596,7 @@ func (m *Module) _on_hello(v0, v1, v2 int32) {
 			t2 := int32(load32(m.memory, uint32(v1)))
 			switch t2 + i32(-2) {
 			default:
-				m._rlk_link_unexpected(v0, i32(54992))
+				m._rlk_link_unexpected(v0, i32(55182))
 				goto l0
 			case 0, 4:
 				{
@@ -82536,38 +82655,38 @@ func (m *Module) _send_facts(v0 int32) {
 			goto l0
 		}
 		store32(mem, uint32(v1), uint32(v3))
-		_ = m._snprintf(v1+i32(80), i32(16), i32(27461), v1)
+		_ = m._snprintf(v1+i32(80), i32(16), i32(27711), v1)
 		mem = m.memory
-		store32(mem, uint64(uint32(v1))+72, uint32(i32(54475)))
+		store32(mem, uint64(uint32(v1))+72, uint32(i32(54665)))
 		store32(mem, uint64(uint32(v1))+76, uint32(v1+i32(80)))
 		m._rlk_link_ask(v0, i32(153), i32(2), v1+i32(72), i32(0))
 		mem = m.memory
 	}
 l0:
-	store32(mem, uint64(uint32(v1))+68, uint32(i32(38868)))
-	store32(mem, uint64(uint32(v1))+64, uint32(i32(55074)))
+	store32(mem, uint64(uint32(v1))+68, uint32(i32(39014)))
+	store32(mem, uint64(uint32(v1))+64, uint32(i32(55264)))
 	m._rlk_link_ask(v0, i32(154), i32(2), v1+i32(64), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+60, uint32(i32(17200)))
-	store32(mem, uint64(uint32(v1))+56, uint32(i32(55074)))
+	store32(mem, uint64(uint32(v1))+60, uint32(i32(17450)))
+	store32(mem, uint64(uint32(v1))+56, uint32(i32(55264)))
 	m._rlk_link_ask(v0, i32(154), i32(2), v1+i32(56), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+52, uint32(i32(41129)))
-	store32(mem, uint64(uint32(v1))+48, uint32(i32(55074)))
+	store32(mem, uint64(uint32(v1))+52, uint32(i32(41319)))
+	store32(mem, uint64(uint32(v1))+48, uint32(i32(55264)))
 	m._rlk_link_ask(v0, i32(154), i32(2), v1+i32(48), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+44, uint32(i32(48114)))
-	store32(mem, uint64(uint32(v1))+40, uint32(i32(55074)))
+	store32(mem, uint64(uint32(v1))+44, uint32(i32(48304)))
+	store32(mem, uint64(uint32(v1))+40, uint32(i32(55264)))
 	m._rlk_link_ask(v0, i32(154), i32(2), v1+i32(40), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+36, uint32(i32(0x77ee)))
-	store32(mem, uint64(uint32(v1))+32, uint32(i32(55074)))
+	store32(mem, uint64(uint32(v1))+36, uint32(i32(30952)))
+	store32(mem, uint64(uint32(v1))+32, uint32(i32(55264)))
 	m._rlk_link_ask(v0, i32(154), i32(2), v1+i32(32), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+28, uint32(i32(46890)))
-	store32(mem, uint64(uint32(v1))+24, uint32(i32(66076)))
-	store32(mem, uint64(uint32(v1))+20, uint32(i32(54471)))
-	store32(mem, uint64(uint32(v1))+16, uint32(i32(56879)))
+	store32(mem, uint64(uint32(v1))+28, uint32(i32(47080)))
+	store32(mem, uint64(uint32(v1))+24, uint32(i32(66266)))
+	store32(mem, uint64(uint32(v1))+20, uint32(i32(54661)))
+	store32(mem, uint64(uint32(v1))+16, uint32(i32(57069)))
 	t5 := v0
 	p4 := i32(3)
 	if uint32(v2) > uint32(i32(7)) {
@@ -82590,7 +82709,7 @@ func (m *Module) _on_auth(v0, v1, v2 int32) {
 			if uint32(v3+i32(-5)) < uint32(i32(2)) {
 				goto l1
 			}
-			m._rlk_link_unexpected(v0, i32(56521))
+			m._rlk_link_unexpected(v0, i32(56711))
 			return
 		}
 	l1:
@@ -82621,7 +82740,7 @@ func (m *Module) _on_select(v0, v1, v2 int32) {
 			if uint32(v3+i32(-5)) < uint32(i32(2)) {
 				goto l1
 			}
-			m._rlk_link_unexpected(v0, i32(54475))
+			m._rlk_link_unexpected(v0, i32(54665))
 			return
 		}
 	l1:
@@ -82630,7 +82749,7 @@ func (m *Module) _on_select(v0, v1, v2 int32) {
 		}
 		{
 			t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
-			t3 := m._rlk_reply_says(t2, i32(49161))
+			t3 := m._rlk_reply_says(t2, i32(49351))
 			if t3 == 0 {
 				goto l3
 			}
@@ -82661,7 +82780,7 @@ func (m *Module) _on_info(v0, v1, v2 int32) {
 			case 0:
 				goto l1
 			default:
-				m._rlk_link_unexpected(v0, i32(55074))
+				m._rlk_link_unexpected(v0, i32(55264))
 				return
 			case 5:
 				t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
@@ -82697,7 +82816,7 @@ func (m *Module) _on_config(v0, v1, v2 int32) {
 			case 0:
 				goto l1
 			default:
-				m._rlk_link_unexpected(v0, i32(54464))
+				m._rlk_link_unexpected(v0, i32(54654))
 				return
 			case 4:
 				t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
@@ -82756,40 +82875,40 @@ func (m *Module) _go_on(v0 int32) {
 					if t5 == 0 {
 						goto l2
 					}
-					p6 := i32(32284)
+					p6 := i32(32534)
 					if v2 == i32(1) {
-						p6 = i32(30713)
+						p6 = i32(30963)
 					}
 					v2 = p6
-					v3 = i32(53189)
+					v3 = i32(53379)
 					goto l3
 				}
 			l2:
 				if v2 != i32(2) {
 					goto l4
 				}
-				v3 = i32(53189)
-				v2 = i32(32284)
+				v3 = i32(53379)
+				v2 = i32(32534)
 				goto l3
 			l4:
 				v3 = v0 + i32(1404)
 				t7 := m._strlen(v3)
 				mem = m.memory
-				p8 := i32(53189)
+				p8 := i32(53379)
 				if uint32(t7) < uint32(i32(96)) {
 					p8 = v3
 				}
 				v3 = p8
-				p9 := i32(32284)
+				p9 := i32(32534)
 				if v2 == i32(1) {
-					p9 = i32(30713)
+					p9 = i32(30963)
 				}
 				v2 = p9
 			}
 		l3:
 			store32(mem, uint64(uint32(v1))+68, uint32(v3))
 			store32(mem, uint64(uint32(v1))+64, uint32(v2))
-			m._rlk_node_error_set(v0+i32(9580), i32(33), i32(56926), v1+i32(64))
+			m._rlk_node_error_set(v0+i32(9580), i32(33), i32(57116), v1+i32(64))
 			mem = m.memory
 			goto l5
 		}
@@ -82804,7 +82923,7 @@ func (m *Module) _go_on(v0 int32) {
 			if t12 == 0 {
 				goto l6
 			}
-			m._rlk_link_fail(v0, i32(1), i32(30744))
+			m._rlk_link_fail(v0, i32(1), i32(30994))
 			mem = m.memory
 			goto l0
 		}
@@ -82849,7 +82968,7 @@ func (m *Module) _go_on(v0 int32) {
 				}
 			}
 		l9:
-			m._rlk_link_fail(v0, i32(7), i32(30888))
+			m._rlk_link_fail(v0, i32(7), i32(31138))
 			mem = m.memory
 			goto l0
 		}
@@ -82878,7 +82997,7 @@ func (m *Module) _go_on(v0 int32) {
 				mem = m.memory
 				v4 = t27
 				store32(mem, uint64(uint32(v1))+48, uint32(v3))
-				m._rlk_node_error_set(v2, v4, i32(38355), v1+i32(48))
+				m._rlk_node_error_set(v2, v4, i32(38501), v1+i32(48))
 				mem = m.memory
 				goto l10
 			}
@@ -82892,7 +83011,7 @@ func (m *Module) _go_on(v0 int32) {
 				mem = m.memory
 				v4 = t29
 				store32(mem, uint64(uint32(v1))+32, uint32(v3))
-				m._rlk_node_error_set(v2, v4, i32(38426), v1+i32(32))
+				m._rlk_node_error_set(v2, v4, i32(38572), v1+i32(32))
 				mem = m.memory
 				goto l10
 			}
@@ -82909,7 +83028,7 @@ func (m *Module) _go_on(v0 int32) {
 			v5 = t32
 			store32(mem, uint64(uint32(v1))+20, uint32(v3))
 			store32(mem, uint64(uint32(v1))+16, uint32(v5))
-			m._rlk_node_error_set(v2, v4, i32(36389), v1+i32(16))
+			m._rlk_node_error_set(v2, v4, i32(36535), v1+i32(16))
 			mem = m.memory
 		}
 	l10:
@@ -82940,7 +83059,7 @@ func (m *Module) _go_on(v0 int32) {
 			t41 := m._strchr(v2, i32(123))
 			mem = m.memory
 			v3 = t41
-			store32(mem, uint64(uint32(v1))+8, uint32(i32(7886)))
+			store32(mem, uint64(uint32(v1))+8, uint32(i32(8136)))
 			store32(mem, uint64(uint32(v1))+4, uint32(v2))
 			t43 := v1
 			p42 := i32(192)
@@ -82948,9 +83067,9 @@ func (m *Module) _go_on(v0 int32) {
 				p42 = i32(0)
 			}
 			store32(mem, uint32(t43), uint32(p42))
-			_ = m._snprintf(v1+i32(80), i32(202), i32(34865), v1)
+			_ = m._snprintf(v1+i32(80), i32(202), i32(35011), v1)
 			mem = m.memory
-			store32(mem, uint64(uint32(v1))+72, uint32(i32(55343)))
+			store32(mem, uint64(uint32(v1))+72, uint32(i32(55533)))
 			store32(mem, uint64(uint32(v1))+76, uint32(v1+i32(80)))
 			m._rlk_link_ask(v0, i32(156), i32(2), v1+i32(72), i32(0))
 			mem = m.memory
@@ -83002,7 +83121,7 @@ func (m *Module) _on_tag_shard(v0, v1, v2 int32) {
 			case 0:
 				store32(mem, uint32(v3), uint32(i32(191)))
 				store32(mem, uint64(uint32(v3))+4, uint32(v0+i32(1404)))
-				_ = m._snprintf(v0+i32(10288), i32(192), i32(34403), v3)
+				_ = m._snprintf(v0+i32(10288), i32(192), i32(34549), v3)
 				goto l0
 			case 3:
 				m._rlk_server_error_shard(v0, v0+i32(10288), v1)
@@ -83070,7 +83189,7 @@ func (m *Module) _rlk_mismatch_args(v0, v1 int32) int32 {
 			store32(mem, uint64(uint32(v2))+4, uint32(v5))
 			store32(mem, uint64(uint32(v2))+12, uint32(v4))
 			store32(mem, uint32(v2), uint32(v4-v5))
-			_ = m._snprintf(v2+i32(16), i32(1072), i32(34874), v2)
+			_ = m._snprintf(v2+i32(16), i32(1072), i32(0x88cc), v2)
 			mem = m.memory
 			v5 = v2 + i32(16)
 		}
@@ -83078,12 +83197,12 @@ func (m *Module) _rlk_mismatch_args(v0, v1 int32) int32 {
 		_ = m._write_own_profile(v3, v0, v5)
 		mem = m.memory
 		v4 = i32(3)
-		v7 = i32(75173)
+		v7 = i32(75363)
 		t11 := int32(load32(mem, uint64(uint32(v3))+360))
 		t13 := v1
 		p12 := v3 + i32(416)
 		if t11 == i32(3) {
-			p12 = i32(75173)
+			p12 = i32(75363)
 		}
 		store32(mem, uint32(t13), uint32(p12))
 		t14 := int32(load32(mem, uint32(v3+i32(368))))
@@ -83095,9 +83214,9 @@ func (m *Module) _rlk_mismatch_args(v0, v1 int32) int32 {
 			}
 			t16 := m._rlk_server_info_is_cluster(v0)
 			mem = m.memory
-			p17 := i32(30633)
+			p17 := i32(30883)
 			if t16 != 0 {
-				p17 = i32(75173)
+				p17 = i32(75363)
 			}
 			v7 = p17
 		}
@@ -83116,12 +83235,12 @@ func (m *Module) _write_own_profile(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	t1 := int32(load32(mem, uint32(v0+i32(368))))
 	v4 = t1 + i32(5)
-	t2 := m._strcspn(v4, i32(65035))
+	t2 := m._strcspn(v4, i32(65225))
 	mem = m.memory
 	v5 = t2
 	store32(mem, uint64(uint32(v3))+20, uint32(v4))
 	store32(mem, uint64(uint32(v3))+16, uint32(v5))
-	_ = m._snprintf(v3+i32(32), i32(72), i32(34403), v3+i32(16))
+	_ = m._snprintf(v3+i32(32), i32(72), i32(34549), v3+i32(16))
 	mem = m.memory
 	v4 = v0 + i32(416)
 	t4 := int32(load32(mem, uint64(uint32(v1))+4))
@@ -83159,7 +83278,7 @@ l2:
 	v1 = int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24) + i32(1)
 l1:
 	store32(mem, uint32(v3), uint32(v1))
-	t9 := m._sprintf(v4, i32(74601), v3)
+	t9 := m._sprintf(v4, i32(74791), v3)
 	mem = m.memory
 	v1 = v0 + i32(360) + t9 + i32(56)
 	{
@@ -83171,11 +83290,11 @@ l1:
 		if t11 != 0 {
 			goto l3
 		}
-		v4 = i32(75173)
+		v4 = i32(75363)
 		goto l4
 	}
 l3:
-	v4 = i32(64221)
+	v4 = i32(64411)
 l4:
 	t12 := m.___stpcpy(v1, v4)
 	mem = m.memory
@@ -83272,7 +83391,7 @@ func (m *Module) _add_list(v0, v1, v2, v3 int32) int32 {
 				l4:
 					store32(mem, uint64(uint32(v4))+4, uint32(v10))
 					store32(mem, uint32(v4), uint32(v4+i32(1104)))
-					_ = m._snprintf(v4+i32(16), i32(544), i32(35032), v4)
+					_ = m._snprintf(v4+i32(16), i32(544), i32(35178), v4)
 					mem = m.memory
 					{
 						t15 := int32(load32(mem, uint32(v9+i32(1684))))
@@ -83438,7 +83557,7 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 			store32(mem, uint64(uint32(v3))+20, uint32(v4))
 			store32(mem, uint64(uint32(v3))+28, uint32(v2))
 			store32(mem, uint64(uint32(v3))+16, uint32(v2-v4))
-			_ = m._snprintf(v3+i32(400), i32(1072), i32(34874), v3+i32(16))
+			_ = m._snprintf(v3+i32(400), i32(1072), i32(0x88cc), v3+i32(16))
 			mem = m.memory
 			m._rlk_profile_format(v3+i32(56), v3+i32(64), v3+i32(400))
 			mem = m.memory
@@ -83457,7 +83576,7 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 				t35 := v3
 				v2 = v2 + i32(1)
 				store32(mem, uint64(uint32(t35))+40, uint32(v2))
-				t36 := m._strcspn(v2, i32(74964))
+				t36 := m._strcspn(v2, i32(75154))
 				mem = m.memory
 				store32(mem, uint64(uint32(v3))+44, uint32(t36))
 				t37 := int64(load64(mem, uint64(uint32(v3))+56))
@@ -83821,9 +83940,9 @@ func (m *Module) _compare_all(v0 int32) int32 {
 				v3 = t45
 				t46 := int32(load16(mem, uint64(uint32(v5))+14))
 				store32(mem, uint64(uint32(v1))+20, uint32(t46))
-				store32(mem, uint64(uint32(v1))+16, uint32(i32(42810)))
+				store32(mem, uint64(uint32(v1))+16, uint32(i32(43000)))
 				store32(mem, uint64(uint32(v1))+24, uint32(v3+(v1+i32(448))+i32(18)))
-				m._rlk_trace(v0, i32(34399), v1+i32(16))
+				m._rlk_trace(v0, i32(34545), v1+i32(16))
 				mem = m.memory
 				t47 := int32(load32(mem, uint64(uint32(v1))+2520))
 				v2 = t47
@@ -83895,9 +84014,9 @@ func (m *Module) _compare_all(v0 int32) int32 {
 					v3 = t55
 					t56 := int32(load16(mem, uint64(uint32(v4))+14))
 					store32(mem, uint64(uint32(v1))+4, uint32(t56))
-					store32(mem, uint32(v1), uint32(i32(44470)))
+					store32(mem, uint32(v1), uint32(i32(44660)))
 					store32(mem, uint64(uint32(v1))+8, uint32(v7+v3+i32(5716)))
-					m._rlk_trace(v0, i32(34399), v1)
+					m._rlk_trace(v0, i32(34545), v1)
 					mem = m.memory
 					t57 := int32(load32(mem, uint64(uint32(v7))+7768))
 					v5 = t57
@@ -84625,7 +84744,7 @@ func (m *Module) _compare_each(v0, v1, v2 int32) {
 							}
 						l38:
 							store32(mem, uint32(v3), uint32(v3+i32(816)))
-							m._rlk_warn(v17, i32(0), v12, v7, i32(36432), v3)
+							m._rlk_warn(v17, i32(0), v12, v7, i32(36578), v3)
 							mem = m.memory
 						}
 					l32:
@@ -84703,7 +84822,7 @@ func (m *Module) _rlk_mismatch_refresh(v0 int32) {
 l0:
 	m._rlk_timer_set(v1+i32(96), v0+i32(376), v2)
 }
-func (m *Module) fn846(v0 int32, v1 int64) {
+func (m *Module) fn849(v0 int32, v1 int64) {
 	var v2 int32
 	var v3, v4 int64
 	mem := m.memory
@@ -84771,7 +84890,7 @@ func (m *Module) _refresh_all(v0 int32) {
 		if t2 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(81696)))+80))
+		t3 := int32(load32(mem, uint64(uint32(i32(81936)))+80))
 		v3 = t3
 		v4 = v1 + i32(16)
 		v5 = v4 + i32(8)
@@ -84787,9 +84906,9 @@ func (m *Module) _refresh_all(v0 int32) {
 			v2 = t5 + v6
 			t6 := int32(load32(mem, uint32(v2)))
 			v8 = t6
-			store32(mem, uint64(uint32(v1))+8, uint32(i32(61975)))
+			store32(mem, uint64(uint32(v1))+8, uint32(i32(62165)))
 			store32(mem, uint64(uint32(v1))+4, uint32(v3))
-			store32(mem, uint32(v1), uint32(i32(56474)))
+			store32(mem, uint32(v1), uint32(i32(56664)))
 			{
 				{
 					t7 := int32(load32(mem, uint32(v2+i32(11752))))
@@ -85057,7 +85176,7 @@ l5:
 		if t2 == 0 {
 			goto l1
 		}
-		t3 := m._strcspn(v3, i32(75169))
+		t3 := m._strcspn(v3, i32(75359))
 		mem = m.memory
 		t4 := v0
 		v5 = v3 + t3
@@ -85224,7 +85343,7 @@ func (m *Module) _rlk_profile_format(v0, v1, v2 int32) {
 		store32(mem, uint64(uint32(v3))+8, uint32(v5))
 		store32(mem, uint32(v3), uint32(i32(151)))
 		store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(16)))
-		t4 := m._sprintf(v1, i32(27128), v3)
+		t4 := m._sprintf(v1, i32(27378), v3)
 		mem = m.memory
 		v4 = t4
 	}
@@ -85240,7 +85359,7 @@ func (m *Module) _rlk_profile_begin(v0, v1, v2 int32) int32 {
 	m.___stack_pointer = v3
 	mem := m.memory
 	store32(mem, uint64(uint32(v3))+16, uint32(v1))
-	t1 := m._sprintf(v0, i32(74601), v3+i32(16))
+	t1 := m._sprintf(v0, i32(74791), v3+i32(16))
 	mem = m.memory
 	v4 = v0 + t1
 	{
@@ -85281,7 +85400,7 @@ func (m *Module) _rlk_profile_begin(v0, v1, v2 int32) int32 {
 		store32(mem, uint64(uint32(v3))+8, uint32(v1))
 		store32(mem, uint32(v3), uint32(i32(151)))
 		store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(32)))
-		t5 := m._sprintf(v4, i32(27128), v3)
+		t5 := m._sprintf(v4, i32(27378), v3)
 		v0 = t5
 	}
 l1:
@@ -85302,17 +85421,17 @@ func (m *Module) _add_name(v0, v1, v2 int32) int32 {
 	{
 		{
 			{
-				t1 := m._strncmp(v1, i32(65974), i32(4))
+				t1 := m._strncmp(v1, i32(66164), i32(4))
 				mem = m.memory
 				if t1 == 0 {
 					goto l0
 				}
-				t2 := m._strncmp(v1, i32(59412), i32(10))
+				t2 := m._strncmp(v1, i32(59602), i32(10))
 				mem = m.memory
 				if t2 == 0 {
 					goto l0
 				}
-				t3 := m._strncmp(v1, i32(59434), i32(6))
+				t3 := m._strncmp(v1, i32(59624), i32(6))
 				mem = m.memory
 				if t3 != 0 {
 					goto l1
@@ -85324,7 +85443,7 @@ func (m *Module) _add_name(v0, v1, v2 int32) int32 {
 			v1 = t4
 			store32(mem, uint64(uint32(v3))+20, uint32(v2))
 			store32(mem, uint64(uint32(v3))+16, uint32(v1))
-			_ = m._snprintf(v3+i32(48), i32(1024), i32(35188), v3+i32(16))
+			_ = m._snprintf(v3+i32(48), i32(1024), i32(35334), v3+i32(16))
 			mem = m.memory
 			v1 = v3 + i32(48)
 			goto l2
@@ -85336,14 +85455,14 @@ func (m *Module) _add_name(v0, v1, v2 int32) int32 {
 		}
 		store32(mem, uint64(uint32(v3))+36, uint32(v2))
 		store32(mem, uint64(uint32(v3))+32, uint32(v1))
-		_ = m._snprintf(v3+i32(48), i32(1024), i32(35197), v3+i32(32))
+		_ = m._snprintf(v3+i32(48), i32(1024), i32(35343), v3+i32(32))
 		mem = m.memory
 		v1 = v3 + i32(48)
 	}
 l2:
 	{
 		{
-			t8 := m._rlk_percent_write(v3+i32(1072), v1, i32(1024), i32(74205))
+			t8 := m._rlk_percent_write(v3+i32(1072), v1, i32(1024), i32(74395))
 			mem = m.memory
 			v2 = t8 - (v3 + i32(1072))
 			if uint32(v2) > uint32(i32(72)) {
@@ -85379,7 +85498,7 @@ l2:
 		store32(mem, uint64(uint32(v3))+8, uint32(v4))
 		store32(mem, uint32(v3), uint32(i32(63)))
 		store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(1072)))
-		t11 := m._sprintf(v0, i32(27128), v3)
+		t11 := m._sprintf(v0, i32(27378), v3)
 		v2 = t11
 	}
 l4:
@@ -85392,7 +85511,7 @@ func (m *Module) _rlk_profile_add_third_voter(v0, v1, v2, v3 int32) int32 {
 	v4 = t0 - i32(16)
 	m.___stack_pointer = v4
 	store32(m.memory, uint32(v4), uint32(v1))
-	t1 := m._sprintf(v0, i32(64236), v4)
+	t1 := m._sprintf(v0, i32(64426), v4)
 	t2 := m._add_name(v0+t1, v2, v3)
 	v0 = t2
 	m.___stack_pointer = v4 + i32(16)
@@ -85574,7 +85693,7 @@ l0:
 				v11 = i32(1)
 				{
 					t12 := int32(int8(mem[uint32(v5)]))
-					t13 := m._memchr(i32(16943), t12, i32(3))
+					t13 := m._memchr(i32(17193), t12, i32(3))
 					mem = m.memory
 					if t13 != 0 {
 						goto l17
@@ -85591,7 +85710,7 @@ l0:
 						v8 = v8 + i32(-1)
 						v1 = v10 + i32(1)
 						t14 := int32(int8(mem[uint32(v10)]))
-						t15 := m._memchr(i32(16943), t14, i32(3))
+						t15 := m._memchr(i32(17193), t14, i32(3))
 						mem = m.memory
 						if t15 != 0 {
 							goto l19
@@ -85717,19 +85836,19 @@ func (m *Module) _rlk_other_name(v0, v1 int32) {
 	mem := m.memory
 	t1 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+40, uint64(t1))
-	m._read_part(v2+i32(40), i32(59088), v2+i32(192), i32(65))
+	m._read_part(v2+i32(40), i32(59278), v2+i32(192), i32(65))
 	mem = m.memory
 	t2 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+32, uint64(t2))
-	m._read_part(v2+i32(32), i32(59348), v2+i32(176), i32(16))
+	m._read_part(v2+i32(32), i32(59538), v2+i32(176), i32(16))
 	mem = m.memory
 	t3 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+24, uint64(t3))
-	m._read_part(v2+i32(24), i32(59147), v2+i32(128), i32(33))
+	m._read_part(v2+i32(24), i32(59337), v2+i32(128), i32(33))
 	mem = m.memory
 	t4 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+16, uint64(t4))
-	m._read_part(v2+i32(16), i32(59119), v2+i32(48), i32(65))
+	m._read_part(v2+i32(16), i32(59309), v2+i32(48), i32(65))
 	mem = m.memory
 	{
 		{
@@ -85743,9 +85862,9 @@ func (m *Module) _rlk_other_name(v0, v1 int32) {
 			}
 		}
 	l0:
-		t7 := int64(load64(mem, uint64(uint32(i32(0)))+28820))
+		t7 := int64(load64(mem, uint64(uint32(i32(0)))+29070))
 		store64(mem, uint32(v0+i32(7)), uint64(t7))
-		t8 := int64(load64(mem, uint64(uint32(i32(0)))+28813))
+		t8 := int64(load64(mem, uint64(uint32(i32(0)))+29063))
 		store64(mem, uint32(v0), uint64(t8))
 		goto l2
 	}
@@ -85754,7 +85873,7 @@ l1:
 	store32(mem, uint64(uint32(v2))+8, uint32(v2+i32(176)))
 	store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(48)))
 	store32(mem, uint32(v2), uint32(v2+i32(192)))
-	_ = m._snprintf(v0, i32(256), i32(66435), v2)
+	_ = m._snprintf(v0, i32(256), i32(66625), v2)
 l2:
 	m.___stack_pointer = v2 + i32(272)
 }
@@ -86372,7 +86491,7 @@ l12:
 					goto l11
 				}
 				t20 := int32(load32(mem, uint32(v10+i32(-8))))
-				t21 := m._memcmp(t20, i32(64238), i32(7))
+				t21 := m._memcmp(t20, i32(64428), i32(7))
 				mem = m.memory
 				var p22 int32
 				if t21 == 0 {
@@ -86421,7 +86540,7 @@ l17:
 					goto l16
 				}
 				t26 := int32(load32(mem, uint32(v10+i32(-8))))
-				t27 := m._memcmp(t26, i32(64238), i32(7))
+				t27 := m._memcmp(t26, i32(64428), i32(7))
 				mem = m.memory
 				var p28 int32
 				if t27 == 0 {
@@ -86527,7 +86646,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 			store32(mem, uint32(v4), uint32(v1+i32(404)))
 			store32(mem, uint64(uint32(v4))+8, uint32(v4+i32(944)))
 			store32(mem, uint64(uint32(v4))+4, uint32(v4+i32(432)))
-			_ = m._snprintf(v3, i32(1536), i32(33500), v4)
+			_ = m._snprintf(v3, i32(1536), i32(33646), v4)
 			mem = m.memory
 			goto l2
 		}
@@ -86538,21 +86657,21 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 				store32(mem, uint64(uint32(v4))+56, uint32(v2))
 				store32(mem, uint64(uint32(v4))+52, uint32(v6))
 				store32(mem, uint64(uint32(v4))+48, uint32(v1))
-				_ = m._snprintf(v3, i32(1536), i32(33738), v4+i32(48))
+				_ = m._snprintf(v3, i32(1536), i32(33884), v4+i32(48))
 				mem = m.memory
 				goto l2
 			}
 			store32(mem, uint64(uint32(v4))+40, uint32(v2))
 			store32(mem, uint64(uint32(v4))+36, uint32(v6))
 			store32(mem, uint64(uint32(v4))+32, uint32(v1))
-			_ = m._snprintf(v3, i32(1536), i32(33380), v4+i32(32))
+			_ = m._snprintf(v3, i32(1536), i32(33526), v4+i32(32))
 			mem = m.memory
 			goto l2
 		}
 		store32(mem, uint64(uint32(v4))+24, uint32(v2))
 		store32(mem, uint64(uint32(v4))+20, uint32(v6))
 		store32(mem, uint64(uint32(v4))+16, uint32(v1+i32(404)))
-		_ = m._snprintf(v3, i32(1536), i32(33615), v4+i32(16))
+		_ = m._snprintf(v3, i32(1536), i32(33761), v4+i32(16))
 		mem = m.memory
 		goto l2
 	case 1:
@@ -86615,7 +86734,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 		store32(mem, uint64(uint32(v4))+64, uint32(v1+i32(404)))
 		store32(mem, uint64(uint32(v4))+72, uint32(v4+i32(944)))
 		store32(mem, uint64(uint32(v4))+68, uint32(v4+i32(432)))
-		_ = m._snprintf(v3, i32(1536), i32(30033), v4+i32(64))
+		_ = m._snprintf(v3, i32(1536), i32(30283), v4+i32(64))
 		mem = m.memory
 		goto l2
 	case 3:
@@ -86626,9 +86745,9 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 		t29 := v2
 		v5 = t28
 		v6 = t29 - v5*i32(1000)
-		p30 := i32(36461)
+		p30 := i32(36607)
 		if v6 != 0 {
-			p30 = i32(32143)
+			p30 = i32(32393)
 		}
 		store32(mem, uint64(uint32(t27))+116, uint32(p30))
 		t32 := v4
@@ -86637,7 +86756,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 			p31 = v2
 		}
 		store32(mem, uint64(uint32(t32))+112, uint32(p31))
-		_ = m._snprintf(v4+i32(432), i32(24), i32(35497), v4+i32(112))
+		_ = m._snprintf(v4+i32(432), i32(24), i32(35643), v4+i32(112))
 		mem = m.memory
 		t34 := int32(load32(mem, uint64(uint32(v0))+4))
 		t35 := v4
@@ -86646,9 +86765,9 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 		t37 := v2
 		v5 = t36
 		v6 = t37 - v5*i32(1000)
-		p38 := i32(36461)
+		p38 := i32(36607)
 		if v6 != 0 {
-			p38 = i32(32143)
+			p38 = i32(32393)
 		}
 		store32(mem, uint64(uint32(t35))+100, uint32(p38))
 		t40 := v4
@@ -86657,12 +86776,12 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 			p39 = v2
 		}
 		store32(mem, uint64(uint32(t40))+96, uint32(p39))
-		_ = m._snprintf(v4+i32(944), i32(24), i32(35497), v4+i32(96))
+		_ = m._snprintf(v4+i32(944), i32(24), i32(35643), v4+i32(96))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+80, uint32(v1+i32(404)))
 		store32(mem, uint64(uint32(v4))+88, uint32(v4+i32(944)))
 		store32(mem, uint64(uint32(v4))+84, uint32(v4+i32(432)))
-		_ = m._snprintf(v3, i32(1536), i32(55488), v4+i32(80))
+		_ = m._snprintf(v3, i32(1536), i32(55678), v4+i32(80))
 		mem = m.memory
 		goto l2
 	case 15:
@@ -86693,7 +86812,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 							goto l17
 						}
 						t46 := int32(load32(mem, uint32(v5+i32(-8))))
-						t47 := m._memcmp(t46, i32(64238), i32(7))
+						t47 := m._memcmp(t46, i32(64428), i32(7))
 						mem = m.memory
 						var p48 int32
 						if t47 == 0 {
@@ -86743,7 +86862,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 								goto l21
 							}
 							t54 := int32(load32(mem, uint32(v5+i32(-8))))
-							t55 := m._memcmp(t54, i32(64238), i32(7))
+							t55 := m._memcmp(t54, i32(64428), i32(7))
 							mem = m.memory
 							var p56 int32
 							if t55 == 0 {
@@ -86777,20 +86896,20 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 		l19:
 			v2 = v1 + i32(404)
 		l23:
-			v5 = i32(47902)
-			v6 = i32(39109)
+			v5 = i32(48092)
+			v6 = i32(39255)
 			goto l25
 		}
 	l15:
 		v2 = v1 + i32(404)
 	l24:
-		v5 = i32(46344)
-		v6 = i32(31585)
+		v5 = i32(46534)
+		v6 = i32(31835)
 	l25:
 		store32(mem, uint64(uint32(v4))+136, uint32(v5))
 		store32(mem, uint64(uint32(v4))+132, uint32(v6))
 		store32(mem, uint64(uint32(v4))+128, uint32(v2))
-		_ = m._snprintf(v3, i32(1536), i32(55620), v4+i32(128))
+		_ = m._snprintf(v3, i32(1536), i32(55810), v4+i32(128))
 		mem = m.memory
 		goto l2
 	case 7:
@@ -86833,7 +86952,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 			m._count(v4+i32(944), v0, i32(0), v1, i32(0), v4+i32(176))
 			mem = m.memory
 			v5 = v1 + i32(404)
-			v2 = i32(27906)
+			v2 = i32(28156)
 			{
 				t64 := int32(load32(mem, uint64(uint32(v4))+944))
 				v6 = t64
@@ -86880,7 +86999,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 			l33:
 				m._count(v4+i32(944), v0, i32(1), v1, i32(1), v4+i32(176))
 				mem = m.memory
-				v2 = i32(30446)
+				v2 = i32(30696)
 				t73 := int32(load32(mem, uint64(uint32(v4))+944))
 				v6 = t73
 				t74 := int32(load32(mem, uint64(uint32(v4))+948))
@@ -86893,11 +87012,11 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 				}
 			}
 		l34:
-			v2 = i32(28037)
+			v2 = i32(28287)
 		l31:
 			store32(mem, uint64(uint32(v4))+164, uint32(v2))
 			store32(mem, uint64(uint32(v4))+160, uint32(v5))
-			_ = m._snprintf(v3, i32(1536), i32(44768), v4+i32(160))
+			_ = m._snprintf(v3, i32(1536), i32(44958), v4+i32(160))
 			mem = m.memory
 			goto l2
 		}
@@ -86910,7 +87029,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 				if v6 != 0 {
 					goto l35
 				}
-				v2 = i32(27919)
+				v2 = i32(28169)
 				goto l36
 			}
 		l35:
@@ -86941,16 +87060,16 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 				}
 			}
 		l38:
-			p80 := i32(27919)
+			p80 := i32(28169)
 			if v1&i32(1) != 0 {
-				p80 = i32(30436)
+				p80 = i32(30686)
 			}
 			v2 = p80
 		}
 	l36:
 		store32(mem, uint64(uint32(v4))+148, uint32(v2))
 		store32(mem, uint64(uint32(v4))+144, uint32(v0))
-		_ = m._snprintf(v3, i32(1536), i32(47740), v4+i32(144))
+		_ = m._snprintf(v3, i32(1536), i32(47930), v4+i32(144))
 	}
 l2:
 	m.___stack_pointer = v4 + i32(1488)
@@ -87021,28 +87140,28 @@ func (m *Module) _name_unpaired(v0, v1, v2, v3 int32) {
 				if v5 != 0 {
 					goto l5
 				}
-				v1 = i32(75173)
+				v1 = i32(75363)
 				goto l6
 			}
 		l5:
 			mem[uint32(v5)] = byte(i32(0))
-			v1 = i32(74670)
+			v1 = i32(74860)
 		l6:
 			store32(mem, uint64(uint32(v4))+8, uint32(v1))
 			t11 := v4
-			p10 := i32(75173)
+			p10 := i32(75363)
 			if v8 != 0 {
-				p10 = i32(74689)
+				p10 = i32(74879)
 			}
 			store32(mem, uint32(t11), uint32(p10))
 			t13 := v4
-			p12 := i32(75173)
+			p12 := i32(75363)
 			if v5 != 0 {
 				p12 = v5 + i32(1)
 			}
 			store32(mem, uint64(uint32(t13))+12, uint32(p12))
 			store32(mem, uint64(uint32(v4))+4, uint32(v4+i32(16)))
-			t14 := m._snprintf(v3+v8, i32(512)-v8, i32(34883), v4)
+			t14 := m._snprintf(v3+v8, i32(512)-v8, i32(35029), v4)
 			mem = m.memory
 			v8 = t14 + v8
 			t15 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -87130,16 +87249,16 @@ l2:
 l7:
 	{
 		{
-			t2 := m._strcspn(v0, i32(74964))
+			t2 := m._strcspn(v0, i32(75154))
 			v3 = t2
 			if v3 == 0 {
 				goto l6
 			}
-			t3 := m._strspn(v0, i32(52843))
+			t3 := m._strspn(v0, i32(53033))
 			if t3 != v3 {
 				goto l6
 			}
-			t4 := m._strncmp(v0, i32(74731), i32(4))
+			t4 := m._strncmp(v0, i32(74921), i32(4))
 			if t4 == 0 {
 				goto l6
 			}
@@ -87226,97 +87345,97 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 	v1 = i32(0)
 	mem := m.memory
 	{
-		t0 := m._rlk_wire_is_error(v0, i32(54487))
+		t0 := m._rlk_wire_is_error(v0, i32(54677))
 		mem = m.memory
 		if t0 != 0 {
 			goto l0
 		}
 		v1 = i32(1)
-		t1 := m._rlk_wire_is_error(v0, i32(56494))
+		t1 := m._rlk_wire_is_error(v0, i32(56684))
 		mem = m.memory
 		if t1 != 0 {
 			goto l0
 		}
 		v1 = i32(2)
-		t2 := m._rlk_wire_is_error(v0, i32(55317))
+		t2 := m._rlk_wire_is_error(v0, i32(55507))
 		mem = m.memory
 		if t2 != 0 {
 			goto l0
 		}
 		v1 = i32(3)
-		t3 := m._rlk_wire_is_error(v0, i32(56455))
+		t3 := m._rlk_wire_is_error(v0, i32(56645))
 		mem = m.memory
 		if t3 != 0 {
 			goto l0
 		}
 		v1 = i32(4)
-		t4 := m._rlk_wire_is_error(v0, i32(52901))
+		t4 := m._rlk_wire_is_error(v0, i32(53091))
 		mem = m.memory
 		if t4 != 0 {
 			goto l0
 		}
 		v1 = i32(5)
-		t5 := m._rlk_wire_is_error(v0, i32(55091))
+		t5 := m._rlk_wire_is_error(v0, i32(55281))
 		mem = m.memory
 		if t5 != 0 {
 			goto l0
 		}
 		v1 = i32(6)
-		t6 := m._rlk_wire_is_error(v0, i32(56863))
+		t6 := m._rlk_wire_is_error(v0, i32(57053))
 		mem = m.memory
 		if t6 != 0 {
 			goto l0
 		}
 		v1 = i32(7)
-		t7 := m._rlk_wire_is_error(v0, i32(56891))
+		t7 := m._rlk_wire_is_error(v0, i32(57081))
 		mem = m.memory
 		if t7 != 0 {
 			goto l0
 		}
 		v1 = i32(8)
-		t8 := m._rlk_wire_is_error(v0, i32(55324))
+		t8 := m._rlk_wire_is_error(v0, i32(55514))
 		mem = m.memory
 		if t8 != 0 {
 			goto l0
 		}
 		v1 = i32(9)
-		t9 := m._rlk_wire_is_error(v0, i32(54710))
+		t9 := m._rlk_wire_is_error(v0, i32(54900))
 		mem = m.memory
 		if t9 != 0 {
 			goto l0
 		}
 		v1 = i32(10)
-		t10 := m._rlk_wire_is_error(v0, i32(54443))
+		t10 := m._rlk_wire_is_error(v0, i32(54633))
 		mem = m.memory
 		if t10 != 0 {
 			goto l0
 		}
 		v1 = i32(11)
-		t11 := m._rlk_wire_is_error(v0, i32(58557))
+		t11 := m._rlk_wire_is_error(v0, i32(58747))
 		mem = m.memory
 		if t11 != 0 {
 			goto l0
 		}
 		v1 = i32(12)
-		t12 := m._rlk_wire_is_error(v0, i32(56479))
+		t12 := m._rlk_wire_is_error(v0, i32(56669))
 		mem = m.memory
 		if t12 != 0 {
 			goto l0
 		}
 		v1 = i32(13)
-		t13 := m._rlk_wire_is_error(v0, i32(55102))
+		t13 := m._rlk_wire_is_error(v0, i32(55292))
 		mem = m.memory
 		if t13 != 0 {
 			goto l0
 		}
 		v1 = i32(14)
-		t14 := m._rlk_wire_is_error(v0, i32(55079))
+		t14 := m._rlk_wire_is_error(v0, i32(55269))
 		mem = m.memory
 		if t14 != 0 {
 			goto l0
 		}
 		v1 = i32(15)
-		t15 := m._rlk_wire_is_error(v0, i32(56903))
+		t15 := m._rlk_wire_is_error(v0, i32(57093))
 		mem = m.memory
 		if t15 != 0 {
 			goto l0
@@ -87324,7 +87443,7 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 		v2 = i32(0)
 	l7:
 		{
-			t16 := int32(load32(mem, uint32(v2<<3+i32(79488))))
+			t16 := int32(load32(mem, uint32(v2<<3+i32(79696))))
 			t17 := m._strstr(v0, t16)
 			mem = m.memory
 			v3 = t17
@@ -87366,7 +87485,7 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 			if uint32(v3) >= uint32(v1) {
 				goto l1
 			}
-			t20 := int32(load32(mem, uint32(v2<<3+i32(79492))))
+			t20 := int32(load32(mem, uint32(v2<<3+i32(79700))))
 			return t20
 		}
 	l1:
@@ -87377,12 +87496,12 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 		return i32(1)
 	}
 l0:
-	t21 := int32(load32(mem, uint32(v1<<3+i32(79364))))
+	t21 := int32(load32(mem, uint32(v1<<3+i32(79572))))
 	return t21
 }
 func (m *Module) _rlk_reply_denied(v0 int32) int32 {
 	var v1, v2, v3, v4, v5 int32
-	t0 := m._strstr(v0, i32(74639))
+	t0 := m._strstr(v0, i32(74829))
 	v1 = t0
 	mem := m.memory
 	{
@@ -87393,7 +87512,7 @@ func (m *Module) _rlk_reply_denied(v0 int32) int32 {
 				goto l0
 			}
 			v2 = i32(0)
-			t2 := m._strstr(v0, i32(30308))
+			t2 := m._strstr(v0, i32(30558))
 			mem = m.memory
 			v3 = t2
 			if v3 == 0 {
@@ -87442,7 +87561,7 @@ func (m *Module) _rlk_reply_denied(v0 int32) int32 {
 				p5 = v1
 			}
 			v0 = p5
-			t6 := m._strstr(v0, i32(74199))
+			t6 := m._strstr(v0, i32(74389))
 			mem = m.memory
 			v2 = t6
 			if v2 == 0 {
@@ -87488,11 +87607,11 @@ func (m *Module) _rlk_reply_denied(v0 int32) int32 {
 		}
 	l7:
 		v2 = i32(3)
-		t10 := m._strstr(v0, i32(41868))
+		t10 := m._strstr(v0, i32(42058))
 		if t10 != 0 {
 			goto l1
 		}
-		t11 := m._strstr(v0, i32(26626))
+		t11 := m._strstr(v0, i32(26876))
 		p12 := i32(1)
 		if t11 != 0 {
 			p12 = i32(2)
@@ -87506,7 +87625,7 @@ func (m *Module) _rlk_reply_denies(v0, v1 int32) int32 {
 	var v2 int32
 	v2 = i32(0)
 	{
-		t0 := m._rlk_wire_is_error(v0, i32(55317))
+		t0 := m._rlk_wire_is_error(v0, i32(55507))
 		if t0 == 0 {
 			goto l0
 		}
@@ -87514,7 +87633,7 @@ func (m *Module) _rlk_reply_denies(v0, v1 int32) int32 {
 		if t1 != i32(1) {
 			goto l0
 		}
-		t2 := m._strstr(v0, i32(74639))
+		t2 := m._strstr(v0, i32(74829))
 		v2 = t2
 		p3 := v0
 		if v2 != 0 {
@@ -87572,7 +87691,7 @@ func (m *Module) _rlk_recheck_begin(v0 int32) {
 			v1 = t5
 		}
 	l3:
-		m._rlk_encode_get(v2, v1, i32(75173))
+		m._rlk_encode_get(v2, v1, i32(75363))
 		mem = m.memory
 		{
 			t6 := int32(load32(mem, uint32(v0)))
@@ -87670,7 +87789,7 @@ func (m *Module) _on_incarnation(v0, v1, v2 int32) {
 			}
 		l4:
 			mem[uint64(uint32(v0))+11241] = byte(i32(1))
-			store32(mem, uint64(uint32(v3))+12, uint32(i32(56913)))
+			store32(mem, uint64(uint32(v3))+12, uint32(i32(57103)))
 			t14 := int32(load32(mem, uint32(v0)))
 			m._rlk_encode_args(t14+i32(48), i32(1), v3+i32(12), i32(0))
 			mem = m.memory
@@ -87720,7 +87839,7 @@ func (m *Module) _on_incarnation(v0, v1, v2 int32) {
 			v6 = t26
 		}
 	l8:
-		m._rlk_encode_get(v1, v6, i32(32306))
+		m._rlk_encode_get(v1, v6, i32(32556))
 		mem = m.memory
 		{
 			t27 := int32(load32(mem, uint32(v0)))
@@ -87844,7 +87963,7 @@ func (m *Module) _on_lives(v0, v1, v2 int32) {
 		}
 	l2:
 		mem[uint64(uint32(v0))+11241] = byte(v5)
-		store32(mem, uint64(uint32(v3))+12, uint32(i32(56913)))
+		store32(mem, uint64(uint32(v3))+12, uint32(i32(57103)))
 		t12 := int32(load32(mem, uint32(v0)))
 		m._rlk_encode_args(t12+i32(48), i32(1), v3+i32(12), i32(0))
 		mem = m.memory
@@ -87933,7 +88052,7 @@ func (m *Module) _rlk_restart_guard_finish(v0 int32, v1, v2 int64) {
 		if t17 != 0 {
 			goto l0
 		}
-		t18 := m._strcspn(v0+i32(11176), i32(74964))
+		t18 := m._strcspn(v0+i32(11176), i32(75154))
 		mem = m.memory
 		v5 = t18
 		if v5 == 0 {
@@ -88001,13 +88120,13 @@ l0:
 	store64(mem, uint64(uint32(v3))+192, uint64(v2))
 	mem[uint64(uint32(v3))+200] = byte(v10)
 	t31 := v3
-	p30 := i32(75173)
+	p30 := i32(75363)
 	if v5 != 0 {
 		p30 = v0 + v5<<6 + i32(8198)
 	}
 	store32(mem, uint64(uint32(t31))+184, uint32(p30))
 	v5 = v0 + i32(11016)
-	_ = m._snprintf(v5, i32(160), i32(35203), v3)
+	_ = m._snprintf(v5, i32(160), i32(35349), v3)
 	mem = m.memory
 	store64(mem, uint32(v0+i32(9776)), uint64(v1))
 	t33 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -88067,7 +88186,7 @@ func (m *Module) _rlk_restart_guard_set_born(v0 int32, v1 int64) {
 	store32(mem, uint32(v2+i32(16)), uint32(v0+i32(10808)))
 	store64(mem, uint64(uint32(v2))+8, uint64(v1))
 	store32(mem, uint32(v2), uint32(v0+i32(10875)))
-	_ = m._snprintf(v0+i32(11016), i32(160), i32(35203), v2)
+	_ = m._snprintf(v0+i32(11016), i32(160), i32(35349), v2)
 	mem = m.memory
 	store64(mem, uint64(uint32(v0))+10984, uint64(v1))
 	m.___stack_pointer = v2 + i32(32)
@@ -88203,7 +88322,7 @@ l0:
 	m.___stack_pointer = v1 + i32(16)
 	return v2
 }
-func (m *Module) fn882(v0, v1, v2 int32) {
+func (m *Module) fn885(v0, v1, v2 int32) {
 	var v3, v4 int32
 	var v5, v6 int64
 	t0 := m.___stack_pointer
@@ -88273,7 +88392,7 @@ func (m *Module) fn882(v0, v1, v2 int32) {
 			mem = m.memory
 			goto l0
 		}
-		m._rlk_link_unexpected(v0, i32(56913))
+		m._rlk_link_unexpected(v0, i32(57103))
 		mem = m.memory
 		goto l0
 	l3:
@@ -88282,7 +88401,7 @@ func (m *Module) fn882(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(16)
 }
-func (m *Module) fn883(v0, v1, v2 int32) {
+func (m *Module) fn886(v0, v1, v2 int32) {
 	var v3, v4, v5 int32
 	var v6 int64
 	t0 := m.___stack_pointer
@@ -88317,7 +88436,7 @@ func (m *Module) fn883(v0, v1, v2 int32) {
 					t7 := int32(load32(mem, uint64(uint32(v1))+28))
 					store32(mem, uint64(uint32(v3))+32, uint32(t7))
 					v4 = v0 + i32(9904)
-					_ = m._snprintf(v4, i32(160), i32(36432), v3+i32(32))
+					_ = m._snprintf(v4, i32(160), i32(36578), v3+i32(32))
 					mem = m.memory
 					t9 := m._strlen(v4)
 					mem = m.memory
@@ -88325,7 +88444,7 @@ func (m *Module) fn883(v0, v1, v2 int32) {
 					if t9 == t10 {
 						goto l4
 					}
-					m._rlk_link_fail(v0, i32(1), i32(43750))
+					m._rlk_link_fail(v0, i32(1), i32(43940))
 					mem = m.memory
 					goto l0
 				}
@@ -88333,7 +88452,7 @@ func (m *Module) fn883(v0, v1, v2 int32) {
 				{
 					t11 := int64(load64(mem, uint32(v0+i32(9784))))
 					if t11 != i64(0) {
-						t14 := m.fn884(v0, v3+i32(48))
+						t14 := m.fn887(v0, v3+i32(48))
 						mem = m.memory
 						v1 = t14
 						t15 := int64(load64(mem, uint64(uint32(v3))+48))
@@ -88360,22 +88479,22 @@ func (m *Module) fn883(v0, v1, v2 int32) {
 								store32(mem, uint32(v3+i32(16)), uint32(t20))
 								store64(mem, uint64(uint32(v3))+8, uint64(v6))
 								store32(mem, uint32(v3), uint32(v0+i32(10875)))
-								_ = m._snprintf(v3+i32(96), i32(160), i32(51472), v3)
+								_ = m._snprintf(v3+i32(96), i32(160), i32(51662), v3)
 								mem = m.memory
 								{
 									t22 := int32(mem[uint64(uint32(v0))+9896])
 									if t22 == 0 {
-										store32(mem, uint64(uint32(v3))+72, uint32(i32(52916)))
+										store32(mem, uint64(uint32(v3))+72, uint32(i32(53106)))
 										store32(mem, uint64(uint32(v3))+64, uint32(v1))
-										store32(mem, uint64(uint32(v3))+60, uint32(i32(54460)))
+										store32(mem, uint64(uint32(v3))+60, uint32(i32(54650)))
 										store32(mem, uint64(uint32(v3))+68, uint32(v3+i32(96)))
 										m._rlk_link_ask(v0, i32(162), i32(4), v3+i32(60), i32(0))
 										mem = m.memory
 										goto l0
 									}
-									store32(mem, uint64(uint32(v3))+88, uint32(i32(54956)))
+									store32(mem, uint64(uint32(v3))+88, uint32(i32(55146)))
 									store32(mem, uint64(uint32(v3))+80, uint32(v1))
-									store32(mem, uint64(uint32(v3))+76, uint32(i32(54460)))
+									store32(mem, uint64(uint32(v3))+76, uint32(i32(54650)))
 									store32(mem, uint64(uint32(v3))+92, uint32(v0+i32(9904)))
 									store32(mem, uint64(uint32(v3))+84, uint32(v3+i32(96)))
 									m._rlk_link_ask(v0, i32(162), i32(5), v3+i32(76), i32(0))
@@ -88412,13 +88531,13 @@ func (m *Module) fn883(v0, v1, v2 int32) {
 					goto l0
 				}
 			default:
-				m._rlk_link_unexpected(v0, i32(54460))
+				m._rlk_link_unexpected(v0, i32(54650))
 				mem = m.memory
 				goto l0
 			case 5:
 				{
 					t23 := int32(load32(mem, uint64(uint32(v1))+28))
-					t24 := m._rlk_reply_says(t23, i32(36478))
+					t24 := m._rlk_reply_says(t23, i32(36624))
 					mem = m.memory
 					if t24 != 0 {
 						goto l11
@@ -88440,7 +88559,7 @@ func (m *Module) fn883(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(256)
 }
-func (m *Module) fn884(v0, v1 int32) int32 {
+func (m *Module) fn887(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7, v8, v9 int32
 	var v10, v11 int64
 	mem := m.memory
@@ -88594,7 +88713,7 @@ l11:
 	store64(mem, uint32(v1), uint64(v10))
 	return i32(1)
 }
-func (m *Module) fn885(v0, v1, v2 int32) {
+func (m *Module) fn888(v0, v1, v2 int32) {
 	var v3 int32
 	var v4 int64
 	var v5 int32
@@ -88619,7 +88738,7 @@ func (m *Module) fn885(v0, v1, v2 int32) {
 				mem = m.memory
 				goto l0
 			case 1:
-				_ = m.fn884(v0, v3)
+				_ = m.fn887(v0, v3)
 				mem = m.memory
 				t4 := int64(load64(mem, uint32(v3)))
 				v4 = t4
@@ -88652,21 +88771,21 @@ func (m *Module) fn885(v0, v1, v2 int32) {
 			l6:
 				store64(mem, uint32(v0+i32(9784)), uint64(i64(0)))
 				store32(mem, uint64(uint32(v0))+9900, uint32(v1+i32(1)))
-				store32(mem, uint64(uint32(v3))+28, uint32(i32(56913)))
+				store32(mem, uint64(uint32(v3))+28, uint32(i32(57103)))
 				m._rlk_link_ask(v0, i32(163), i32(1), v3+i32(28), i32(0))
 				mem = m.memory
-				store32(mem, uint64(uint32(v3))+20, uint32(i32(54471)))
-				store32(mem, uint64(uint32(v3))+16, uint32(i32(59062)))
-				store32(mem, uint64(uint32(v3))+12, uint32(i32(54956)))
-				store32(mem, uint64(uint32(v3))+8, uint32(i32(59062)))
+				store32(mem, uint64(uint32(v3))+20, uint32(i32(54661)))
+				store32(mem, uint64(uint32(v3))+16, uint32(i32(59252)))
+				store32(mem, uint64(uint32(v3))+12, uint32(i32(55146)))
+				store32(mem, uint64(uint32(v3))+8, uint32(i32(59252)))
 				store32(mem, uint64(uint32(v3))+4, uint32(v5))
-				store32(mem, uint32(v3), uint32(i32(54460)))
+				store32(mem, uint32(v3), uint32(i32(54650)))
 				m._rlk_link_ask(v0, i32(164), i32(6), v3, i32(0))
 				goto l0
 			}
 		}
 	l4:
-		m._rlk_link_unexpected(v0, i32(47496))
+		m._rlk_link_unexpected(v0, i32(47686))
 	}
 l0:
 	m.___stack_pointer = v3 + i32(32)
@@ -88694,7 +88813,7 @@ func (m *Module) _rlk_restart_guard_read_history(v0, v1 int32) {
 	t1 := int32(load32(mem, uint32(v1)))
 	v3 = t1
 	store32(mem, uint32(v2), uint32(v2+i32(56)))
-	v4 = i32(75173)
+	v4 = i32(75363)
 	{
 		if v3 != i32(1) {
 			goto l0
@@ -88704,7 +88823,7 @@ func (m *Module) _rlk_restart_guard_read_history(v0, v1 int32) {
 		t3 := m._strlen(v4)
 		mem = m.memory
 		t4 := int32(load32(mem, uint64(uint32(v1))+24))
-		p5 := i32(75173)
+		p5 := i32(75363)
 		if t3 == t4 {
 			p5 = v4
 		}
@@ -88716,7 +88835,7 @@ l0:
 l4:
 	{
 		{
-			t6 := m._strspn(v4, i32(59582))
+			t6 := m._strspn(v4, i32(59772))
 			mem = m.memory
 			v5 = t6
 			if uint32(v5+i32(-17)) < uint32(i32(-16)) {
@@ -88796,7 +88915,7 @@ func (m *Module) _rlk_restart_guard_on_reply(v0, v1 int32) {
 		}
 	}
 l0:
-	m._rlk_link_unexpected(v0, i32(28330))
+	m._rlk_link_unexpected(v0, i32(28580))
 	mem = m.memory
 	goto l2
 l1:
@@ -88815,7 +88934,7 @@ l1:
 		}
 		t15 := int32(load32(mem, uint64(uint32(v6))+28))
 		store32(mem, uint32(v2), uint32(t15))
-		_ = m._snprintf(v0+i32(11176), i32(64), i32(36432), v2)
+		_ = m._snprintf(v0+i32(11176), i32(64), i32(36578), v2)
 		mem = m.memory
 		t17 := int32(load32(mem, uint64(uint32(v1))+36))
 		v5 = t17
@@ -88899,17 +89018,17 @@ func (m *Module) _check_and_finish(v0 int32) {
 			store32(mem, uint32(v1+i32(16)), uint32(v0+i32(10808)))
 			store64(mem, uint64(uint32(v1))+8, uint64(v3))
 			store32(mem, uint32(v1), uint32(v0+i32(10875)))
-			_ = m._snprintf(v1+i32(64), i32(160), i32(35203), v1)
+			_ = m._snprintf(v1+i32(64), i32(160), i32(35349), v1)
 			mem = m.memory
-			store32(mem, uint64(uint32(v1))+56, uint32(i32(64221)))
-			store32(mem, uint64(uint32(v1))+52, uint32(i32(61975)))
-			store32(mem, uint64(uint32(v1))+48, uint32(i32(59062)))
+			store32(mem, uint64(uint32(v1))+56, uint32(i32(64411)))
+			store32(mem, uint64(uint32(v1))+52, uint32(i32(62165)))
+			store32(mem, uint64(uint32(v1))+48, uint32(i32(59252)))
 			store32(mem, uint64(uint32(v1))+44, uint32(v2))
 			store32(mem, uint64(uint32(v1))+40, uint32(v2))
-			store32(mem, uint64(uint32(v1))+36, uint32(i32(60209)))
-			t8 := int32(load32(mem, uint64(uint32(i32(81696)))+16))
+			store32(mem, uint64(uint32(v1))+36, uint32(i32(60399)))
+			t8 := int32(load32(mem, uint64(uint32(i32(81936)))+16))
 			store32(mem, uint64(uint32(v1))+32, uint32(t8))
-			store32(mem, uint64(uint32(v1))+28, uint32(i32(56474)))
+			store32(mem, uint64(uint32(v1))+28, uint32(i32(56664)))
 			store32(mem, uint64(uint32(v1))+60, uint32(v1+i32(64)))
 			m._rlk_link_ask(v0, i32(166), i32(9), v1+i32(28), i32(0))
 			mem = m.memory
@@ -88935,7 +89054,7 @@ func (m *Module) _on_checked(v0, v1, v2 int32) {
 		case 0:
 			goto l1
 		default:
-			m._rlk_link_unexpected(v0, i32(28351))
+			m._rlk_link_unexpected(v0, i32(28601))
 			return
 		case 3:
 			{
@@ -88954,11 +89073,11 @@ func (m *Module) _on_checked(v0, v1, v2 int32) {
 			}
 			{
 				t5 := int32(load32(m.memory, uint64(uint32(v1))+28))
-				t6 := m._rlk_wire_is_error(t5, i32(58670))
+				t6 := m._rlk_wire_is_error(t5, i32(58860))
 				if t6 == 0 {
 					goto l5
 				}
-				m._rlk_node_error_set(v0+i32(9580), i32(38), i32(38184), i32(0))
+				m._rlk_node_error_set(v0+i32(9580), i32(38), i32(38330), i32(0))
 				goto l1
 			}
 		l5:
@@ -88966,7 +89085,7 @@ func (m *Module) _on_checked(v0, v1, v2 int32) {
 			if t7 != i32(6) {
 				goto l1
 			}
-			m._rlk_server_error_about(v0, v0+i32(9580), i32(30468), i32(38), v1, i32(1))
+			m._rlk_server_error_about(v0, v0+i32(9580), i32(30718), i32(38), v1, i32(1))
 		}
 	}
 l1:
@@ -88984,9 +89103,9 @@ func (m *Module) _rlk_restart_guard_run_script(v0, v1, v2, v3, v4 int32) {
 	store64(mem, uint64(uint32(v5))+184, uint64(i64(0)))
 	store64(mem, uint64(uint32(v5))+176, uint64(i64(0)))
 	memory_zero(mem, uint32(v5+i32(80)), uint32(i32(88)))
-	store32(mem, uint64(uint32(v5))+40, uint32(i32(61975)))
+	store32(mem, uint64(uint32(v5))+40, uint32(i32(62165)))
 	store32(mem, uint64(uint32(v5))+36, uint32(v2))
-	store32(mem, uint64(uint32(v5))+32, uint32(i32(56474)))
+	store32(mem, uint64(uint32(v5))+32, uint32(i32(56664)))
 	{
 		{
 			t1 := int32(load32(mem, uint64(uint32(v0))+11752))
@@ -89007,17 +89126,17 @@ l1:
 	t4 := m._rlk_server_info_durable(v0)
 	mem = m.memory
 	t6 := v5
-	p5 := i32(64221)
+	p5 := i32(64411)
 	if t4 != 0 {
-		p5 = i32(61975)
+		p5 = i32(62165)
 	}
 	store32(mem, uint64(uint32(t6))+52, uint32(p5))
 	t7 := m._rlk_server_info_loaded_all(v0)
 	mem = m.memory
 	t9 := v5
-	p8 := i32(64221)
+	p8 := i32(64411)
 	if t7 != 0 {
-		p8 = i32(61975)
+		p8 = i32(62165)
 	}
 	store32(mem, uint64(uint32(t9))+56, uint32(p8))
 	store32(mem, uint64(uint32(v5))+64, uint32(v5+i32(80)))
@@ -89078,7 +89197,7 @@ l5:
 			p23 = i64(0)
 		}
 		store64(mem, uint64(uint32(t22))+24, uint64(p23))
-		_ = m._snprintf(v5+i32(80), i32(88), i32(27286), v5+i32(16))
+		_ = m._snprintf(v5+i32(80), i32(88), i32(27536), v5+i32(16))
 		mem = m.memory
 	}
 l6:
@@ -89088,7 +89207,7 @@ l6:
 			goto l7
 		}
 		store32(mem, uint32(v5), uint32(v0+i32(10808)))
-		_ = m._snprintf(v5+i32(176), i32(16), i32(34356), v5)
+		_ = m._snprintf(v5+i32(176), i32(16), i32(34502), v5)
 	}
 l7:
 	m._rlk_link_ask(v0, v1, v4+i32(9), v5+i32(32), i32(0))
@@ -89102,7 +89221,7 @@ func (m *Module) _rlk_restart_guard_by_script(v0 int32) {
 	t1 := m._rlk_mismatch_args(v0, v1+i32(4))
 	v2 = t1
 	m._rlk_term_record_identify(v0)
-	t2 := int32(load32(m.memory, uint64(uint32(i32(81696)))+64))
+	t2 := int32(load32(m.memory, uint64(uint32(i32(81936)))+64))
 	m._rlk_restart_guard_run_script(v0, i32(167), t2, v1+i32(4), v2)
 	m.___stack_pointer = v1 + i32(16)
 }
@@ -89147,7 +89266,7 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 		l2:
 			m._rlk_server_error_note_right(v0, v1, i32(4))
 			mem = m.memory
-			v5 = i32(30504)
+			v5 = i32(30754)
 			{
 				t9 := int32(load32(mem, uint32(v0+i32(1676))))
 				if t9 != 0 {
@@ -89160,7 +89279,7 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 					if t11 == 0 {
 						goto l4
 					}
-					m._rlk_server_error_about(v0, v0+i32(9580), i32(30457), i32(0), v1, i32(4))
+					m._rlk_server_error_about(v0, v0+i32(9580), i32(30707), i32(0), v1, i32(4))
 					mem = m.memory
 					t12 := int32(mem[uint32(v4+i32(59))])
 					if t12 != 0 {
@@ -89185,21 +89304,21 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 					v1 = v0 + i32(9900)
 					t16 := int32(load32(mem, uint32(v1)))
 					store32(mem, uint32(v1), uint32(t16+i32(1)))
-					store32(mem, uint64(uint32(v3))+28, uint32(i32(56913)))
+					store32(mem, uint64(uint32(v3))+28, uint32(i32(57103)))
 					m._rlk_link_ask(v0, i32(163), i32(1), v3+i32(28), i32(0))
 					mem = m.memory
-					store32(mem, uint64(uint32(v3))+24, uint32(i32(54471)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(59062)))
-					store32(mem, uint64(uint32(v3))+16, uint32(i32(54956)))
-					store32(mem, uint64(uint32(v3))+12, uint32(i32(59062)))
+					store32(mem, uint64(uint32(v3))+24, uint32(i32(54661)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(59252)))
+					store32(mem, uint64(uint32(v3))+16, uint32(i32(55146)))
+					store32(mem, uint64(uint32(v3))+12, uint32(i32(59252)))
 					store32(mem, uint64(uint32(v3))+8, uint32(v5))
-					store32(mem, uint64(uint32(v3))+4, uint32(i32(54460)))
+					store32(mem, uint64(uint32(v3))+4, uint32(i32(54650)))
 					m._rlk_link_ask(v0, i32(164), i32(6), v3+i32(4), i32(0))
 					mem = m.memory
 					goto l0
 				}
 			l4:
-				v5 = i32(47708)
+				v5 = i32(47898)
 				t17 := int32(mem[uint32(v4+i32(59))])
 				if t17 != 0 {
 					goto l3
@@ -89212,7 +89331,7 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 				if t19 != 0 {
 					goto l5
 				}
-				v5 = i32(48556)
+				v5 = i32(48746)
 			}
 		l3:
 			m._rlk_server_error_about(v0, v0+i32(9580), v5, i32(0), v1, i32(4))
@@ -89234,7 +89353,7 @@ func (m *Module) _quote(v0, v1, v2, v3, v4, v5 int32) {
 	v6 = i32(0)
 	mem := m.memory
 	{
-		p0 := i32(82032)
+		p0 := i32(82272)
 		if v3 != 0 {
 			p0 = v2
 		}
@@ -89245,7 +89364,7 @@ func (m *Module) _quote(v0, v1, v2, v3, v4, v5 int32) {
 			p1 = v3
 		}
 		v2 = p1
-		t3 := m._memmem(t2, v2, i32(82096), i32(26))
+		t3 := m._memmem(t2, v2, i32(82336), i32(26))
 		mem = m.memory
 		v8 = t3
 		p4 := v2
@@ -89256,7 +89375,7 @@ func (m *Module) _quote(v0, v1, v2, v3, v4, v5 int32) {
 		if v9 == 0 {
 			goto l0
 		}
-		p5 := i32(82064)
+		p5 := i32(82304)
 		if v3 != 0 {
 			p5 = v4
 		}
@@ -89462,9 +89581,9 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 	default:
 		goto l3
 	case 2:
-		t2 := int64(load64(mem, uint64(uint32(i32(0)))+66093))
+		t2 := int64(load64(mem, uint64(uint32(i32(0)))+66283))
 		store64(mem, uint32(v0+i32(8)), uint64(t2))
-		t3 := int64(load64(mem, uint64(uint32(i32(0)))+66085))
+		t3 := int64(load64(mem, uint64(uint32(i32(0)))+66275))
 		store64(mem, uint32(v0), uint64(t3))
 		goto l3
 	case 1:
@@ -89472,7 +89591,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		goto l3
 	case 0:
 		{
-			t4 := m._strstr(v1, i32(82123))
+			t4 := m._strstr(v1, i32(82363))
 			mem = m.memory
 			v4 = t4
 			if v4 == 0 {
@@ -89581,14 +89700,14 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 			}
 		l6:
 			mem[uint32(v0+v1)] = byte(i32(0))
-			t21 := m._strcmp(v0, i32(43384))
+			t21 := m._strcmp(v0, i32(43574))
 			mem = m.memory
 			if t21 != 0 {
 				goto l3
 			}
-			t22 := int32(load32(mem, uint64(uint32(i32(0)))+29792))
+			t22 := int32(load32(mem, uint64(uint32(i32(0)))+30042))
 			store32(mem, uint32(v0+i32(8)), uint32(t22))
-			t23 := int64(load64(mem, uint64(uint32(i32(0)))+29784))
+			t23 := int64(load64(mem, uint64(uint32(i32(0)))+30034))
 			store64(mem, uint32(v0), uint64(t23))
 			goto l3
 		}
@@ -89598,7 +89717,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		}
 		{
 			{
-				t24 := m._strstr(v1, i32(82133))
+				t24 := m._strstr(v1, i32(82373))
 				mem = m.memory
 				v1 = t24
 				if v1 != 0 {
@@ -89614,7 +89733,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		}
 	l11:
 		t26 := v1
-		v4 = i32(81696) + v2<<4
+		v4 = i32(81936) + v2<<4
 		t27 := int32(load32(mem, uint64(uint32(v4))+12))
 		if uint32(t26) >= uint32(t27) {
 			goto l3
@@ -89626,7 +89745,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 			goto l3
 		}
 		store32(mem, uint32(v3), uint32(v1))
-		_ = m._snprintf(v0, i32(128), i32(36432), v3)
+		_ = m._snprintf(v0, i32(128), i32(36578), v3)
 	}
 l3:
 	m.___stack_pointer = v3 + i32(16)
@@ -89660,7 +89779,7 @@ func (m *Module) _rlk_rights_note(v0, v1 int32) {
 		l3:
 			{
 				{
-					t5 := m._strcspn(v4, i32(74964))
+					t5 := m._strcspn(v4, i32(75154))
 					mem = m.memory
 					v6 = t5
 					if v6 != v5 {
@@ -89695,12 +89814,12 @@ func (m *Module) _rlk_rights_note(v0, v1 int32) {
 		}
 		store32(mem, uint64(uint32(v2))+4, uint32(v1))
 		t14 := v2
-		p13 := i32(75173)
+		p13 := i32(75363)
 		if v3 != 0 {
-			p13 = i32(74964)
+			p13 = i32(75154)
 		}
 		store32(mem, uint32(t14), uint32(p13))
-		_ = m._snprintf(v0+v3, i32(128)-v3, i32(35032), v2)
+		_ = m._snprintf(v0+v3, i32(128)-v3, i32(35178), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(16)
@@ -89713,7 +89832,7 @@ func (m *Module) _rlk_rights_forbid(v0 int32) int32 {
 		if t0 != 0 {
 			goto l0
 		}
-		t1 := m._rlk_reply_says(v0, i32(49161))
+		t1 := m._rlk_reply_says(v0, i32(49351))
 		v1 = t1
 	}
 l0:
@@ -89723,15 +89842,15 @@ func (m *Module) _rlk_rights_forbid_scripts(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m._strncmp(v0, i32(49157), i32(19))
+		t0 := m._strncmp(v0, i32(49347), i32(19))
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := m._strncmp(v0, i32(46463), i32(35))
+		t1 := m._strncmp(v0, i32(46653), i32(35))
 		if t1 == 0 {
 			goto l0
 		}
-		t2 := m._rlk_reply_denies(v0, i32(73854))
+		t2 := m._rlk_reply_denies(v0, i32(74044))
 		v1 = t2
 	}
 l0:
@@ -89793,7 +89912,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 	mem[uint32(v1)] = byte(i32(0))
 	mem[uint64(uint32(v4))+32] = byte(i32(0))
 	{
-		t1 := m._strncmp(v2, i32(74748), i32(6))
+		t1 := m._strncmp(v2, i32(74938), i32(6))
 		mem = m.memory
 		if t1 != 0 {
 			goto l0
@@ -89804,7 +89923,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 			goto l0
 		}
 		v2 = v2 + i32(6)
-		t3 := m._strspn(v2, i32(59582))
+		t3 := m._strspn(v2, i32(59772))
 		mem = m.memory
 		v2 = v2 + t3
 		t4 := m._strrchr(v2, i32(58))
@@ -89818,7 +89937,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 			goto l0
 		}
 		v2 = v2 + i32(1)
-		t6 := m._strspn(v2, i32(59441))
+		t6 := m._strspn(v2, i32(59631))
 		mem = m.memory
 		t7 := int32(mem[uint32(v2+t6)])
 		if t7 != 0 {
@@ -89828,7 +89947,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 		if t8 == 0 {
 			goto l0
 		}
-		t9 := m._strspn(v5+i32(1), i32(59582))
+		t9 := m._strspn(v5+i32(1), i32(59772))
 		mem = m.memory
 		t10 := int32(mem[uint32(t9+v5+i32(1))])
 		if t10 != 0 {
@@ -89863,18 +89982,18 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 		store32(mem, uint64(uint32(v4))+8, uint32(v2))
 		store32(mem, uint64(uint32(v4))+4, uint32(v6))
 		t16 := v4
-		p15 := i32(75173)
+		p15 := i32(75363)
 		if v0 != 0 {
-			p15 = i32(52802)
+			p15 = i32(52992)
 		}
 		store32(mem, uint64(uint32(t16))+12, uint32(p15))
 		t18 := v4
-		p17 := i32(75173)
+		p17 := i32(75363)
 		if v0 != 0 {
-			p17 = i32(52815)
+			p17 = i32(53005)
 		}
 		store32(mem, uint32(t18), uint32(p17))
-		t19 := m._snprintf(v4+i32(32), i32(192), i32(34872), v4)
+		t19 := m._snprintf(v4+i32(32), i32(192), i32(35018), v4)
 		mem = m.memory
 		if t19 > i32(191) {
 			goto l0
@@ -89932,17 +90051,17 @@ l0:
 	}
 l1:
 	store32(mem, uint32(v4+i32(28)), uint32(v5))
-	m.fn903(v0, v1, v2, v3, v4+i32(8))
+	m.fn906(v0, v1, v2, v3, v4+i32(8))
 	m.___stack_pointer = v4 + i32(32)
 }
-func (m *Module) fn903(v0, v1, v2, v3, v4 int32) {
+func (m *Module) fn906(v0, v1, v2, v3, v4 int32) {
 	var v5, v6, v7, v8, v9, v10 int32
 	t0 := m.___stack_pointer
 	v5 = t0 - i32(880)
 	m.___stack_pointer = v5
 	t1 := int32(load32(m.memory, uint64(uint32(v2))+28))
 	v6 = t1
-	p2 := i32(75173)
+	p2 := i32(75363)
 	if v6 != 0 {
 		p2 = v6
 	}
@@ -89955,7 +90074,7 @@ func (m *Module) fn903(v0, v1, v2, v3, v4 int32) {
 	t5 := int32(load32(m.memory, uint64(uint32(v2))+28))
 	t6 := v5 + i32(96)
 	v10 = t5
-	p7 := i32(75173)
+	p7 := i32(75363)
 	if v10 != 0 {
 		p7 = v10
 	}
@@ -89986,7 +90105,7 @@ func (m *Module) fn903(v0, v1, v2, v3, v4 int32) {
 		}
 	l2:
 		t13 := m._strlen(v3)
-		m._quote(v5+i32(96)|i32(1), i32(127), v3, t13, i32(82064), i32(0))
+		m._quote(v5+i32(96)|i32(1), i32(127), v3, t13, i32(82304), i32(0))
 	}
 l0:
 	{
@@ -89995,7 +90114,7 @@ l0:
 			goto l3
 		}
 		store32(m.memory, uint64(uint32(v5))+80, uint32(v5+i32(96)))
-		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(74852), v5+i32(80))
+		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(75042), v5+i32(80))
 		t16 := m._strlen(v8)
 		v9 = t16
 		t18 := v1
@@ -90012,29 +90131,29 @@ l3:
 			goto l4
 		}
 		{
-			t20 := m._rlk_wire_is_error(v6, i32(58557))
+			t20 := m._rlk_wire_is_error(v6, i32(58747))
 			if t20 != 0 {
 				goto l5
 			}
-			t21 := m._rlk_wire_is_error(v6, i32(56479))
+			t21 := m._rlk_wire_is_error(v6, i32(56669))
 			if t21 != 0 {
 				goto l5
 			}
-			t22 := m._rlk_wire_is_error(v6, i32(55102))
+			t22 := m._rlk_wire_is_error(v6, i32(55292))
 			if t22 != 0 {
 				goto l5
 			}
-			t23 := m._rlk_wire_is_error(v6, i32(55079))
+			t23 := m._rlk_wire_is_error(v6, i32(55269))
 			if t23 != 0 {
 				goto l5
 			}
-			t24 := m._rlk_reply_says(v6, i32(26617))
+			t24 := m._rlk_reply_says(v6, i32(26867))
 			if t24 == 0 {
 				goto l4
 			}
 		}
 	l5:
-		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(74904), i32(0))
+		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(75094), i32(0))
 		t26 := m._strlen(v8)
 		v9 = t26
 		store32(m.memory, uint32(v1), uint32(i32(61)))
@@ -90049,10 +90168,10 @@ l4:
 		v7 = t28
 		switch v7 + i32(-19) {
 		case 4:
-			_ = m._snprintf(v9, v2, i32(48432), i32(0))
+			_ = m._snprintf(v9, v2, i32(48622), i32(0))
 			goto l9
 		case 0:
-			_ = m._snprintf(v9, v2, i32(48033), i32(0))
+			_ = m._snprintf(v9, v2, i32(48223), i32(0))
 			goto l9
 		default:
 			t31 := v9
@@ -90079,21 +90198,21 @@ l10:
 	{
 		{
 			{
-				t38 := m._strncmp(v6, i32(74748), i32(6))
+				t38 := m._strncmp(v6, i32(74938), i32(6))
 				if t38 != 0 {
 					goto l11
 				}
-				v7 = i32(58557)
+				v7 = i32(58747)
 				goto l12
 			}
 		l11:
-			v7 = i32(26603)
-			t39 := m._rlk_reply_says(v6, i32(26617))
+			v7 = i32(26853)
+			t39 := m._rlk_reply_says(v6, i32(26867))
 			if t39 != 0 {
 				goto l12
 			}
-			v7 = i32(54443)
-			t40 := m._rlk_reply_says(v6, i32(28376))
+			v7 = i32(54633)
+			t40 := m._rlk_reply_says(v6, i32(28626))
 			if t40 == 0 {
 				goto l13
 			}
@@ -90115,10 +90234,10 @@ l10:
 					goto l14
 				}
 				store32(m.memory, uint64(uint32(v5))+72, uint32(v8))
-				store32(m.memory, uint64(uint32(v5))+68, uint32(i32(7886)))
+				store32(m.memory, uint64(uint32(v5))+68, uint32(i32(8136)))
 				store32(m.memory, uint64(uint32(v5))+64, uint32(v7))
 				v8 = i32(50)
-				t45 := m._snprintf(v5+i32(224), i32(384), i32(35693), v5+i32(64))
+				t45 := m._snprintf(v5+i32(224), i32(384), i32(35839), v5+i32(64))
 				v7 = t45
 				goto l15
 			}
@@ -90136,12 +90255,12 @@ l10:
 			if uint32(v8) > uint32(i32(64)) {
 				goto l13
 			}
-			m._quote(v5+i32(608), i32(65), v3, v8, i32(82160), i32(0))
+			m._quote(v5+i32(608), i32(65), v3, v8, i32(82400), i32(0))
 			store32(m.memory, uint64(uint32(v5))+48, uint32(v7))
 			store32(m.memory, uint64(uint32(v5))+56, uint32(v5+i32(688)))
 			store32(m.memory, uint64(uint32(v5))+52, uint32(v5+i32(608)))
 			v8 = i32(49)
-			t49 := m._snprintf(v5+i32(224), i32(384), i32(35628), v5+i32(48))
+			t49 := m._snprintf(v5+i32(224), i32(384), i32(35774), v5+i32(48))
 			v7 = t49
 		}
 	l15:
@@ -90164,21 +90283,21 @@ l17:
 	{
 		{
 			{
-				t50 := m._strncmp(v6, i32(74748), i32(6))
+				t50 := m._strncmp(v6, i32(74938), i32(6))
 				if t50 != 0 {
 					goto l18
 				}
-				v7 = i32(58557)
+				v7 = i32(58747)
 				goto l19
 			}
 		l18:
-			v7 = i32(26603)
-			t51 := m._rlk_reply_says(v6, i32(26617))
+			v7 = i32(26853)
+			t51 := m._rlk_reply_says(v6, i32(26867))
 			if t51 != 0 {
 				goto l19
 			}
-			v7 = i32(54443)
-			t52 := m._rlk_reply_says(v6, i32(28376))
+			v7 = i32(54633)
+			t52 := m._rlk_reply_says(v6, i32(28626))
 			if t52 == 0 {
 				goto l20
 			}
@@ -90195,12 +90314,12 @@ l17:
 		}
 		store32(m.memory, uint64(uint32(v5))+36, uint32(v0+i32(1404)))
 		t56 := v5
-		p55 := i32(32284)
+		p55 := i32(32534)
 		if v6 == i32(1) {
-			p55 = i32(30713)
+			p55 = i32(30963)
 		}
 		store32(m.memory, uint64(uint32(t56))+32, uint32(p55))
-		_ = m._snprintf(v5+i32(224), i32(304), i32(35359), v5+i32(32))
+		_ = m._snprintf(v5+i32(224), i32(304), i32(35505), v5+i32(32))
 		{
 			if v3 != 0 {
 				goto l21
@@ -90212,17 +90331,17 @@ l17:
 			}
 			store32(m.memory, uint64(uint32(v5))+16, uint32(v7))
 			t61 := v5
-			p60 := i32(48570)
+			p60 := i32(48760)
 			if v8 == i32(50) {
-				p60 = i32(43392)
+				p60 = i32(43582)
 			}
 			store32(m.memory, uint64(uint32(t61))+20, uint32(p60))
-			_ = m._snprintf(v5+i32(688), i32(192), i32(36138), v5+i32(16))
+			_ = m._snprintf(v5+i32(688), i32(192), i32(36284), v5+i32(16))
 			goto l22
 		}
 	l21:
 		store32(m.memory, uint32(v5), uint32(v9))
-		_ = m._snprintf(v5+i32(688), i32(192), i32(36432), v5)
+		_ = m._snprintf(v5+i32(688), i32(192), i32(36578), v5)
 	l22:
 		t64 := m._strlen(v5 + i32(688))
 		t65 := m._strlen(v5 + i32(224))
@@ -90243,7 +90362,7 @@ func (m *Module) _rlk_server_error_about(v0, v1, v2, v3, v4, v5 int32) {
 	m.___stack_pointer = v6
 	mem := m.memory
 	store32(mem, uint32(v6), uint32(v2))
-	m._rlk_node_error_set(v1, v3, i32(74873), v6)
+	m._rlk_node_error_set(v1, v3, i32(75063), v6)
 	mem = m.memory
 	t1 := v6
 	v3 = v0 + i32(892)
@@ -90281,7 +90400,7 @@ l0:
 	}
 l1:
 	store32(mem, uint32(v6+i32(28)), uint32(v2))
-	m.fn903(v0, v1, v4, v5, v6+i32(8))
+	m.fn906(v0, v1, v4, v5, v6+i32(8))
 	m.___stack_pointer = v6 + i32(32)
 }
 func (m *Module) _rlk_server_error(v0, v1, v2, v3 int32) {
@@ -90317,7 +90436,7 @@ func (m *Module) _rlk_server_error(v0, v1, v2, v3 int32) {
 	}
 l0:
 	store32(mem, uint32(v4+i32(28)), uint32(v5))
-	m.fn903(v0, v1, v2, v6, v4+i32(8))
+	m.fn906(v0, v1, v2, v6, v4+i32(8))
 	m.___stack_pointer = v4 + i32(32)
 }
 func (m *Module) _rlk_server_error_quote(v0, v1, v2 int32) {
@@ -90332,28 +90451,28 @@ func (m *Module) _rlk_server_error_quote(v0, v1, v2 int32) {
 		v5 = t1
 		switch v5 + i32(-19) {
 		case 4:
-			t2 := int64(load64(mem, uint64(uint32(i32(0)))+48462))
+			t2 := int64(load64(mem, uint64(uint32(i32(0)))+48652))
 			store64(mem, uint32(v4+i32(30)), uint64(t2))
-			t3 := int64(load64(mem, uint64(uint32(i32(0)))+48456))
+			t3 := int64(load64(mem, uint64(uint32(i32(0)))+48646))
 			store64(mem, uint32(v4+i32(24)), uint64(t3))
-			t4 := int64(load64(mem, uint64(uint32(i32(0)))+48448))
+			t4 := int64(load64(mem, uint64(uint32(i32(0)))+48638))
 			store64(mem, uint32(v4+i32(16)), uint64(t4))
-			t5 := int64(load64(mem, uint64(uint32(i32(0)))+48440))
+			t5 := int64(load64(mem, uint64(uint32(i32(0)))+48630))
 			store64(mem, uint32(v4+i32(8)), uint64(t5))
-			t6 := int64(load64(mem, uint64(uint32(i32(0)))+48432))
+			t6 := int64(load64(mem, uint64(uint32(i32(0)))+48622))
 			store64(mem, uint32(v4), uint64(t6))
 			store32(mem, uint32(v0), uint32(v5))
 			return
 		case 0:
-			t7 := int64(load64(mem, uint64(uint32(i32(0)))+48064))
+			t7 := int64(load64(mem, uint64(uint32(i32(0)))+48254))
 			store64(mem, uint32(v4+i32(31)), uint64(t7))
-			t8 := int64(load64(mem, uint64(uint32(i32(0)))+0xbbb9))
+			t8 := int64(load64(mem, uint64(uint32(i32(0)))+48247))
 			store64(mem, uint32(v4+i32(24)), uint64(t8))
-			t9 := int64(load64(mem, uint64(uint32(i32(0)))+0xbbb1))
+			t9 := int64(load64(mem, uint64(uint32(i32(0)))+48239))
 			store64(mem, uint32(v4+i32(16)), uint64(t9))
-			t10 := int64(load64(mem, uint64(uint32(i32(0)))+48041))
+			t10 := int64(load64(mem, uint64(uint32(i32(0)))+48231))
 			store64(mem, uint32(v4+i32(8)), uint64(t10))
-			t11 := int64(load64(mem, uint64(uint32(i32(0)))+48033))
+			t11 := int64(load64(mem, uint64(uint32(i32(0)))+48223))
 			store64(mem, uint32(v4), uint64(t11))
 			store32(mem, uint32(v0), uint32(v5))
 			return
@@ -90380,7 +90499,7 @@ func (m *Module) _rlk_server_error_note_right(v0, v1, v2 int32) {
 	t1 := int32(load32(m.memory, uint64(uint32(v1))+28))
 	t2 := v3
 	v1 = t1
-	p3 := i32(75173)
+	p3 := i32(75363)
 	if v1 != 0 {
 		p3 = v1
 	}
@@ -90392,19 +90511,19 @@ func (m *Module) _rlk_server_error_is_temporary(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m._rlk_wire_is_error(v0, i32(52879))
+		t0 := m._rlk_wire_is_error(v0, i32(53069))
 		if t0 != 0 {
 			goto l0
 		}
-		t1 := m._rlk_wire_is_error(v0, i32(56863))
+		t1 := m._rlk_wire_is_error(v0, i32(57053))
 		if t1 != 0 {
 			goto l0
 		}
-		t2 := m._rlk_wire_is_error(v0, i32(55091))
+		t2 := m._rlk_wire_is_error(v0, i32(55281))
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := m._rlk_wire_is_error(v0, i32(52901))
+		t3 := m._rlk_wire_is_error(v0, i32(53091))
 		v1 = t3
 	}
 l0:
@@ -90414,7 +90533,7 @@ func (m *Module) _rlk_server_info_is_no_master(v0 int32) int32 {
 	v0 = v0 + i32(10608)
 	t0 := int32(m.memory[uint32(v0)])
 	if t0 != 0 {
-		t1 := m._strcmp(v0, i32(39102))
+		t1 := m._strcmp(v0, i32(39248))
 		var p2 int32
 		if t1 != i32(0) {
 			p2 = 1
@@ -90424,7 +90543,7 @@ func (m *Module) _rlk_server_info_is_no_master(v0 int32) int32 {
 	return i32(0)
 }
 func (m *Module) _rlk_server_info_is_sentinel(v0 int32) int32 {
-	t0 := m._strcmp(v0+i32(10672), i32(41877))
+	t0 := m._strcmp(v0+i32(10672), i32(42067))
 	var p1 int32
 	if t0 == 0 {
 		p1 = 1
@@ -90432,7 +90551,7 @@ func (m *Module) _rlk_server_info_is_sentinel(v0 int32) int32 {
 	return p1
 }
 func (m *Module) _rlk_server_info_is_cluster(v0 int32) int32 {
-	t0 := m._strcmp(v0+i32(10672), i32(39002))
+	t0 := m._strcmp(v0+i32(10672), i32(39148))
 	var p1 int32
 	if t0 == 0 {
 		p1 = 1
@@ -90454,11 +90573,11 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		}
 		mem[uint32(v0+i32(10873))] = byte(i32(1))
 		t2 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t2, i32(50092), v0+i32(10875))
+		_ = m._info_field(t2, i32(50282), v0+i32(10875))
 		mem = m.memory
 		{
 			t4 := int32(load32(mem, uint64(uint32(v1))+28))
-			t5 := m._info_field(t4, i32(34199), v2)
+			t5 := m._info_field(t4, i32(34345), v2)
 			mem = m.memory
 			if t5 == 0 {
 				goto l1
@@ -90472,18 +90591,18 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 	l1:
 		{
 			t7 := int32(load32(mem, uint64(uint32(v1))+28))
-			t8 := m._info_field(t7, i32(41141), v2)
+			t8 := m._info_field(t7, i32(41331), v2)
 			mem = m.memory
 			if t8 == 0 {
 				goto l2
 			}
-			m._rlk_node_error_set(v0+i32(9580), i32(34), i32(51588), i32(0))
+			m._rlk_node_error_set(v0+i32(9580), i32(34), i32(51778), i32(0))
 			mem = m.memory
 		}
 	l2:
 		{
 			t9 := int32(load32(mem, uint64(uint32(v1))+28))
-			t10 := m._info_field(t9, i32(46746), v2)
+			t10 := m._info_field(t9, i32(46936), v2)
 			mem = m.memory
 			if t10 == 0 {
 				goto l3
@@ -90496,12 +90615,12 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 	l3:
 		{
 			t12 := int32(load32(mem, uint64(uint32(v1))+28))
-			t13 := m._info_field(t12, i32(29640), v2)
+			t13 := m._info_field(t12, i32(29890), v2)
 			mem = m.memory
 			if t13 == 0 {
 				goto l4
 			}
-			t14 := m._memcmp(v2, i32(60215), i32(3))
+			t14 := m._memcmp(v2, i32(60405), i32(3))
 			mem = m.memory
 			t15 := v0 + i32(10803)
 			var p16 int32
@@ -90513,7 +90632,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 	l4:
 		{
 			t17 := int32(load32(mem, uint64(uint32(v1))+28))
-			t18 := m._info_field(t17, i32(32313), v2)
+			t18 := m._info_field(t17, i32(32563), v2)
 			mem = m.memory
 			if t18 == 0 {
 				goto l5
@@ -90528,13 +90647,13 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		}
 	l5:
 		t22 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t22, i32(50019), v0+i32(10808))
+		_ = m._info_field(t22, i32(50209), v0+i32(10808))
 		mem = m.memory
 		{
 			{
 				t24 := int32(load32(mem, uint64(uint32(v1))+28))
 				v4 = t24
-				t25 := m._info_field(v4, i32(51631), v2+i32(64))
+				t25 := m._info_field(v4, i32(51821), v2+i32(64))
 				mem = m.memory
 				if t25 != 0 {
 					goto l6
@@ -90544,12 +90663,12 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			}
 		l6:
 			v5 = i32(0)
-			t26 := m._memcmp(v2+i32(64), i32(60215), i32(3))
+			t26 := m._memcmp(v2+i32(64), i32(60405), i32(3))
 			mem = m.memory
 			if t26 != 0 {
 				goto l7
 			}
-			t27 := m._info_field(v4, i32(30720), v2+i32(64))
+			t27 := m._info_field(v4, i32(30970), v2+i32(64))
 			mem = m.memory
 			if t27 == 0 {
 				goto l7
@@ -90559,7 +90678,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 				goto l7
 			}
 			v5 = i32(0)
-			t29 := m._info_field(v4, i32(50780), v2+i32(64))
+			t29 := m._info_field(v4, i32(50970), v2+i32(64))
 			mem = m.memory
 			if t29 == 0 {
 				goto l7
@@ -90576,19 +90695,19 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		t32 := int32(mem[uint32(v6)])
 		mem[uint32(v6)] = byte(t32 | v5)
 		v5 = v0 + i32(10806)
-		t33 := m._info_field(v4, i32(55307), v2+i32(64))
+		t33 := m._info_field(v4, i32(55497), v2+i32(64))
 		mem = m.memory
 		t34 := int32(mem[uint32(v5)])
 		mem[uint32(v5)] = byte(t33 | t34)
 		t35 := int32(load32(mem, uint64(uint32(v1))+28))
 		v4 = v0 + i32(10672)
-		_ = m._info_field(t35, i32(47982), v4)
+		_ = m._info_field(t35, i32(48172), v4)
 		mem = m.memory
 		t37 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t37, i32(47993), v4)
+		_ = m._info_field(t37, i32(48183), v4)
 		mem = m.memory
 		t39 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t39, i32(26631), v0+i32(10736))
+		_ = m._info_field(t39, i32(26881), v0+i32(10736))
 		mem = m.memory
 		v4 = v0 + i32(10544)
 		t41 := int32(mem[uint32(v4)])
@@ -90596,14 +90715,14 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			goto l0
 		}
 		t42 := int32(load32(mem, uint64(uint32(v1))+28))
-		t43 := m._info_field(t42, i32(41156), v4)
+		t43 := m._info_field(t42, i32(41346), v4)
 		mem = m.memory
 		if t43 == 0 {
 			goto l0
 		}
-		t44 := int32(load16(mem, uint64(uint32(i32(0)))+32288))
+		t44 := int32(load16(mem, uint64(uint32(i32(0)))+32538))
 		store16(mem, uint32(v0+i32(10484)), uint16(t44))
-		t45 := int32(load32(mem, uint64(uint32(i32(0)))+32284))
+		t45 := int32(load32(mem, uint64(uint32(i32(0)))+32534))
 		store32(mem, uint64(uint32(v0))+10480, uint32(t45))
 	}
 l0:
@@ -90634,11 +90753,11 @@ l2:
 			}
 			v4 = i32(1)
 			v0 = v6 + i32(1)
-			t4 := m._strcspn(v0, i32(75168))
+			t4 := m._strcspn(v0, i32(75358))
 			v6 = t4
 			store32(m.memory, uint64(uint32(v3))+4, uint32(v0))
 			store32(m.memory, uint32(v3), uint32(v6))
-			_ = m._snprintf(v2, i32(64), i32(34403), v3)
+			_ = m._snprintf(v2, i32(64), i32(34549), v3)
 			goto l0
 		}
 	l1:
@@ -90667,7 +90786,7 @@ func (m *Module) _note_role(v0, v1, v2 int32) {
 		if t1 == 0 {
 			goto l1
 		}
-		t2 := m._strcmp(v4, i32(39102))
+		t2 := m._strcmp(v4, i32(39248))
 		if t2 != 0 {
 			goto l0
 		}
@@ -90677,23 +90796,23 @@ l1:
 	default:
 		goto l5
 	case 1:
-		t3 := m._memcmp(i32(39102), v1, i32(6))
+		t3 := m._memcmp(i32(39248), v1, i32(6))
 		if t3 != 0 {
 			goto l5
 		}
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+39105))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+39251))
 		store32(m.memory, uint32(v4+i32(3)), uint32(t4))
-		t5 := int32(load32(m.memory, uint64(uint32(i32(0)))+39102))
+		t5 := int32(load32(m.memory, uint64(uint32(i32(0)))+39248))
 		store32(m.memory, uint32(v4), uint32(t5))
 		goto l0
 	case 2:
-		t6 := m._memcmp(i32(52175), v1, v2)
+		t6 := m._memcmp(i32(52365), v1, v2)
 		if t6 != 0 {
 			goto l5
 		}
 		goto l6
 	case 0:
-		t7 := m._memcmp(i32(43608), v1, v2)
+		t7 := m._memcmp(i32(43798), v1, v2)
 		if t7 == 0 {
 			goto l6
 		}
@@ -90701,11 +90820,11 @@ l1:
 l5:
 	m._rlk_server_text(v0, v4, i32(64), v1, v2)
 	store32(m.memory, uint32(v3), uint32(v4))
-	m._rlk_node_error_set(v0+i32(9580), i32(32), i32(73765), v3)
+	m._rlk_node_error_set(v0+i32(9580), i32(32), i32(73955), v3)
 	goto l0
 l6:
 	store64(m.memory, uint64(uint32(v0))+10608, uint64(i64(27412377182954866)))
-	m._rlk_node_error_set(v0+i32(9580), i32(30), i32(39082), i32(0))
+	m._rlk_node_error_set(v0+i32(9580), i32(30), i32(39228), i32(0))
 l0:
 	m.___stack_pointer = v3 + i32(16)
 }
@@ -90722,11 +90841,11 @@ func (m *Module) _rlk_server_info_has_stayed_master(v0, v1 int32) int32 {
 		}
 		{
 			t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
-			t3 := m._info_field(t2, i32(46746), v2)
+			t3 := m._info_field(t2, i32(46936), v2)
 			if t3 == 0 {
 				goto l1
 			}
-			t4 := m._memcmp(v2, i32(39102), i32(7))
+			t4 := m._memcmp(v2, i32(39248), i32(7))
 			if t4 != 0 {
 				goto l0
 			}
@@ -90734,7 +90853,7 @@ func (m *Module) _rlk_server_info_has_stayed_master(v0, v1 int32) int32 {
 	l1:
 		{
 			t5 := int32(load32(m.memory, uint64(uint32(v1))+28))
-			t6 := m._info_field(t5, i32(50019), v2)
+			t6 := m._info_field(t5, i32(50209), v2)
 			if t6 != 0 {
 				goto l2
 			}
@@ -90753,11 +90872,11 @@ func (m *Module) _rlk_server_info_has_stayed_master(v0, v1 int32) int32 {
 	l3:
 		v3 = i32(1)
 		t8 := int32(load32(m.memory, uint64(uint32(v1))+28))
-		t9 := m._info_field(t8, i32(29640), v2)
+		t9 := m._info_field(t8, i32(29890), v2)
 		if t9 == 0 {
 			goto l0
 		}
-		t10 := m._memcmp(v2, i32(60215), i32(3))
+		t10 := m._memcmp(v2, i32(60405), i32(3))
 		var p11 int32
 		if t10 == 0 {
 			p11 = 1
@@ -90808,13 +90927,13 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 			{
 				t9 := int32(load32(mem, uint64(uint32(v4))+28))
 				v4 = t9
-				t10 := m._strcmp(v4, i32(26360))
+				t10 := m._strcmp(v4, i32(26610))
 				mem = m.memory
 				if t10 != 0 {
 					goto l2
 				}
 				t11 := int32(load32(mem, uint64(uint32(v5))+28))
-				t12 := m._strcmp(t11, i32(32302))
+				t12 := m._strcmp(t11, i32(32552))
 				mem = m.memory
 				t13 := v0
 				var p14 int32
@@ -90826,13 +90945,13 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 			}
 		l2:
 			{
-				t15 := m._strcmp(v4, i32(51576))
+				t15 := m._strcmp(v4, i32(51766))
 				mem = m.memory
 				if t15 != 0 {
 					goto l3
 				}
 				t16 := int32(load32(mem, uint64(uint32(v5))+28))
-				t17 := m._strcmp(t16, i32(30343))
+				t17 := m._strcmp(t16, i32(30593))
 				mem = m.memory
 				t18 := v0
 				var p19 int32
@@ -90844,13 +90963,13 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 			}
 		l3:
 			{
-				t20 := m._strcmp(v4, i32(44042))
+				t20 := m._strcmp(v4, i32(44232))
 				mem = m.memory
 				if t20 != 0 {
 					goto l4
 				}
 				t21 := int32(load32(mem, uint64(uint32(v5))+28))
-				t22 := m._strcmp(t21, i32(40425))
+				t22 := m._strcmp(t21, i32(40615))
 				mem = m.memory
 				t23 := v0
 				var p24 int32
@@ -90861,7 +90980,7 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 				goto l1
 			}
 		l4:
-			t25 := m._strcmp(v4, i32(46890))
+			t25 := m._strcmp(v4, i32(47080))
 			mem = m.memory
 			if t25 != 0 {
 				goto l1
@@ -90924,46 +91043,46 @@ func (m *Module) _rlk_server_info_hello(v0, v1 int32) {
 				{
 					t8 := int32(load32(mem, uint64(uint32(v10))+28))
 					v10 = t8
-					t9 := m._strcmp(v10, i32(38868))
+					t9 := m._strcmp(v10, i32(39014))
 					mem = m.memory
 					if t9 != 0 {
 						goto l2
 					}
 					t10 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint32(v2), uint64(t10))
-					_ = m._snprintf(v3, i32(64), i32(34403), v2)
+					_ = m._snprintf(v3, i32(64), i32(34549), v2)
 					mem = m.memory
 					goto l1
 				}
 			l2:
 				{
-					t12 := m._strcmp(v10, i32(41162))
+					t12 := m._strcmp(v10, i32(41352))
 					mem = m.memory
 					if t12 != 0 {
 						goto l3
 					}
 					t13 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint64(uint32(v2))+16, uint64(t13))
-					_ = m._snprintf(v4, i32(64), i32(34403), v2+i32(16))
+					_ = m._snprintf(v4, i32(64), i32(34549), v2+i32(16))
 					mem = m.memory
 					goto l1
 				}
 			l3:
 				{
-					t15 := m._strcmp(v10, i32(48067))
+					t15 := m._strcmp(v10, i32(48257))
 					mem = m.memory
 					if t15 != 0 {
 						goto l4
 					}
 					t16 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint64(uint32(v2))+32, uint64(t16))
-					_ = m._snprintf(v5, i32(64), i32(34403), v2+i32(32))
+					_ = m._snprintf(v5, i32(64), i32(34549), v2+i32(32))
 					mem = m.memory
 					goto l1
 				}
 			l4:
 				{
-					t18 := m._strcmp(v10, i32(46746))
+					t18 := m._strcmp(v10, i32(46936))
 					mem = m.memory
 					if t18 != 0 {
 						goto l5
@@ -90975,12 +91094,12 @@ func (m *Module) _rlk_server_info_hello(v0, v1 int32) {
 					goto l1
 				}
 			l5:
-				t21 := m._strcmp(v10, i32(41141))
+				t21 := m._strcmp(v10, i32(41331))
 				mem = m.memory
 				if t21 != 0 {
 					goto l1
 				}
-				m._rlk_node_error_set(v6, i32(34), i32(51588), i32(0))
+				m._rlk_node_error_set(v6, i32(34), i32(51778), i32(0))
 				mem = m.memory
 			}
 		l1:
@@ -91108,9 +91227,9 @@ l2:
 }
 func (m *Module) _rlk_server_info_unnoticed(v0 int32) int32 {
 	t0 := int32(m.memory[uint32(v0+i32(10874))])
-	p1 := i32(31479)
+	p1 := i32(31729)
 	if t0 != 0 {
-		p1 = i32(31492)
+		p1 = i32(31742)
 	}
 	return p1
 }
@@ -91122,12 +91241,12 @@ func (m *Module) _rlk_server_info_unseen(v0 int32) int32 {
 		if t0 != 0 {
 			goto l0
 		}
-		v1 = i32(55019)
+		v1 = i32(55209)
 		t1 := int32(m.memory[uint32(v0+i32(10873))])
 		if t1 != 0 {
 			goto l0
 		}
-		v1 = i32(55064)
+		v1 = i32(55254)
 		t2 := int32(m.memory[uint64(uint32(v0))+11296])
 		if t2 == 0 {
 			goto l0
@@ -91136,18 +91255,18 @@ func (m *Module) _rlk_server_info_unseen(v0 int32) int32 {
 	l2:
 		{
 			{
-				t3 := m._strcspn(v0, i32(16946))
+				t3 := m._strcspn(v0, i32(17196))
 				if t3 != i32(5) {
 					goto l1
 				}
-				t4 := m._memcmp(v0, i32(40428), i32(5))
+				t4 := m._memcmp(v0, i32(40618), i32(5))
 				if t4 != 0 {
 					goto l1
 				}
-				return i32(55041)
+				return i32(55231)
 			}
 		l1:
-			t5 := m._strcspn(v0, i32(74964))
+			t5 := m._strcspn(v0, i32(75154))
 			v0 = v0 + t5
 			t6 := int32(m.memory[uint32(v0)])
 			t7 := v0
@@ -91179,18 +91298,18 @@ func (m *Module) _rlk_server_info_unseen_code(v0, v1 int32) int32 {
 	l2:
 		{
 			{
-				t2 := m._strcspn(v0, i32(16946))
+				t2 := m._strcspn(v0, i32(17196))
 				if t2 != i32(5) {
 					goto l1
 				}
-				t3 := m._memcmp(v0, i32(40428), i32(5))
+				t3 := m._memcmp(v0, i32(40618), i32(5))
 				if t3 != 0 {
 					goto l1
 				}
 				return i32(27)
 			}
 		l1:
-			t4 := m._strcspn(v0, i32(74964))
+			t4 := m._strcspn(v0, i32(75154))
 			v0 = v0 + t4
 			t5 := int32(m.memory[uint32(v0)])
 			t6 := v0
@@ -91231,18 +91350,18 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 	{
 		t1 := int32(load32(mem, uint32(v0+i32(9292))))
 		if t1 == 0 {
-			m.___assert_fail(i32(64137), i32(51941), i32(281), i32(41293))
+			m.___assert_fail(i32(64327), i32(52131), i32(281), i32(41483))
 			panic("unreachable")
 		}
 		v2 = v0 + i32(7464)
 		t2 := int32(load32(mem, uint32(v2)))
 		if t2 != 0 {
-			m.___assert_fail(i32(56371), i32(51941), i32(282), i32(41293))
+			m.___assert_fail(i32(56561), i32(52131), i32(282), i32(41483))
 			panic("unreachable")
 		}
 		t3 := int32(mem[uint32(v0+i32(7795))])
 		if t3 != 0 {
-			m.___assert_fail(i32(50812), i32(51941), i32(283), i32(41293))
+			m.___assert_fail(i32(51002), i32(52131), i32(283), i32(41483))
 			panic("unreachable")
 		}
 		t4 := int32(load32(mem, uint32(v0)))
@@ -91250,7 +91369,7 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		v3 = t5
 		mem[uint32(v0+i32(7794))] = byte(i32(0))
 		store32(mem, uint32(v1), uint32(v3+i32(328)))
-		_ = m._snprintf(v0+i32(7768), i32(26), i32(35305), v1)
+		_ = m._snprintf(v0+i32(7768), i32(26), i32(35451), v1)
 		mem = m.memory
 		v4 = v3 + i32(20)
 		t7 := int64(load32(mem, uint32(v4)))
@@ -91273,7 +91392,7 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		m._rlk_timer_set_timeout(t8, t14, t12, t15, p16)
 		mem = m.memory
 		{
-			t17 := m._rlk_io_open(v2, i32(82184), v2, v0+i32(7468), v0+i32(7800))
+			t17 := m._rlk_io_open(v2, i32(82424), v2, v0+i32(7468), v0+i32(7800))
 			mem = m.memory
 			if t17 != 0 {
 				goto l3
@@ -91292,13 +91411,13 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		return
 	}
 }
-func (m *Module) fn926(v0, v1 int32) {
+func (m *Module) fn929(v0, v1 int32) {
 	m._rlk_target_of(v0, v1+i32(-7464))
 	mem := m.memory
 	t0 := int32(mem[uint64(uint32(v1))+330])
 	mem[uint64(uint32(v0))+20] = byte(t0)
 }
-func (m *Module) fn927(v0 int32) {
+func (m *Module) fn930(v0 int32) {
 	var v1, v2, v3, v4, v5 int32
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(288)
@@ -91333,7 +91452,7 @@ func (m *Module) fn927(v0 int32) {
 				t8 := int32(load32(mem, uint64(uint32(v1))+56))
 				v4 = t8
 				store32(mem, uint64(uint32(v1))+32, uint32(v2))
-				m._rlk_node_error_set(v0+i32(336), v4, i32(36432), v1+i32(32))
+				m._rlk_node_error_set(v0+i32(336), v4, i32(36578), v1+i32(32))
 				mem = m.memory
 			}
 		l2:
@@ -91397,11 +91516,11 @@ func (m *Module) fn927(v0 int32) {
 				if t23 != 0 {
 					goto l7
 				}
-				if v0+i32(340) == i32(43277) {
+				if v0+i32(340) == i32(43467) {
 					goto l8
 				}
-				store32(mem, uint64(uint32(v1))+16, uint32(i32(43277)))
-				m._rlk_node_error_set(v0+i32(336), i32(1), i32(36432), v1+i32(16))
+				store32(mem, uint64(uint32(v1))+16, uint32(i32(43467)))
+				m._rlk_node_error_set(v0+i32(336), i32(1), i32(36578), v1+i32(16))
 				mem = m.memory
 			l8:
 				store16(mem, uint64(uint32(v0))+331, uint16(i32(1)))
@@ -91415,7 +91534,7 @@ func (m *Module) fn927(v0 int32) {
 			mem = m.memory
 		}
 	l5:
-		store32(mem, uint64(uint32(v1))+48, uint32(i32(58214)))
+		store32(mem, uint64(uint32(v1))+48, uint32(i32(58404)))
 		store32(mem, uint64(uint32(v1))+52, uint32(v0+i32(304)))
 		t26 := int32(mem[uint64(uint32(v0))+331])
 		if t26 != 0 {
@@ -91446,11 +91565,11 @@ func (m *Module) fn927(v0 int32) {
 			if t33 != 0 {
 				goto l10
 			}
-			if v0+i32(340) == i32(43277) {
+			if v0+i32(340) == i32(43467) {
 				goto l11
 			}
-			store32(mem, uint32(v1), uint32(i32(43277)))
-			m._rlk_node_error_set(v0+i32(336), i32(1), i32(36432), v1)
+			store32(mem, uint32(v1), uint32(i32(43467)))
+			m._rlk_node_error_set(v0+i32(336), i32(1), i32(36578), v1)
 			mem = m.memory
 		l11:
 			store16(mem, uint64(uint32(v0))+331, uint16(i32(1)))
@@ -91508,16 +91627,16 @@ func (m *Module) _on_greeted(v0, v1, v2 int32) {
 					goto l3
 				}
 				t10 := v0 + i32(340)
-				p9 := i32(54972)
+				p9 := i32(55162)
 				if v1 != 0 {
-					p9 = i32(56501)
+					p9 = i32(56691)
 				}
 				v1 = p9
 				if t10 == v1 {
 					goto l2
 				}
 				store32(mem, uint32(v3), uint32(v1))
-				m._rlk_node_error_set(v0+i32(336), i32(10), i32(36432), v3)
+				m._rlk_node_error_set(v0+i32(336), i32(10), i32(36578), v3)
 				mem = m.memory
 			}
 		l2:
@@ -91554,7 +91673,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 						{
 							t3 := int32(load32(mem, uint64(uint32(v1))+28))
 							v4 = t3
-							t4 := m._strncmp(v4, i32(55317), i32(6))
+							t4 := m._strncmp(v4, i32(55507), i32(6))
 							mem = m.memory
 							if t4 != 0 {
 								goto l4
@@ -91563,7 +91682,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 							goto l5
 						}
 					l4:
-						t5 := m._rlk_reply_says(v4, i32(49161))
+						t5 := m._rlk_reply_says(v4, i32(49351))
 						mem = m.memory
 						v4 = t5
 					}
@@ -91600,7 +91719,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 						goto l2
 					}
 					t14 := int32(load32(mem, uint64(uint32(v1))+28))
-					t15 := m._memcmp(t14, i32(48331), i32(9))
+					t15 := m._memcmp(t14, i32(48521), i32(9))
 					mem = m.memory
 					if t15 != 0 {
 						goto l2
@@ -91639,11 +91758,11 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 				}
 			}
 		l2:
-			if v0+i32(340) == i32(58194) {
+			if v0+i32(340) == i32(58384) {
 				goto l7
 			}
-			store32(mem, uint32(v3), uint32(i32(58194)))
-			m._rlk_node_error_set(v0+i32(336), i32(10), i32(36432), v3)
+			store32(mem, uint32(v3), uint32(i32(58384)))
+			m._rlk_node_error_set(v0+i32(336), i32(10), i32(36578), v3)
 			mem = m.memory
 		l7:
 			store16(mem, uint64(uint32(v0))+331, uint16(i32(1)))
@@ -91665,7 +91784,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(16)
 }
-func (m *Module) fn930(v0, v1 int32) {
+func (m *Module) fn933(v0, v1 int32) {
 	var v2, v3 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(16)
@@ -91686,7 +91805,7 @@ func (m *Module) fn930(v0, v1 int32) {
 			t3 := int32(load32(mem, uint32(v1)))
 			v1 = t3
 			store32(mem, uint32(v2), uint32(v3))
-			m._rlk_node_error_set(v0+i32(336), v1, i32(36432), v2)
+			m._rlk_node_error_set(v0+i32(336), v1, i32(36578), v2)
 			mem = m.memory
 		}
 	l1:
@@ -91756,7 +91875,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 					goto l2
 				}
 				t12 := int32(load32(mem, uint64(uint32(v1))+28))
-				t13 := m._memcmp(t12, i32(47873), i32(7))
+				t13 := m._memcmp(t12, i32(0xbbbf), i32(7))
 				mem = m.memory
 				if t13 != 0 {
 					goto l2
@@ -91775,11 +91894,11 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				}
 			}
 		l2:
-			if v0+i32(340) == i32(28050) {
+			if v0+i32(340) == i32(28300) {
 				goto l4
 			}
-			store32(mem, uint32(v3), uint32(i32(28050)))
-			m._rlk_node_error_set(v0+i32(336), i32(1), i32(36432), v3)
+			store32(mem, uint32(v3), uint32(i32(28300)))
+			m._rlk_node_error_set(v0+i32(336), i32(1), i32(36578), v3)
 			mem = m.memory
 		l4:
 			store16(mem, uint64(uint32(v0))+331, uint16(i32(1)))
@@ -91853,65 +91972,65 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 		}
 	l7:
 		t33 := int32(int8(mem[uint64(uint32(v1))+1]))
-		t34 := m._memchr(i32(82208), t33, i32(16))
+		t34 := m._memchr(i32(82448), t33, i32(16))
 		mem = m.memory
 		v6 = t34
 		if v6 == 0 {
 			goto l0
 		}
 		t35 := int32(int8(mem[uint64(uint32(v1))+2]))
-		t36 := m._memchr(i32(82208), t35, i32(16))
+		t36 := m._memchr(i32(82448), t35, i32(16))
 		mem = m.memory
 		v8 = t36
 		if v8 == 0 {
 			goto l0
 		}
 		t37 := int32(int8(mem[uint64(uint32(v1))+3]))
-		t38 := m._memchr(i32(82208), t37, i32(16))
+		t38 := m._memchr(i32(82448), t37, i32(16))
 		mem = m.memory
 		v9 = t38
 		if v9 == 0 {
 			goto l0
 		}
 		t39 := int32(int8(mem[uint64(uint32(v1))+4]))
-		t40 := m._memchr(i32(82208), t39, i32(16))
+		t40 := m._memchr(i32(82448), t39, i32(16))
 		mem = m.memory
 		v10 = t40
 		if v10 == 0 {
 			goto l0
 		}
 		t41 := int32(int8(mem[uint64(uint32(v1))+5]))
-		t42 := m._memchr(i32(82208), t41, i32(16))
+		t42 := m._memchr(i32(82448), t41, i32(16))
 		mem = m.memory
 		v11 = t42
 		if v11 == 0 {
 			goto l0
 		}
 		t43 := int32(int8(mem[uint64(uint32(v1))+6]))
-		t44 := m._memchr(i32(82208), t43, i32(16))
+		t44 := m._memchr(i32(82448), t43, i32(16))
 		mem = m.memory
 		v12 = t44
 		if v12 == 0 {
 			goto l0
 		}
 		t45 := int32(int8(mem[uint64(uint32(v1))+7]))
-		t46 := m._memchr(i32(82208), t45, i32(16))
+		t46 := m._memchr(i32(82448), t45, i32(16))
 		mem = m.memory
 		v13 = t46
 		if v13 == 0 {
 			goto l0
 		}
 		t47 := int32(int8(mem[uint64(uint32(v1))+8]))
-		t48 := m._memchr(i32(82208), t47, i32(16))
+		t48 := m._memchr(i32(82448), t47, i32(16))
 		mem = m.memory
 		v14 = t48
 		if v14 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v3))+20, uint32((v13-i32(82208)+(v12-i32(82208)+(v11-i32(82208)+(v10-i32(82208)+(v9-i32(82208)+(v8-i32(82208)+(v6-i32(82208))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(82208)+v14))
+		store32(mem, uint64(uint32(v3))+20, uint32((v13-i32(82448)+(v12-i32(82448)+(v11-i32(82448)+(v10-i32(82448)+(v9-i32(82448)+(v8-i32(82448)+(v6-i32(82448))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(82448)+v14))
 		v6 = v1 + v7
 		t49 := int32(int8(mem[uint32(v6+i32(9))]))
-		t50 := m._memchr(i32(82208), t49, i32(16))
+		t50 := m._memchr(i32(82448), t49, i32(16))
 		mem = m.memory
 		v8 = t50
 		if v8 == 0 {
@@ -91925,7 +92044,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 	l9:
 		{
 			t51 := v3
-			v7 = v7<<4 + (v8 - i32(82208))
+			v7 = v7<<4 + (v8 - i32(82448))
 			store32(mem, uint64(uint32(t51))+24, uint32(v7))
 			if v9 == v6 {
 				goto l8
@@ -91934,7 +92053,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 			v11 = v6 + i32(1)
 			v6 = v11
 			t52 := int32(int8(mem[uint32(v8)]))
-			t53 := m._memchr(i32(82208), t52, i32(16))
+			t53 := m._memchr(i32(82448), t52, i32(16))
 			mem = m.memory
 			v8 = t53
 			if v8 != 0 {
@@ -91959,7 +92078,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				goto l0
 			}
 			t54 := int32(int8(mem[uint64(uint32(v1))+17]))
-			t55 := m._memchr(i32(82208), t54, i32(10))
+			t55 := m._memchr(i32(82448), t54, i32(10))
 			mem = m.memory
 			v5 = t55
 			if v5 == 0 {
@@ -91972,7 +92091,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 		l12:
 			{
 				t56 := v3
-				v4 = v4*i32(10) + (v5 - i32(82208))
+				v4 = v4*i32(10) + (v5 - i32(82448))
 				store32(mem, uint64(uint32(t56))+28, uint32(v4))
 				if v6 == v1 {
 					goto l11
@@ -91981,7 +92100,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				v8 = v1 + i32(1)
 				v1 = v8
 				t57 := int32(int8(mem[uint32(v5)]))
-				t58 := m._memchr(i32(82208), t57, i32(10))
+				t58 := m._memchr(i32(82448), t57, i32(10))
 				mem = m.memory
 				v5 = t58
 				if v5 != 0 {
@@ -92085,7 +92204,7 @@ l0:
 		}
 		mem[uint64(uint32(v0))+200] = byte(i32(1))
 		v2 = i32(3)
-		v1 = i32(66023)
+		v1 = i32(66213)
 	l2:
 		if v3 != 0 {
 			goto l3
@@ -92175,12 +92294,12 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 					v1 = t6
 					store32(mem, uint64(uint32(v2))+20, uint32(v4))
 					t8 := v2
-					p7 := i32(27846)
+					p7 := i32(28096)
 					if v1 != 0 {
 						p7 = v3
 					}
 					store32(mem, uint64(uint32(t8))+16, uint32(p7))
-					m._rlk_node_error_set(v0, i32(14), i32(35503), v2+i32(16))
+					m._rlk_node_error_set(v0, i32(14), i32(35649), v2+i32(16))
 					mem = m.memory
 					goto l5
 				}
@@ -92189,23 +92308,23 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 				v1 = t3
 				store32(mem, uint64(uint32(v2))+36, uint32(v4))
 				t5 := v2
-				p4 := i32(54497)
+				p4 := i32(54687)
 				if v1 != 0 {
-					p4 = i32(54961)
+					p4 = i32(55151)
 				}
 				store32(mem, uint64(uint32(t5))+32, uint32(p4))
-				m._rlk_node_error_set(v0, i32(14), i32(35214), v2+i32(32))
+				m._rlk_node_error_set(v0, i32(14), i32(35360), v2+i32(32))
 				mem = m.memory
 				goto l5
 			}
 		case 1:
 			store32(mem, uint64(uint32(v2))+64, uint32(v3))
-			m._rlk_node_error_set(v0, i32(15), i32(66396), v2+i32(64))
+			m._rlk_node_error_set(v0, i32(15), i32(66586), v2+i32(64))
 			mem = m.memory
 			goto l5
 		case 5:
 			store32(mem, uint64(uint32(v2))+48, uint32(v3))
-			m._rlk_node_error_set(v0, i32(1), i32(36249), v2+i32(48))
+			m._rlk_node_error_set(v0, i32(1), i32(36395), v2+i32(48))
 			mem = m.memory
 			goto l5
 		default:
@@ -92215,7 +92334,7 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 					switch v4 + i32(-296) {
 					case 0:
 						v1 = i32(1)
-						v5 = i32(28688)
+						v5 = i32(28938)
 						goto l13
 					case 1, 7, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 31, 32, 33, 34, 35, 36, 37, 38, 39, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52, 53, 54, 55, 56, 57, 58, 59, 60, 61, 62, 63, 64, 65, 66, 67, 68, 69, 70, 71, 73, 74, 75:
 						goto l8
@@ -92229,7 +92348,7 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 						goto l7
 					default:
 						v1 = i32(11)
-						v5 = i32(28161)
+						v5 = i32(28411)
 						switch v4 + i32(-2) {
 						case 0:
 							goto l13
@@ -92259,7 +92378,7 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 					goto l11
 				default:
 					v1 = i32(11)
-					v5 = i32(28161)
+					v5 = i32(28411)
 					switch v4 + i32(-2) {
 					case 0:
 						goto l13
@@ -92278,38 +92397,38 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 			}
 		l10:
 			v1 = i32(12)
-			v5 = i32(38077)
+			v5 = i32(38223)
 			goto l13
 		l14:
 			v1 = i32(15)
-			v5 = i32(50753)
+			v5 = i32(50943)
 			goto l13
 		l15:
 			v1 = i32(16)
-			v5 = i32(50575)
+			v5 = i32(50765)
 			goto l13
 		l16:
 			v1 = i32(17)
-			v5 = i32(50033)
+			v5 = i32(50223)
 			goto l13
 		l7:
 			v1 = i32(13)
-			v5 = i32(44145)
+			v5 = i32(44335)
 			goto l13
 		l9:
 			v1 = i32(13)
-			v5 = i32(44095)
+			v5 = i32(44285)
 			goto l13
 		l11:
 			v1 = i32(1)
-			v5 = i32(55889)
+			v5 = i32(56079)
 			goto l13
 		l8:
 			v1 = i32(1)
 			v5 = v3
 		l13:
 			store32(mem, uint32(v2), uint32(v5))
-			m._rlk_node_error_set(v0, v1, i32(36432), v2)
+			m._rlk_node_error_set(v0, v1, i32(36578), v2)
 		}
 	}
 l5:
@@ -92380,7 +92499,7 @@ l5:
 				if t4 == 0 {
 					goto l3
 				}
-				t5 := m._strcspn(v1, i32(74281))
+				t5 := m._strcspn(v1, i32(74471))
 				m.memory[uint32(v1+t5)] = byte(i32(0))
 			}
 		l3:
@@ -92431,14 +92550,14 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 		if t1 == 0 {
 			goto l0
 		}
-		v3 = i32(26386)
+		v3 = i32(26636)
 		t2 := m._is_list(v1)
 		if t2 != 0 {
 			goto l1
 		}
 	}
 l0:
-	v3 = i32(32422)
+	v3 = i32(32672)
 	{
 		t3 := int32(m.memory[uint32(v1)])
 		switch t3 + i32(-34) {
@@ -92446,7 +92565,7 @@ l0:
 			goto l1
 		default:
 			{
-				t4 := m._strncasecmp(v1, i32(64779), i32(8))
+				t4 := m._strncasecmp(v1, i32(64969), i32(8))
 				if t4 != 0 {
 					goto l3
 				}
@@ -92458,7 +92577,7 @@ l0:
 		l3:
 			v3 = i32(0)
 			{
-				t5 := m._strncasecmp(v1, i32(64306), i32(9))
+				t5 := m._strncasecmp(v1, i32(64496), i32(9))
 				if t5 != 0 {
 					goto l5
 				}
@@ -92469,7 +92588,7 @@ l0:
 		l5:
 			v4 = i32(1)
 			{
-				t6 := m._strncasecmp(v1, i32(64246), i32(9))
+				t6 := m._strncasecmp(v1, i32(64436), i32(9))
 				if t6 != 0 {
 					goto l6
 				}
@@ -92478,7 +92597,7 @@ l0:
 			}
 		l6:
 			{
-				t7 := m._strncasecmp(v1, i32(64264), i32(10))
+				t7 := m._strncasecmp(v1, i32(64454), i32(10))
 				if t7 != 0 {
 					goto l7
 				}
@@ -92487,7 +92606,7 @@ l0:
 			}
 		l7:
 			{
-				t8 := m._strncasecmp(v1, i32(64256), i32(7))
+				t8 := m._strncasecmp(v1, i32(64446), i32(7))
 				if t8 != 0 {
 					goto l8
 				}
@@ -92500,7 +92619,7 @@ l0:
 			v4 = i32(0)
 			{
 				{
-					t9 := m._strncasecmp(v1, i32(65019), i32(17))
+					t9 := m._strncasecmp(v1, i32(65209), i32(17))
 					if t9 != 0 {
 						goto l9
 					}
@@ -92509,7 +92628,7 @@ l0:
 				}
 			l9:
 				{
-					t10 := m._strncasecmp(v1, i32(65000), i32(18))
+					t10 := m._strncasecmp(v1, i32(65190), i32(18))
 					if t10 != 0 {
 						goto l11
 					}
@@ -92518,7 +92637,7 @@ l0:
 				}
 			l11:
 				{
-					t11 := m._strncasecmp(v1, i32(64944), i32(16))
+					t11 := m._strncasecmp(v1, i32(65134), i32(16))
 					if t11 != 0 {
 						goto l12
 					}
@@ -92527,7 +92646,7 @@ l0:
 				}
 			l12:
 				{
-					t12 := m._strncasecmp(v1, i32(64825), i32(17))
+					t12 := m._strncasecmp(v1, i32(65015), i32(17))
 					if t12 != 0 {
 						goto l13
 					}
@@ -92536,7 +92655,7 @@ l0:
 				}
 			l13:
 				{
-					t13 := m._strncasecmp(v1, i32(64961), i32(18))
+					t13 := m._strncasecmp(v1, i32(65151), i32(18))
 					if t13 != 0 {
 						goto l14
 					}
@@ -92545,7 +92664,7 @@ l0:
 				}
 			l14:
 				{
-					t14 := m._strncasecmp(v1, i32(64980), i32(19))
+					t14 := m._strncasecmp(v1, i32(65170), i32(19))
 					if t14 != 0 {
 						goto l15
 					}
@@ -92554,7 +92673,7 @@ l0:
 				}
 			l15:
 				{
-					t15 := m._strncasecmp(v1, i32(64788), i32(17))
+					t15 := m._strncasecmp(v1, i32(64978), i32(17))
 					if t15 != 0 {
 						goto l16
 					}
@@ -92562,8 +92681,8 @@ l0:
 					goto l10
 				}
 			l16:
-				v3 = i32(64843)
-				t16 := m._strncasecmp(v1, i32(64806), i32(18))
+				v3 = i32(65033)
+				t16 := m._strncasecmp(v1, i32(64996), i32(18))
 				if t16 != 0 {
 					goto l1
 				}
@@ -92574,11 +92693,11 @@ l0:
 		l4:
 			t17 := v0
 			v5 = v5 * i32(12)
-			t18 := int32(load32(m.memory, uint32(v5+i32(82248))))
+			t18 := int32(load32(m.memory, uint32(v5+i32(82488))))
 			store32(m.memory, uint64(uint32(t17))+1668, uint32(t18))
-			t19 := int32(load32(m.memory, uint32(v5+i32(82244))))
+			t19 := int32(load32(m.memory, uint32(v5+i32(82484))))
 			store32(m.memory, uint32(v0), uint32(t19))
-			t20 := int32(load32(m.memory, uint32(v5+i32(82240))))
+			t20 := int32(load32(m.memory, uint32(v5+i32(82480))))
 			t21 := m._strlen(t20)
 			t22 := v2
 			v5 = v1 + t21
@@ -92593,7 +92712,7 @@ l0:
 					goto l18
 				}
 			l17:
-				t24 := m._strcspn(v5, i32(74295))
+				t24 := m._strcspn(v5, i32(74485))
 				v4 = t24
 				{
 					{
@@ -92610,7 +92729,7 @@ l0:
 						}
 					}
 				l19:
-					v3 = i32(59966)
+					v3 = i32(60156)
 					t27 := m._strchr(v5+v4, i32(64))
 					if t27 != 0 {
 						goto l1
@@ -92644,7 +92763,7 @@ l0:
 		}
 	}
 l1:
-	v5 = i32(26386)
+	v5 = i32(26636)
 	{
 		t33 := m._is_list(v1)
 		if t33 != 0 {
@@ -92695,9 +92814,9 @@ l22:
 				goto l28
 			}
 			v3 = v0 + i32(264)
-			t40 := m._strspn(v3, i32(65035))
+			t40 := m._strspn(v3, i32(65225))
 			v1 = v3 + t40
-			t41 := m._strcspn(v1, i32(65035))
+			t41 := m._strcspn(v1, i32(65225))
 			v6 = t41
 			t42 := m._strchr(v1, i32(58))
 			v5 = t42
@@ -92746,7 +92865,7 @@ l22:
 					if t48 == i32(47) {
 						goto l31
 					}
-					t49 := m._strcspn(v1, i32(74593))
+					t49 := m._strcspn(v1, i32(74783))
 					if uint32(v1+t49) >= uint32(v5) {
 						goto l30
 					}
@@ -92785,19 +92904,19 @@ l22:
 			}
 		l32:
 			v7 = v1 - v3
-			v4 = i32(66108)
+			v4 = i32(66298)
 			if v5 != 0 {
 				goto l35
 			}
 		l34:
-			v4 = i32(75173)
+			v4 = i32(75363)
 			v5 = i32(0)
 		l35:
 			store32(m.memory, uint64(uint32(v2))+8, uint32(v4))
 			store32(m.memory, uint64(uint32(v2))+4, uint32(v3))
 			store32(m.memory, uint32(v2), uint32(v7))
 			store32(m.memory, uint64(uint32(v2))+12, uint32(v1+v5))
-			_ = m._snprintf(v6, i32(272), i32(34874), v2)
+			_ = m._snprintf(v6, i32(272), i32(0x88cc), v2)
 			t54 := int32(m.memory[uint32(v6)])
 			if t54 == 0 {
 				goto l36
@@ -92806,7 +92925,7 @@ l22:
 		l38:
 			{
 				v3 = v0 + v1
-				t55 := m._strncasecmp(v3+i32(1396), i32(82396), i32(9))
+				t55 := m._strncasecmp(v3+i32(1396), i32(82636), i32(9))
 				if t55 != 0 {
 					v1 = v1 + i32(1)
 					v5 = i32(0)
@@ -92817,7 +92936,7 @@ l22:
 					goto l27
 				}
 				v5 = i32(0)
-				_ = m._snprintf(v3+i32(1405), i32(263)-v1, i32(66108), i32(0))
+				_ = m._snprintf(v3+i32(1405), i32(263)-v1, i32(66298), i32(0))
 				goto l27
 			}
 		}
@@ -92844,8 +92963,8 @@ l27:
 func (m *Module) _is_list(v0 int32) int32 {
 	var v1 int32
 	{
-		t0 := m._strcspn(v0, i32(59509))
-		t1 := m._strpbrk(v0+t0, i32(75159))
+		t0 := m._strcspn(v0, i32(59699))
+		t1 := m._strpbrk(v0+t0, i32(75349))
 		v0 = t1
 		if v0 == 0 {
 			goto l0
@@ -92854,59 +92973,59 @@ func (m *Module) _is_list(v0 int32) int32 {
 		{
 			v1 = i32(1)
 			v0 = v0 + i32(1)
-			t2 := m._strncasecmp(v0, i32(64779), i32(8))
+			t2 := m._strncasecmp(v0, i32(64969), i32(8))
 			if t2 == 0 {
 				goto l1
 			}
-			t3 := m._strncasecmp(v0, i32(64306), i32(9))
+			t3 := m._strncasecmp(v0, i32(64496), i32(9))
 			if t3 == 0 {
 				goto l1
 			}
-			t4 := m._strncasecmp(v0, i32(64246), i32(9))
+			t4 := m._strncasecmp(v0, i32(64436), i32(9))
 			if t4 == 0 {
 				goto l1
 			}
-			t5 := m._strncasecmp(v0, i32(64264), i32(10))
+			t5 := m._strncasecmp(v0, i32(64454), i32(10))
 			if t5 == 0 {
 				goto l1
 			}
-			t6 := m._strncasecmp(v0, i32(64256), i32(7))
+			t6 := m._strncasecmp(v0, i32(64446), i32(7))
 			if t6 == 0 {
 				goto l1
 			}
-			t7 := m._strncasecmp(v0, i32(65019), i32(17))
+			t7 := m._strncasecmp(v0, i32(65209), i32(17))
 			if t7 == 0 {
 				goto l1
 			}
-			t8 := m._strncasecmp(v0, i32(65000), i32(18))
+			t8 := m._strncasecmp(v0, i32(65190), i32(18))
 			if t8 == 0 {
 				goto l1
 			}
-			t9 := m._strncasecmp(v0, i32(64944), i32(16))
+			t9 := m._strncasecmp(v0, i32(65134), i32(16))
 			if t9 == 0 {
 				goto l1
 			}
-			t10 := m._strncasecmp(v0, i32(64825), i32(17))
+			t10 := m._strncasecmp(v0, i32(65015), i32(17))
 			if t10 == 0 {
 				goto l1
 			}
-			t11 := m._strncasecmp(v0, i32(64961), i32(18))
+			t11 := m._strncasecmp(v0, i32(65151), i32(18))
 			if t11 == 0 {
 				goto l1
 			}
-			t12 := m._strncasecmp(v0, i32(64980), i32(19))
+			t12 := m._strncasecmp(v0, i32(65170), i32(19))
 			if t12 == 0 {
 				goto l1
 			}
-			t13 := m._strncasecmp(v0, i32(64788), i32(17))
+			t13 := m._strncasecmp(v0, i32(64978), i32(17))
 			if t13 == 0 {
 				goto l1
 			}
-			t14 := m._strncasecmp(v0, i32(64806), i32(18))
+			t14 := m._strncasecmp(v0, i32(64996), i32(18))
 			if t14 == 0 {
 				goto l1
 			}
-			t15 := m._strpbrk(v0, i32(75159))
+			t15 := m._strpbrk(v0, i32(75349))
 			v0 = t15
 			if v0 != 0 {
 				goto l2
@@ -92940,7 +93059,7 @@ l0:
 	v4 = v3 - v1
 l1:
 	store32(mem, uint64(uint32(v2))+12, uint32(v4))
-	v5 = i32(29746)
+	v5 = i32(29996)
 	{
 		if uint32(v4) < uint32(i32(2)) {
 			goto l2
@@ -92951,7 +93070,7 @@ l1:
 		}
 		t4 := int64(load64(mem, uint64(uint32(v2))+8))
 		store64(mem, uint32(v2), uint64(t4))
-		v5 = i32(44692)
+		v5 = i32(44882)
 		t5 := v2
 		v1 = v0 + i32(264)
 		t6 := m._rlk_url_decode(t5, v1, i32(104))
@@ -92962,7 +93081,7 @@ l1:
 		t7 := m._rlk_url_is_shown_safely(v1)
 		mem = m.memory
 		v1 = t7
-		p8 := i32(39173)
+		p8 := i32(0x9997)
 		if v1 != 0 {
 			p8 = i32(0)
 		}
@@ -92973,8 +93092,8 @@ l1:
 		if v3 == 0 {
 			goto l2
 		}
-		v5 = i32(39127)
-		t9 := m._strncmp(v3, i32(59371), i32(4))
+		v5 = i32(39273)
+		t9 := m._strncmp(v3, i32(59561), i32(4))
 		mem = m.memory
 		if t9 != 0 {
 			goto l2
@@ -93000,30 +93119,30 @@ func (m *Module) _parse_tcp(v0, v1 int32) int32 {
 	v2 = t0 - i32(32)
 	m.___stack_pointer = v2
 	store32(m.memory, uint64(uint32(v2))+16, uint32(v1))
-	t1 := m._strcspn(v1, i32(74295))
+	t1 := m._strcspn(v1, i32(74485))
 	store32(m.memory, uint64(uint32(v2))+20, uint32(t1))
 	t2 := int64(load64(m.memory, uint64(uint32(v2))+16))
 	store64(m.memory, uint64(uint32(v2))+8, uint64(t2))
 	t3 := m._rlk_url_parse_authority(v0, v2+i32(8))
 	v3 = t3
-	t4 := m._strpbrk(v1, i32(74296))
+	t4 := m._strpbrk(v1, i32(74486))
 	v4 = t4
 	{
 		{
-			t5 := m._strcspn(v1, i32(59389))
+			t5 := m._strcspn(v1, i32(59579))
 			t6 := int32(load32(m.memory, uint64(uint32(v2))+20))
 			v5 = t6
 			if uint32(t5) >= uint32(v5) {
 				goto l0
 			}
-			t7 := m._strcspn(v1, i32(59385))
+			t7 := m._strcspn(v1, i32(59575))
 			if uint32(t7) < uint32(v5) {
 				goto l0
 			}
 			t8 := int32(load32(m.memory, uint32(v0)))
-			p9 := i32(64779)
+			p9 := i32(64969)
 			if t8 == i32(1) {
-				p9 = i32(64306)
+				p9 = i32(64496)
 			}
 			t10 := m._rlk_advice_for_hosts(p9)
 			v3 = t10
@@ -93037,38 +93156,38 @@ func (m *Module) _parse_tcp(v0, v1 int32) int32 {
 			if v4 == 0 {
 				goto l2
 			}
-			v3 = i32(58073)
+			v3 = i32(58263)
 			t11 := int32(m.memory[uint32(v4)])
 			if t11 == i32(35) {
 				goto l1
 			}
-			v3 = i32(50886)
-			t12 := m._strstr(v4, i32(59070))
+			v3 = i32(51076)
+			t12 := m._strstr(v4, i32(59260))
 			if t12 != 0 {
 				goto l1
 			}
-			t13 := m._strstr(v4, i32(59079))
+			t13 := m._strstr(v4, i32(59269))
 			if t13 != 0 {
 				goto l1
 			}
-			v3 = i32(54844)
-			t14 := m._strstr(v4, i32(59371))
+			v3 = i32(55034)
+			t14 := m._strstr(v4, i32(59561))
 			if t14 != 0 {
 				goto l1
 			}
-			t15 := m._strstr(v4, i32(59376))
+			t15 := m._strstr(v4, i32(59566))
 			if t15 != 0 {
 				goto l1
 			}
-			v3 = i32(52958)
-			t16 := m._strstr(v4, i32(59326))
+			v3 = i32(53148)
+			t16 := m._strstr(v4, i32(59516))
 			if t16 != 0 {
 				goto l1
 			}
-			t17 := m._strstr(v4, i32(59337))
-			p18 := i32(28828)
+			t17 := m._strstr(v4, i32(59527))
+			p18 := i32(29078)
 			if t17 != 0 {
-				p18 = i32(52958)
+				p18 = i32(53148)
 			}
 			v3 = p18
 			goto l1
@@ -93097,7 +93216,7 @@ func (m *Module) _parse_tcp(v0, v1 int32) int32 {
 		t25 := int64(load64(m.memory, uint64(uint32(v2))+24))
 		store64(m.memory, uint32(v2), uint64(t25))
 		t26 := m._rlk_url_number(v2, i32(0xffff), v0+i32(368))
-		p27 := i32(39860)
+		p27 := i32(40006)
 		if t26 != 0 {
 			p27 = i32(0)
 		}
@@ -93181,16 +93300,16 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 	var v1, v2 int32
 	v1 = i32(1)
 	{
-		t0 := m._strcasecmp(v0, i32(27740))
+		t0 := m._strcasecmp(v0, i32(27990))
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := m._strcmp(v0, i32(60211))
+		t1 := m._strcmp(v0, i32(60401))
 		if t1 == 0 {
 			goto l0
 		}
 		{
-			t2 := m._strncmp(v0, i32(65974), i32(4))
+			t2 := m._strncmp(v0, i32(66164), i32(4))
 			if t2 == 0 {
 				goto l1
 			}
@@ -93198,7 +93317,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 		}
 	l1:
 		{
-			t3 := m._strspn(v0, i32(59582))
+			t3 := m._strspn(v0, i32(59772))
 			v2 = t3
 			if uint32(v2+i32(-4)) >= uint32(i32(-3)) {
 				goto l2
@@ -93222,7 +93341,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 				goto l3
 			}
 			v1 = i32(0)
-			t5 := m._strncmp(v0, i32(59798), i32(3))
+			t5 := m._strncmp(v0, i32(60029), i32(3))
 			if t5 > i32(0) {
 				goto l0
 			}
@@ -93239,7 +93358,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 	l5:
 		{
 			v2 = v0 + i32(1)
-			t7 := m._strspn(v2, i32(59582))
+			t7 := m._strspn(v2, i32(59772))
 			v0 = t7
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l6
@@ -93263,7 +93382,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 				goto l7
 			}
 			v1 = i32(0)
-			t9 := m._strncmp(v2, i32(59798), i32(3))
+			t9 := m._strncmp(v2, i32(60029), i32(3))
 			if t9 > i32(0) {
 				goto l0
 			}
@@ -93280,7 +93399,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 	l9:
 		{
 			v2 = v0 + i32(1)
-			t11 := m._strspn(v2, i32(59582))
+			t11 := m._strspn(v2, i32(59772))
 			v0 = t11
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l10
@@ -93304,7 +93423,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 				goto l11
 			}
 			v1 = i32(0)
-			t13 := m._strncmp(v2, i32(59798), i32(3))
+			t13 := m._strncmp(v2, i32(60029), i32(3))
 			if t13 > i32(0) {
 				goto l0
 			}
@@ -93321,7 +93440,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 	l13:
 		{
 			v2 = v0 + i32(1)
-			t15 := m._strspn(v2, i32(59582))
+			t15 := m._strspn(v2, i32(59772))
 			v0 = t15
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l14
@@ -93342,7 +93461,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 				goto l15
 			}
 			v1 = i32(0)
-			t17 := m._strncmp(v2, i32(59798), i32(3))
+			t17 := m._strncmp(v2, i32(60029), i32(3))
 			if t17 > i32(0) {
 				goto l0
 			}
@@ -93406,7 +93525,7 @@ func (m *Module) _parse_db(v0, v1 int32) int32 {
 		t3 := int64(load64(mem, uint64(uint32(v2))+8))
 		store64(mem, uint32(v2), uint64(t3))
 		t4 := m._rlk_url_number(v2, i32(0xffff), v0+i32(368))
-		p5 := i32(39860)
+		p5 := i32(40006)
 		if t4 != 0 {
 			p5 = i32(0)
 		}
@@ -93631,7 +93750,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 						v8 = v6 + i32(1)
 						goto l3
 					}
-					v7 = i32(74050)
+					v7 = i32(74240)
 					goto l2
 				}
 			}
@@ -93652,12 +93771,12 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		if v7 != 0 {
 			goto l4
 		}
-		v7 = i32(43263)
+		v7 = i32(43453)
 		goto l2
 	l4:
 		t10 := int64(load64(mem, uint64(uint32(v2))+280))
 		store64(mem, uint64(uint32(v2))+8, uint64(t10))
-		v7 = i32(44658)
+		v7 = i32(44848)
 		t11 := v2 + i32(8)
 		v6 = v0 + i32(4)
 		t12 := m._rlk_url_decode(t11, v6, i32(256))
@@ -93665,13 +93784,13 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		if t12 == 0 {
 			goto l2
 		}
-		v7 = i32(53127)
-		t13 := m._strpbrk(v6, i32(59381))
+		v7 = i32(53317)
+		t13 := m._strpbrk(v6, i32(59571))
 		mem = m.memory
 		if t13 != 0 {
 			goto l2
 		}
-		t14 := m._strspn(v6, i32(65949))
+		t14 := m._strspn(v6, i32(66139))
 		mem = m.memory
 		t15 := int32(mem[uint32(v0+t14+i32(4))])
 		v9 = t15
@@ -93690,7 +93809,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 			}
 		}
 	l5:
-		v7 = i32(59605)
+		v7 = i32(59836)
 		t17 := m._rlk_idna(v6, v2+i32(16), i32(256))
 		mem = m.memory
 		if t17 == 0 {
@@ -93708,7 +93827,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 				t19 := _iscntrl(v7 & i32(255))
 				mem = m.memory
 				if t19 != 0 {
-					v7 = i32(39208)
+					v7 = i32(39354)
 					goto l2
 				}
 				t20 := int32(mem[uint32(v9)])
@@ -93721,7 +93840,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 			}
 		}
 	l6:
-		v7 = i32(39208)
+		v7 = i32(39354)
 		t21 := m._strchr(v6, i32(32))
 		mem = m.memory
 		if t21 != 0 {
@@ -93741,7 +93860,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		v7 = i32(0)
 		goto l2
 	l9:
-		v7 = i32(74072)
+		v7 = i32(74262)
 		t25 := int32(mem[uint32(v8)])
 		if t25 != i32(58) {
 			goto l2
@@ -93754,7 +93873,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		t27 := v1
 		v5 = v8 + i32(1)
 		store32(mem, uint32(t27), uint32(v5))
-		v7 = i32(66238)
+		v7 = i32(66428)
 		if v6 == 0 {
 			goto l2
 		}
@@ -93777,7 +93896,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 				goto l10
 			}
 		}
-		p30 := i32(66238)
+		p30 := i32(66428)
 		if v4 != 0 {
 			p30 = i32(0)
 		}
@@ -93795,7 +93914,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 	mem := m.memory
 	t1 := int32(load32(mem, uint32(v1)))
 	v3 = t1
-	t2 := m._strcspn(v3, i32(74295))
+	t2 := m._strcspn(v3, i32(74485))
 	mem = m.memory
 	v4 = t2
 	{
@@ -93822,7 +93941,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 		v4 = t4
 		store32(mem, uint64(uint32(v2))+28, uint32(v6))
 		store32(mem, uint64(uint32(v2))+24, uint32(v3))
-		t5 := int64(load64(mem, uint64(uint32(i32(0)))+82408))
+		t5 := int64(load64(mem, uint64(uint32(i32(0)))+82648))
 		store64(mem, uint64(uint32(v2))+16, uint64(t5))
 		if v4 == 0 {
 			goto l3
@@ -93833,7 +93952,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 	l3:
 		t6 := int64(load64(mem, uint64(uint32(v2))+24))
 		store64(mem, uint64(uint32(v2))+8, uint64(t6))
-		v4 = i32(66917)
+		v4 = i32(67107)
 		{
 			t7 := v2 + i32(8)
 			v3 = v0 + i32(372)
@@ -93844,7 +93963,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 			}
 			t9 := int64(load64(mem, uint64(uint32(v2))+16))
 			store64(mem, uint32(v2), uint64(t9))
-			v4 = i32(66968)
+			v4 = i32(67158)
 			t10 := v2
 			v1 = v0 + i32(884)
 			t11 := m._rlk_url_decode(t10, v1, i32(512))
@@ -93857,7 +93976,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 				if t12 != 0 {
 					goto l5
 				}
-				v4 = i32(66180)
+				v4 = i32(66370)
 				if v6 != 0 {
 					goto l4
 				}
@@ -93872,7 +93991,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 		}
 	l4:
 		t15 := v4
-		p14 := i32(74093)
+		p14 := i32(74283)
 		if v5 != 0 {
 			p14 = v4
 		}
@@ -93897,9 +94016,9 @@ func (m *Module) _rlk_address_show(v0, v1, v2 int32) {
 	store32(mem, uint64(uint32(v3))+4, uint32(v2))
 	store32(mem, uint32(v3), uint32(v1))
 	t3 := v0
-	p2 := i32(27350)
+	p2 := i32(27600)
 	if v4 != 0 {
-		p2 = i32(27356)
+		p2 = i32(27606)
 	}
 	_ = m._snprintf(t3, i32(272), p2, v3)
 	m.___stack_pointer = v3 + i32(16)
@@ -93987,7 +94106,7 @@ func (m *Module) _rlk_warn(v0, v1 int32, v2 int64, v3, v4, v5 int32) {
 			if uint32(v11) > uint32(i32(5)) {
 				goto l3
 			}
-			t4 := int32(load32(mem, uint32(v11<<2+i32(82416))))
+			t4 := int32(load32(mem, uint32(v11<<2+i32(82656))))
 			v10 = t4
 		}
 	l3:
@@ -93997,9 +94116,9 @@ func (m *Module) _rlk_warn(v0, v1 int32, v2 int64, v3, v4, v5 int32) {
 		mem[uint32(v8)] = byte(v9 + i32(1))
 		store64(mem, uint32(v0+v1<<9+v9<<3+i32(0x2888)), uint64(v2))
 		store32(mem, uint64(uint32(v6))+12, uint32(v5))
-		t5 := int64(load64(mem, uint64(uint32(i32(0)))+74878))
+		t5 := int64(load64(mem, uint64(uint32(i32(0)))+75068))
 		store64(mem, uint64(uint32(v6))+16, uint64(t5))
-		t6 := int32(load16(mem, uint64(uint32(i32(0)))+74886))
+		t6 := int32(load16(mem, uint64(uint32(i32(0)))+75076))
 		store16(mem, uint64(uint32(v6))+24, uint16(t6))
 		v8 = v6 + i32(16) | i32(9)
 		_ = m._vsnprintf(v8, i32(1025), v4, v5)
@@ -94015,18 +94134,18 @@ func (m *Module) _rlk_warn(v0, v1 int32, v2 int64, v3, v4, v5 int32) {
 			v11 = t9
 			store32(mem, uint64(uint32(v6))+8, uint32(v8))
 			t11 := v6
-			p10 := i32(75173)
+			p10 := i32(75363)
 			if v11 != 0 {
-				p10 = i32(74755)
+				p10 = i32(74945)
 			}
 			store32(mem, uint64(uint32(t11))+4, uint32(p10))
 			t13 := v6
-			p12 := i32(75173)
+			p12 := i32(75363)
 			if v11 != 0 {
 				p12 = v10 + i32(4)
 			}
 			store32(mem, uint32(t13), uint32(p12))
-			_ = m._rlk_error(v10, i32(0), i32(0x8855), v6)
+			_ = m._rlk_error(v10, i32(0), i32(35047), v6)
 			mem = m.memory
 			mem[uint32(v9)] = byte(i32(1))
 		}
@@ -94224,7 +94343,7 @@ func (m *Module) _rlk_warn_of_server(v0 int32) {
 		{
 			{
 				v4 = v0 + i32(10736)
-				t2 := m._strncmp(v4, i32(66027), i32(8))
+				t2 := m._strncmp(v4, i32(66217), i32(8))
 				mem = m.memory
 				if t2 != 0 {
 					goto l1
@@ -94233,7 +94352,7 @@ func (m *Module) _rlk_warn_of_server(v0 int32) {
 				goto l2
 			}
 		l1:
-			t3 := m._strncmp(v4, i32(66045), i32(9))
+			t3 := m._strncmp(v4, i32(66235), i32(9))
 			mem = m.memory
 			var p4 int32
 			if t3 == 0 {
@@ -94342,7 +94461,7 @@ l0:
 	l5:
 		store32(mem, uint64(uint32(v1))+32, uint32(v7))
 		store32(mem, uint64(uint32(v1))+36, uint32(v1+i32(48)))
-		m._rlk_warn(v8, i32(1), v9, v7, i32(40787), v1+i32(32))
+		m._rlk_warn(v8, i32(1), v9, v7, i32(40977), v1+i32(32))
 		mem = m.memory
 	}
 l3:
@@ -94368,7 +94487,7 @@ l3:
 			store32(mem, uint64(uint32(v1))+24, uint32(v3))
 			store32(mem, uint64(uint32(v1))+20, uint32(v0))
 			store32(mem, uint64(uint32(v1))+16, uint32(v2+i32(1)))
-			m._rlk_trace(v4, i32(36380), v1+i32(16))
+			m._rlk_trace(v4, i32(36526), v1+i32(16))
 			mem = m.memory
 			goto l11
 		}
@@ -94441,12 +94560,12 @@ l3:
 		store32(mem, uint64(uint32(v1))+4, uint32(v4))
 		store32(mem, uint32(v1), uint32(v7))
 		t46 := v1
-		p45 := i32(50062)
+		p45 := i32(50252)
 		if v8 == i32(27) {
-			p45 = i32(39385)
+			p45 = i32(39531)
 		}
 		store32(mem, uint64(uint32(t46))+12, uint32(p45))
-		m._rlk_warn(v10, i32(2), v9, v7, i32(47015), v1)
+		m._rlk_warn(v10, i32(2), v9, v7, i32(47205), v1)
 	}
 l11:
 	m.___stack_pointer = v1 + i32(112)
@@ -94482,16 +94601,16 @@ func (m *Module) _rlk_warn_of_type(v0, v1, v2, v3 int32) {
 		if v5 != 0 {
 			goto l0
 		}
-		v6 = i32(43316)
-		v7 = i32(66543)
+		v6 = i32(43506)
+		v7 = i32(66733)
 		goto l1
 	l0:
 		t6 := m._strlen(v3)
 		mem = m.memory
 		m._rlk_server_text(v0, v4+i32(16), i32(64), v3, t6)
 		mem = m.memory
-		v6 = i32(74675)
-		v7 = i32(75173)
+		v6 = i32(74865)
+		v7 = i32(75363)
 	}
 l1:
 	t7 := int32(load32(mem, uint32(v0)))
@@ -94550,7 +94669,7 @@ l3:
 	store32(mem, uint64(uint32(v4))+4, uint32(v6))
 	store32(mem, uint64(uint32(v4))+8, uint32(v4+i32(16)))
 	store32(mem, uint32(v4), uint32(v4+i32(80)))
-	m._rlk_warn(v8, i32(3), v9, v4+i32(80), i32(34743), v4)
+	m._rlk_warn(v8, i32(3), v9, v4+i32(80), i32(34889), v4)
 	m.___stack_pointer = v4 + i32(192)
 }
 func (m *Module) _rlk_warn_of_max_hold(v0, v1, v2 int32) {
@@ -94667,7 +94786,7 @@ l10:
 	v6 = v6 | i64(1)
 l1:
 	store32(mem, uint32(v3), uint32(v3+i32(16)))
-	m._rlk_warn(v0, i32(8), v6, v3+i32(16), i32(41970), v3)
+	m._rlk_warn(v0, i32(8), v6, v3+i32(16), i32(42160), v3)
 	m.___stack_pointer = v3 + i32(128)
 }
 func (m *Module) _rlk_warn_of_tls_files(v0, v1 int32) {
@@ -94737,7 +94856,7 @@ l1:
 	t9 := int64(load32(mem, uint32(v0+i32(10352))))
 	v8 = t9
 	store32(mem, uint32(v2), uint32(v1))
-	m._rlk_warn(v0, i32(5), v4+v8, i32(75173), i32(36273), v2)
+	m._rlk_warn(v0, i32(5), v4+v8, i32(75363), i32(36419), v2)
 	m.___stack_pointer = v2 + i32(16)
 }
 func (m *Module) _rlk_append(v0, v1, v2, v3 int32) int32 {
@@ -94867,7 +94986,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 	var v16 int32
 	var v17 int64
 	var v18 int32
-	v3 = i32(43587)
+	v3 = i32(43777)
 	mem := m.memory
 	{
 		t0 := int32(mem[uint32(v0)])
@@ -95022,7 +95141,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 						p15 = 1
 					}
 					v18 = t14 + p15
-					t16 := m._strspn(v18, i32(16951))
+					t16 := m._strspn(v18, i32(17201))
 					mem = m.memory
 					v14 = t16
 					if v14 == 0 {
@@ -95035,13 +95154,13 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 						if t25&p26 != 0 {
 							goto l20
 						}
-						return i32(82448)
+						return i32(82688)
 					}
 					v3 = i32(-176)
 				l18:
 					v12 = i32(0)
 					{
-						t17 := int32(load32(mem, uint32(v3+i32(82720))))
+						t17 := int32(load32(mem, uint32(v3+i32(82960))))
 						v9 = t17
 						t18 := m._strlen(v9)
 						mem = m.memory
@@ -95071,7 +95190,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 						t21 := m._memcmp(v9, v18, v4)
 						mem = m.memory
 						if t21 == 0 {
-							t22 := int64(load64(mem, uint32(v3+i32(82728))))
+							t22 := int64(load64(mem, uint32(v3+i32(82968))))
 							t23 := v16
 							v13 = t22
 							var p24 int32
@@ -95081,7 +95200,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 							if t23&p24 != 0 {
 								goto l19
 							}
-							return i32(82448)
+							return i32(82688)
 						}
 					}
 				l16:
@@ -95089,7 +95208,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 					if v3 != 0 {
 						goto l18
 					}
-					return i32(82448)
+					return i32(82688)
 				}
 			l19:
 				v12 = v18 + v14
@@ -95098,7 +95217,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 					goto l21
 				}
 			l20:
-				v3 = i32(82448)
+				v3 = i32(82688)
 				if v7 != v0 {
 					goto l0
 				}
@@ -95135,7 +95254,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 				goto l23
 			}
 		}
-		v3 = i32(82512)
+		v3 = i32(82752)
 		if v8 == 0 {
 			goto l0
 		}
@@ -95287,7 +95406,7 @@ l6:
 				t8 := int32(mem[uint32(v2+v6)])
 				store32(mem, uint32(v4), uint32(t8))
 				v8 = v8 + i32(-1)
-				t9 := m._snprintf(v0+v5, v1-v5, i32(27138), v4)
+				t9 := m._snprintf(v0+v5, v1-v5, i32(27388), v4)
 				mem = m.memory
 				v10 = t9
 				goto l5
@@ -95359,11 +95478,11 @@ func (m *Module) _find_url_colon(v0 int32) int32 {
 		}
 	l1:
 		{
-			t6 := m._strstr(v2, i32(64233))
+			t6 := m._strstr(v2, i32(64423))
 			if t6 != 0 {
 				goto l3
 			}
-			t7 := m._strstr(v2, i32(52812))
+			t7 := m._strstr(v2, i32(53002))
 			if t7 != 0 {
 				goto l3
 			}
@@ -95397,13 +95516,13 @@ func (m *Module) _rlk_path_shown(v0, v1 int32) int32 {
 l1:
 	t2 := m._escape(v0, i32(488), v1, v3)
 	t4 := v0
-	p3 := i32(75173)
+	p3 := i32(75363)
 	if uint32(t2) < uint32(v3) {
-		p3 = i32(66023)
+		p3 = i32(66213)
 	}
 	p5 := p3
 	if v2 != 0 {
-		p5 = i32(82720)
+		p5 = i32(82960)
 	}
 	t6 := m._strcat(t4, p5)
 	return t6
@@ -95434,7 +95553,7 @@ l0:
 			if v4 == 0 {
 				goto l1
 			}
-			t4 := int32(load32(m.memory, uint32(v5+i32(91480))))
+			t4 := int32(load32(m.memory, uint32(v5+i32(91720))))
 			if t4 == i32(27) {
 				goto l0
 			}
@@ -95509,11 +95628,11 @@ func (m *Module) _rlk_file_normalize(v0, v1 int32) int32 {
 			}
 		l2:
 			v3 = v3 << 4
-			t6 := int32(load32(mem, uint32(v3+i32(82764))))
+			t6 := int32(load32(mem, uint32(v3+i32(83004))))
 			v4 = t6
-			t7 := int32(mem[uint32(v3+i32(82760))])
+			t7 := int32(mem[uint32(v3+i32(83000))])
 			v5 = t7
-			t8 := int32(load32(mem, uint32(v3+i32(82756))))
+			t8 := int32(load32(mem, uint32(v3+i32(82996))))
 			v6 = t8
 			goto l9
 		}
@@ -95715,7 +95834,7 @@ l36:
 					p44 = i32(1)
 				}
 				v7 = p44
-				t45 := int32(mem[uint32(v7+i32(82842))])
+				t45 := int32(mem[uint32(v7+i32(83082))])
 				t46 := v16
 				v3 = v7 * i32(6)
 				mem[uint32(t43)] = byte(t45 | i32_shr_u(t46, v3)&i32(63))
@@ -95787,7 +95906,7 @@ l36:
 			t50 := v9
 			t51 := v7
 			v3 = v5 * i32(6)
-			t52 := int32(mem[uint32(v5+i32(82842))])
+			t52 := int32(mem[uint32(v5+i32(83082))])
 			mem[uint32(t50)] = byte(i32_shr_u(t51, v3)&i32(63) | t52)
 			v15 = v5 + i32(-1)
 			v9 = v9 + i32(1)
@@ -95896,7 +96015,7 @@ func (m *Module) _rlk_group_scheme(v0 int32) int32 {
 	var v1, v2, v3 int32
 	{
 		{
-			t0 := m._strspn(v0, i32(52817))
+			t0 := m._strspn(v0, i32(53007))
 			if t0 != 0 {
 				goto l0
 			}
@@ -95904,13 +96023,13 @@ func (m *Module) _rlk_group_scheme(v0 int32) int32 {
 			goto l1
 		}
 	l0:
-		t1 := m._strspn(v0, i32(52573))
+		t1 := m._strspn(v0, i32(52763))
 		v1 = t1
 	}
 l1:
 	{
 		v2 = v0 + v1
-		t2 := m._strncmp(v2, i32(65033), i32(3))
+		t2 := m._strncmp(v2, i32(65223), i32(3))
 		if t2 == 0 {
 			if v1 != 0 {
 				goto l4
@@ -95918,7 +96037,7 @@ l1:
 			return i32(0)
 		}
 		v3 = i32(0)
-		t3 := m._strncmp(v2, i32(64227), i32(5))
+		t3 := m._strncmp(v2, i32(64417), i32(5))
 		if t3 != 0 {
 			goto l3
 		}
@@ -95931,7 +96050,7 @@ l4:
 	v2 = i32(0)
 l7:
 	{
-		t4 := m._strncasecmp(v0+v2, i32(41877), i32(8))
+		t4 := m._strncasecmp(v0+v2, i32(42067), i32(8))
 		if t4 == 0 {
 			goto l5
 		}
@@ -95950,7 +96069,7 @@ l6:
 	v2 = i32(0)
 l10:
 	{
-		t6 := m._strncasecmp(v0+v2, i32(39002), i32(7))
+		t6 := m._strncasecmp(v0+v2, i32(39148), i32(7))
 		if t6 == 0 {
 			if v0 != 0 {
 				goto l8
@@ -95975,9 +96094,9 @@ func (m *Module) _rlk_group_url_is_open(v0 int32) int32 {
 		t0 := m._rlk_group_scheme(v0)
 		v1 = t0
 		if v1 != 0 {
-			t1 := m._strpbrk(v0+v1+i32(3), i32(59061))
+			t1 := m._strpbrk(v0+v1+i32(3), i32(59251))
 			if t1 != 0 {
-				t2 := m._strstr(v0, i32(52358))
+				t2 := m._strstr(v0, i32(52548))
 				var p3 int32
 				if t2 != i32(0) {
 					p3 = 1
@@ -96000,7 +96119,7 @@ func (m *Module) _rlk_password_parameter(v0 int32) int32 {
 		}
 	l2:
 		{
-			t1 := m._strncasecmp(v0, i32(82846), i32(9))
+			t1 := m._strncasecmp(v0, i32(83086), i32(9))
 			if t1 == 0 {
 				goto l1
 			}
@@ -96031,15 +96150,15 @@ func (m *Module) _rlk_advice_for_scheme(v0 int32) int32 {
 			v2 = i32(0)
 		l3:
 			{
-				t1 := m._strncasecmp(v0+v2, i32(41877), i32(8))
+				t1 := m._strncasecmp(v0+v2, i32(42067), i32(8))
 				if t1 == 0 {
 					if v0 == 0 {
 						goto l2
 					}
 					t3 := m._wants_tls(v0)
-					p4 := i32(57794)
+					p4 := i32(57984)
 					if t3 != 0 {
-						p4 = i32(57257)
+						p4 = i32(57447)
 					}
 					return p4
 				}
@@ -96052,9 +96171,9 @@ func (m *Module) _rlk_advice_for_scheme(v0 int32) int32 {
 			}
 		l2:
 			t5 := m._wants_tls(v0)
-			p6 := i32(0xd222)
+			p6 := i32(53984)
 			if t5 != 0 {
-				p6 = i32(53538)
+				p6 = i32(53728)
 			}
 			return p6
 		}
@@ -96064,13 +96183,13 @@ func (m *Module) _rlk_advice_for_scheme(v0 int32) int32 {
 func (m *Module) _wants_tls(v0 int32) int32 {
 	var v1, v2, v3 int32
 	{
-		t0 := m._strstr(v0, i32(65033))
+		t0 := m._strstr(v0, i32(65223))
 		v1 = t0
 		if v1 == 0 {
 			goto l0
 		}
 		{
-			t1 := m._strcspn(v0, i32(59509))
+			t1 := m._strcspn(v0, i32(59699))
 			v2 = t1
 			if v2 == 0 {
 				goto l1
@@ -96078,7 +96197,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			v3 = v0
 		l4:
 			{
-				t2 := m._strncasecmp(v3, i32(30713), i32(6))
+				t2 := m._strncasecmp(v3, i32(30963), i32(6))
 				if t2 == 0 {
 					goto l2
 				}
@@ -96101,7 +96220,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 		}
 	l1:
 		{
-			t3 := m._strcspn(v0, i32(59509))
+			t3 := m._strcspn(v0, i32(59699))
 			v2 = t3
 			if v2 == 0 {
 				goto l6
@@ -96109,7 +96228,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			v3 = v0
 		l8:
 			{
-				t4 := m._strncasecmp(v3, i32(30335), i32(7))
+				t4 := m._strncasecmp(v3, i32(0x7779), i32(7))
 				if t4 == 0 {
 					goto l7
 				}
@@ -96132,7 +96251,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 		}
 	l6:
 		{
-			t5 := m._strcspn(v0, i32(59509))
+			t5 := m._strcspn(v0, i32(59699))
 			v2 = t5
 			if v2 == 0 {
 				goto l10
@@ -96140,7 +96259,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			v3 = v0
 		l12:
 			{
-				t6 := m._strncasecmp(v3, i32(59423), i32(10))
+				t6 := m._strncasecmp(v3, i32(59613), i32(10))
 				if t6 == 0 {
 					goto l11
 				}
@@ -96163,7 +96282,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 		}
 	l10:
 		{
-			t7 := m._strcspn(v0, i32(59509))
+			t7 := m._strcspn(v0, i32(59699))
 			v2 = t7
 			if v2 == 0 {
 				goto l14
@@ -96171,7 +96290,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			v3 = v0
 		l16:
 			{
-				t8 := m._strncasecmp(v3, i32(41859), i32(3))
+				t8 := m._strncasecmp(v3, i32(42049), i32(3))
 				if t8 == 0 {
 					goto l15
 				}
@@ -96193,7 +96312,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			}
 		}
 	l14:
-		t9 := m._strcspn(v0, i32(59509))
+		t9 := m._strcspn(v0, i32(59699))
 		v2 = t9
 		if v2 == 0 {
 			goto l0
@@ -96201,7 +96320,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 		v3 = v0
 	l19:
 		{
-			t10 := m._strncasecmp(v3, i32(32153), i32(3))
+			t10 := m._strncasecmp(v3, i32(32403), i32(3))
 			if t10 == 0 {
 				goto l18
 			}
@@ -96220,7 +96339,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 	}
 l0:
 	{
-		t11 := m._strpbrk(v0, i32(59387))
+		t11 := m._strpbrk(v0, i32(59577))
 		v3 = t11
 		if v3 == 0 {
 			goto l20
@@ -96229,15 +96348,15 @@ l0:
 		{
 			v2 = i32(1)
 			v3 = v3 + i32(1)
-			t12 := m._strncasecmp(v3, i32(43623), i32(8))
+			t12 := m._strncasecmp(v3, i32(43813), i32(8))
 			if t12 == 0 {
 				goto l5
 			}
-			t13 := m._strncasecmp(v3, i32(43614), i32(8))
+			t13 := m._strncasecmp(v3, i32(43804), i32(8))
 			if t13 == 0 {
 				goto l5
 			}
-			t14 := m._strpbrk(v3, i32(59387))
+			t14 := m._strpbrk(v3, i32(59577))
 			v3 = t14
 			if v3 != 0 {
 				goto l21
@@ -96253,7 +96372,7 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 	var v1, v2, v3 int32
 	v1 = i32(0)
 	{
-		t0 := m._strpbrk(v0, i32(59387))
+		t0 := m._strpbrk(v0, i32(59577))
 		v2 = t0
 		if v2 == 0 {
 			goto l0
@@ -96262,51 +96381,51 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 	l2:
 		{
 			v3 = v3 + i32(1)
-			t1 := m._strncasecmp(v3, i32(59139), i32(7))
+			t1 := m._strncasecmp(v3, i32(59329), i32(7))
 			if t1 == 0 {
 				goto l1
 			}
-			t2 := m._strncasecmp(v3, i32(59194), i32(12))
+			t2 := m._strncasecmp(v3, i32(59384), i32(12))
 			if t2 == 0 {
 				goto l1
 			}
-			t3 := m._strncasecmp(v3, i32(59255), i32(11))
+			t3 := m._strncasecmp(v3, i32(59445), i32(11))
 			if t3 == 0 {
 				goto l1
 			}
-			t4 := m._strncasecmp(v3, i32(59094), i32(11))
+			t4 := m._strncasecmp(v3, i32(59284), i32(11))
 			if t4 == 0 {
 				goto l1
 			}
-			t5 := m._strncasecmp(v3, i32(59353), i32(17))
+			t5 := m._strncasecmp(v3, i32(59543), i32(17))
 			if t5 == 0 {
 				goto l1
 			}
-			t6 := m._strncasecmp(v3, i32(59280), i32(20))
+			t6 := m._strncasecmp(v3, i32(59470), i32(20))
 			if t6 == 0 {
 				goto l1
 			}
-			t7 := m._strncasecmp(v3, i32(59267), i32(12))
+			t7 := m._strncasecmp(v3, i32(59457), i32(12))
 			if t7 == 0 {
 				goto l1
 			}
-			t8 := m._strncasecmp(v3, i32(59207), i32(13))
+			t8 := m._strncasecmp(v3, i32(59397), i32(13))
 			if t8 == 0 {
 				goto l1
 			}
-			t9 := m._strncasecmp(v3, i32(59159), i32(15))
+			t9 := m._strncasecmp(v3, i32(59349), i32(15))
 			if t9 == 0 {
 				goto l1
 			}
-			t10 := m._strncasecmp(v3, i32(59175), i32(18))
+			t10 := m._strncasecmp(v3, i32(59365), i32(18))
 			if t10 == 0 {
 				goto l1
 			}
-			t11 := m._strncasecmp(v3, i32(59307), i32(18))
+			t11 := m._strncasecmp(v3, i32(59497), i32(18))
 			if t11 == 0 {
 				goto l1
 			}
-			t12 := m._strpbrk(v3, i32(59387))
+			t12 := m._strpbrk(v3, i32(59577))
 			v3 = t12
 			if v3 != 0 {
 				goto l2
@@ -96315,27 +96434,27 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 	l4:
 		{
 			v3 = v2 + i32(1)
-			t13 := m._strncasecmp(v3, i32(59153), i32(5))
+			t13 := m._strncasecmp(v3, i32(59343), i32(5))
 			if t13 == 0 {
 				goto l3
 			}
-			t14 := m._strncasecmp(v3, i32(59301), i32(5))
+			t14 := m._strncasecmp(v3, i32(59491), i32(5))
 			if t14 == 0 {
 				goto l3
 			}
-			t15 := m._strncasecmp(v3, i32(59130), i32(8))
+			t15 := m._strncasecmp(v3, i32(59320), i32(8))
 			if t15 == 0 {
 				goto l3
 			}
-			t16 := m._strncasecmp(v3, i32(59124), i32(14))
+			t16 := m._strncasecmp(v3, i32(59314), i32(14))
 			if t16 == 0 {
 				goto l3
 			}
-			t17 := m._strncasecmp(v3, i32(59106), i32(7))
+			t17 := m._strncasecmp(v3, i32(59296), i32(7))
 			if t17 == 0 {
 				goto l3
 			}
-			t18 := m._strpbrk(v3, i32(59387))
+			t18 := m._strpbrk(v3, i32(59577))
 			v2 = t18
 			if v2 != 0 {
 				goto l4
@@ -96344,9 +96463,9 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 		}
 	l3:
 		t19 := m._wants_tls(v0)
-		p20 := i32(53740)
+		p20 := i32(53930)
 		if t19 != 0 {
-			p20 = i32(53483)
+			p20 = i32(53673)
 		}
 		v1 = p20
 	}
@@ -96354,17 +96473,17 @@ l0:
 	return v1
 l1:
 	t21 := m._wants_tls(v0)
-	p22 := i32(57730)
+	p22 := i32(57920)
 	if t21 != 0 {
-		p22 = i32(57192)
+		p22 = i32(57382)
 	}
 	return p22
 }
 func (m *Module) _rlk_advice_for_hosts(v0 int32) int32 {
 	t0 := m._wants_tls(v0)
-	p1 := i32(53594)
+	p1 := i32(53784)
 	if t0 != 0 {
-		p1 = i32(53334)
+		p1 = i32(53524)
 	}
 	return p1
 }
@@ -96463,7 +96582,7 @@ func (m *Module) _rlk_idna(v0, v1, v2 int32) int32 {
 				if uint32(v1) > uint32(i32(1114111)) {
 					goto l1
 				}
-				t11 := int32(load32(mem, uint32(v2<<2+i32(82864))))
+				t11 := int32(load32(mem, uint32(v2<<2+i32(83104))))
 				if uint32(v1) < uint32(t11) {
 					goto l1
 				}
@@ -96885,7 +97004,7 @@ l18:
 						l27:
 							store32(mem, uint32(v0), uint32(v8+i32(1)))
 							t58 := int32(uint32(v6) % uint32(v5))
-							t59 := int32(mem[uint32(t58+v4+i32(59531))])
+							t59 := int32(mem[uint32(t58+v4+i32(59721))])
 							mem[uint32(v8)] = byte(t59)
 						}
 					l28:
@@ -96933,7 +97052,7 @@ l18:
 					}
 				l30:
 					store32(mem, uint32(v0), uint32(v7+i32(1)))
-					t68 := int32(mem[uint32(v6+i32(59531))])
+					t68 := int32(mem[uint32(v6+i32(59721))])
 					mem[uint32(v7)] = byte(t68)
 				}
 			l31:
@@ -97002,7 +97121,7 @@ func (m *Module) _rlk_next_step(v0 int32) int32 {
 		if uint32(v0) > uint32(i32(64)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(82880))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(83120))))
 		v1 = t0
 	}
 l0:
@@ -97020,13 +97139,13 @@ func (m *Module) _rlk_next_step_for_missing(v0, v1, v2, v3, v4 int32) {
 			goto l0
 		}
 		t2 := v5
-		p1 := i32(75173)
+		p1 := i32(75363)
 		if v3 != 0 {
-			p1 = i32(74755)
+			p1 = i32(74945)
 		}
 		store32(mem, uint64(uint32(t2))+36, uint32(p1))
 		store32(mem, uint64(uint32(v5))+32, uint32(v2-v3))
-		_ = m._rlk_append(v0, i32(700), i32(35055), v5+i32(32))
+		_ = m._rlk_append(v0, i32(700), i32(35201), v5+i32(32))
 		mem = m.memory
 	}
 l0:
@@ -97034,35 +97153,35 @@ l0:
 		if v3 != 0 {
 			goto l1
 		}
-		v3 = i32(32808)
+		v3 = i32(33058)
 		goto l2
 	l1:
 		t5 := v5
 		p4 := v4
 		if v1 != 0 {
-			p4 = i32(75173)
+			p4 = i32(75363)
 		}
 		store32(mem, uint64(uint32(t5))+28, uint32(p4))
 		t7 := v5
-		p6 := i32(74794)
+		p6 := i32(74984)
 		if v1 != 0 {
-			p6 = i32(46589)
+			p6 = i32(46779)
 		}
 		store32(mem, uint64(uint32(t7))+24, uint32(p6))
 		store32(mem, uint64(uint32(v5))+16, uint32(v3))
 		t9 := v5
-		p8 := i32(44602)
+		p8 := i32(44792)
 		if v3 == i32(1) {
-			p8 = i32(32290)
+			p8 = i32(32540)
 		}
 		store32(mem, uint64(uint32(t9))+20, uint32(p8))
-		_ = m._rlk_append(v0, i32(700), i32(34924), v5+i32(16))
+		_ = m._rlk_append(v0, i32(700), i32(35070), v5+i32(16))
 		mem = m.memory
-		v3 = i32(32828)
+		v3 = i32(33078)
 	}
 l2:
 	store32(mem, uint32(v5), uint32(v3))
-	_ = m._rlk_append(v0, i32(700), i32(35381), v5)
+	_ = m._rlk_append(v0, i32(700), i32(35527), v5)
 	m.___stack_pointer = v5 + i32(48)
 }
 func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
@@ -97079,15 +97198,15 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 			}
 			store32(m.memory, uint64(uint32(v3))+36, uint32(v2))
 			store32(m.memory, uint64(uint32(v3))+32, uint32(v4))
-			_ = m._snprintf(v0, v1, i32(66101), v3+i32(32))
+			_ = m._snprintf(v0, v1, i32(66291), v3+i32(32))
 			v2 = i32(1)
 			goto l1
 		}
 	l0:
-		t3 := m._strspn(v2, i32(52817))
+		t3 := m._strspn(v2, i32(53007))
 		t4 := v2
 		v4 = t3
-		t5 := m._strncmp(v2+v4, i32(65033), i32(3))
+		t5 := m._strncmp(v2+v4, i32(65223), i32(3))
 		p6 := v4 + i32(3)
 		if t5 != 0 {
 			p6 = i32(0)
@@ -97101,14 +97220,14 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 			p8 = v6 + i32(1)
 		}
 		v4 = p8
-		t9 := m._strspn(v4, i32(52442))
+		t9 := m._strspn(v4, i32(52632))
 		v7 = t9
 		{
 			t10 := int32(m.memory[uint32(v4)])
 			if t10 != i32(91) {
 				goto l2
 			}
-			t11 := m._strspn(v4+i32(1), i32(59568))
+			t11 := m._strspn(v4+i32(1), i32(59758))
 			v7 = t11 + i32(1)
 			t12 := int32(m.memory[uint32(v4+v7)])
 			t13 := v7
@@ -97126,7 +97245,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 				goto l3
 			}
 			v8 = v8 + i32(1)
-			t16 := m._strspn(v8, i32(59582))
+			t16 := m._strspn(v8, i32(59772))
 			v9 = t16
 			if uint32(v9+i32(-1)) > uint32(i32(4)) {
 				goto l3
@@ -97162,7 +97281,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 			{
 				{
 					{
-						t20 := m._strcspn(v2, i32(66063))
+						t20 := m._strcspn(v2, i32(66253))
 						t21 := m._strchr(v2+t20, i32(61))
 						v8 = t21
 						if v8 == 0 {
@@ -97178,7 +97297,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 					v9 = i32(0)
 					v10 = i32(0)
 					v8 = v4 + v7
-					t22 := m._strstr(v8, i32(62095))
+					t22 := m._strstr(v8, i32(62285))
 					if t22 != 0 {
 						goto l7
 					}
@@ -97207,7 +97326,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 						goto l7
 					}
 				l10:
-					t25 := m._strcmp(v8, i32(59509))
+					t25 := m._strcmp(v8, i32(59699))
 					if t25 == 0 {
 						goto l11
 					}
@@ -97216,36 +97335,36 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 					}
 					v9 = i32(1)
 					if v11 == i32(47) {
-						p27 := i32(75173)
+						p27 := i32(75363)
 						if v6 != 0 {
-							p27 = i32(58988)
+							p27 = i32(59178)
 						}
 						v6 = p27
 						v9 = i32(1)
-						t28 := m._strspn(v8+i32(1), i32(59582))
+						t28 := m._strspn(v8+i32(1), i32(59772))
 						t29 := int32(m.memory[uint32(t28+v8+i32(1))])
 						if t29 == 0 {
 							goto l14
 						}
 						v10 = v7
-						v8 = i32(66108)
+						v8 = i32(66298)
 						goto l13
 					}
 					v10 = v7
 				}
 			l7:
-				p26 := i32(75173)
+				p26 := i32(75363)
 				if v6 != 0 {
-					p26 = i32(58988)
+					p26 = i32(59178)
 				}
 				v6 = p26
-				v8 = i32(66108)
+				v8 = i32(66298)
 				goto l13
 			}
 		l11:
-			p30 := i32(75173)
+			p30 := i32(75363)
 			if v6 != 0 {
-				p30 = i32(58988)
+				p30 = i32(59178)
 			}
 			v6 = p30
 		}
@@ -97259,7 +97378,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 		store32(m.memory, uint64(uint32(v3))+8, uint32(v6))
 		store32(m.memory, uint64(uint32(v3))+4, uint32(v2))
 		store32(m.memory, uint32(v3), uint32(v5))
-		_ = m._snprintf(v0, v1, i32(34859), v3)
+		_ = m._snprintf(v0, v1, i32(35005), v3)
 		t32 := v9
 		var p33 int32
 		if v5 != i32(0) {
@@ -97272,7 +97391,7 @@ l1:
 	return v2
 }
 func (m *Module) _rlk_node_list_is_bar(v0 int32) int32 {
-	t0 := m._strcmp(v0, i32(16947))
+	t0 := m._strcmp(v0, i32(17197))
 	var p1 int32
 	if t0 == 0 {
 		p1 = 1
@@ -97321,7 +97440,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 			if v6 != 0 {
 				goto l0
 			}
-			v7 = i32(27464)
+			v7 = i32(27714)
 			goto l1
 		}
 	l0:
@@ -97350,19 +97469,19 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 		}
 	l2:
 		{
-			t8 := m._strspn(v3, i32(75171))
+			t8 := m._strspn(v3, i32(75361))
 			t9 := int32(m.memory[uint32(v3+t8)])
 			if t9 == i32(35) {
 				goto l3
 			}
 			{
-				t10 := m._strspn(v3, i32(75171))
+				t10 := m._strspn(v3, i32(75361))
 				v11 = v3 + t10
-				t11 := m._strncmp(v11, i32(52354), i32(3))
+				t11 := m._strncmp(v11, i32(52544), i32(3))
 				if t11 != 0 {
 					goto l4
 				}
-				t12 := m._strspn(v11+i32(3), i32(52378))
+				t12 := m._strspn(v11+i32(3), i32(52568))
 				t13 := int32(m.memory[uint32(t12+v11+i32(3))])
 				if t13 == 0 {
 					goto l3
@@ -97373,19 +97492,19 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 				{
 					{
 						{
-							t14 := m._value_after(v3, i32(54646))
+							t14 := m._value_after(v3, i32(54836))
 							v11 = t14
 							if v11 != 0 {
 								goto l5
 							}
-							t15 := m._value_after(v3, i32(34113))
+							t15 := m._value_after(v3, i32(34259))
 							v11 = t15
 							if v11 == 0 {
 								goto l6
 							}
 						}
 					l5:
-						v3 = i32(46242)
+						v3 = i32(46432)
 						if v10&i32(255) != 0 {
 							goto l7
 						}
@@ -97398,10 +97517,10 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 						goto l8
 					}
 				l6:
-					t17 := m._strspn(v3, i32(66058))
+					t17 := m._strspn(v3, i32(66248))
 					v11 = v3 + t17
 					{
-						t18 := m._strncmp(v11, i32(74605), i32(7))
+						t18 := m._strncmp(v11, i32(74795), i32(7))
 						t20 := v11
 						p19 := i32(7)
 						if t18 != 0 {
@@ -97410,7 +97529,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 						v11 = t20 + p19
 						t21 := int32(m.memory[uint32(v11)])
 						if t21 != i32(34) {
-							t23 := m._strspn(v11, i32(52378))
+							t23 := m._strspn(v11, i32(52568))
 							v12 = t23
 							if v12 != 0 {
 								t24 := int32(m.memory[uint32(v11+v12)])
@@ -97424,10 +97543,10 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 							goto l8
 						}
 						v11 = v11 + i32(1)
-						t22 := m._strspn(v11, i32(52378))
+						t22 := m._strspn(v11, i32(52568))
 						v12 = t22
 						if v12 != 0 {
-							t25 := m._strncmp(v11+v12, i32(59508), i32(2))
+							t25 := m._strncmp(v11+v12, i32(59698), i32(2))
 							if t25 == 0 {
 								goto l12
 							}
@@ -97443,7 +97562,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 						if t26 == 0 {
 							goto l13
 						}
-						v3 = i32(64629)
+						v3 = i32(64819)
 						goto l7
 					}
 				l13:
@@ -97451,7 +97570,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 					if t27 == 0 {
 						goto l3
 					}
-					v3 = i32(34249)
+					v3 = i32(34395)
 				}
 			l7:
 				t28 := m._fail(v4, v3, i32(0))
@@ -97486,7 +97605,7 @@ l1:
 }
 func (m *Module) _value_after(v0, v1 int32) int32 {
 	var v2, v3, v4, v5 int32
-	t0 := m._strstr(v0, i32(65033))
+	t0 := m._strstr(v0, i32(65223))
 	v2 = t0
 	{
 		t1 := m._strstr(v0, v1)
@@ -97526,7 +97645,7 @@ func (m *Module) _value_after(v0, v1 int32) int32 {
 		l3:
 			t6 := m._strlen(v1)
 			v3 = v3 + t6
-			t7 := m._strspn(v3, i32(74187))
+			t7 := m._strspn(v3, i32(74377))
 			v5 = t7
 			if v4 == 0 {
 				goto l4
@@ -97584,7 +97703,7 @@ func (m *Module) _fail(v0, v1, v2 int32) int32 {
 		}
 	l0:
 		store32(mem, uint32(v3), uint32(v0))
-		t3 := m._snprintf(v5, i32(256), i32(74758), v3)
+		t3 := m._snprintf(v5, i32(256), i32(74948), v3)
 		mem = m.memory
 		v0 = t3
 	}
@@ -97619,13 +97738,13 @@ l31:
 		{
 			t2 := int32(load32(mem, uint64(uint32(v2))+40))
 			v6 = t2
-			t3 := m._strspn(v6, i32(52378))
+			t3 := m._strspn(v6, i32(52568))
 			mem = m.memory
 			v5 = t3
 			if v5 == 0 {
 				goto l2
 			}
-			t4 := m._strncmp(v6+v5, i32(59508), i32(2))
+			t4 := m._strncmp(v6+v5, i32(59698), i32(2))
 			mem = m.memory
 			if t4 != 0 {
 				goto l2
@@ -97750,7 +97869,7 @@ l31:
 				l14:
 					{
 						t37 := int32(load32(mem, uint32(v5)))
-						t38 := m._strcmp(t37, i32(16947))
+						t38 := m._strcmp(t37, i32(17197))
 						mem = m.memory
 						if t38 == 0 {
 							goto l13
@@ -97809,7 +97928,7 @@ l31:
 												if t50 != 0 {
 													goto l20
 												}
-												t51 := m._fail(v0, i32(64629), i32(0))
+												t51 := m._fail(v0, i32(64819), i32(0))
 												mem = m.memory
 												v5 = t51
 												goto l21
@@ -97828,7 +97947,7 @@ l31:
 										goto l23
 									l20:
 										{
-											t53 := m._strstr(v10, i32(65033))
+											t53 := m._strstr(v10, i32(65223))
 											mem = m.memory
 											if t53 != 0 {
 												goto l24
@@ -97841,19 +97960,19 @@ l31:
 													t56 := m._rlk_hide_password(v2+i32(48), i32(160), v10)
 													mem = m.memory
 													if t56 == 0 {
-														t58 := m._fail(v0, i32(53300), i32(0))
+														t58 := m._fail(v0, i32(53490), i32(0))
 														mem = m.memory
 														v5 = t58
 														goto l21
 													}
 													store32(mem, uint32(v2), uint32(v2+i32(48)))
-													t57 := m._fail(v0, i32(53254), v2)
+													t57 := m._fail(v0, i32(53444), v2)
 													mem = m.memory
 													v5 = t57
 													goto l21
 												}
 												store32(mem, uint64(uint32(v2))+16, uint32(v5))
-												t55 := m._fail(v0, i32(36432), v2+i32(16))
+												t55 := m._fail(v0, i32(36578), v2+i32(16))
 												mem = m.memory
 												v5 = t55
 												goto l21
@@ -97865,7 +97984,7 @@ l31:
 										if t59 != 0 {
 											goto l27
 										}
-										t60 := m._strstr(v10, i32(65033))
+										t60 := m._strstr(v10, i32(65223))
 										mem = m.memory
 										v5 = t60 + i32(3)
 										t61 := m._strrchr(v5, i32(64))
@@ -97877,7 +97996,7 @@ l31:
 										}
 										v5 = p62
 										{
-											t63 := m._strcspn(v5, i32(64223))
+											t63 := m._strcspn(v5, i32(64413))
 											mem = m.memory
 											t64 := int32(mem[uint32(v5+t63)])
 											v5 = t64
@@ -97892,7 +98011,7 @@ l31:
 										t65 := m._rlk_advice_for_hosts(v10)
 										mem = m.memory
 										store32(mem, uint64(uint32(v2))+32, uint32(t65))
-										t66 := m._fail(v0, i32(36432), v2+i32(32))
+										t66 := m._fail(v0, i32(36578), v2+i32(32))
 										mem = m.memory
 										v5 = t66
 									}
@@ -97916,7 +98035,7 @@ l31:
 									store32(mem, uint32(v9+i32(132)), uint32(t70))
 									v9 = i32(0)
 									{
-										t71 := m._strspn(v6+v4, i32(75171))
+										t71 := m._strspn(v6+v4, i32(75361))
 										mem = m.memory
 										t72 := int32(mem[uint32(v6+(t71+v4))])
 										if t72 != i32(44) {
@@ -97936,14 +98055,14 @@ l31:
 								goto l17
 							}
 						}
-						t42 := m._fail(v0, i32(27668), i32(0))
+						t42 := m._fail(v0, i32(27918), i32(0))
 						mem = m.memory
 						v5 = t42
 						goto l1
 					}
 				}
 				if v9 == 0 {
-					t74 := m._fail(v0, i32(73457), i32(0))
+					t74 := m._fail(v0, i32(73647), i32(0))
 					mem = m.memory
 					v5 = t74
 					goto l1
@@ -97953,13 +98072,13 @@ l31:
 			l11:
 				{
 					t33 := int32(load32(mem, uint32(v5)))
-					t34 := m._strcmp(t33, i32(16947))
+					t34 := m._strcmp(t33, i32(17197))
 					mem = m.memory
 					if t34 == 0 {
 						if uint32(v8) >= uint32(v9) {
 							goto l12
 						}
-						t36 := m._fail(v0, i32(54660), i32(0))
+						t36 := m._fail(v0, i32(54850), i32(0))
 						mem = m.memory
 						v5 = t36
 						goto l1
@@ -97975,7 +98094,7 @@ l31:
 			}
 		l12:
 			{
-				t75 := m._strdup(i32(16947))
+				t75 := m._strdup(i32(17197))
 				mem = m.memory
 				v8 = t75
 				if v8 != 0 {
@@ -98038,19 +98157,19 @@ func (m *Module) _rlk_node_list_end(v0 int32) int32 {
 			goto l0
 		}
 		v3 = v3 + i32(-1)
-		v4 = i32(64629)
+		v4 = i32(64819)
 		{
 			t2 := int32(mem[uint64(uint32(v0))+273])
 			if t2 != 0 {
 				goto l1
 			}
 			t3 := int32(load32(mem, uint32(v0+v3<<2)))
-			t4 := m._strcmp(t3, i32(16947))
+			t4 := m._strcmp(t3, i32(17197))
 			mem = m.memory
 			if t4 != 0 {
 				goto l0
 			}
-			v4 = i32(73457)
+			v4 = i32(73647)
 		}
 	l1:
 		t5 := int32(load32(mem, uint32(v0+v3<<2+i32(132))))
@@ -98081,7 +98200,7 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 	store32(mem, uint64(uint32(v4))+68, uint32(v4+i32(72)))
 	{
 		{
-			t1 := m._sscanf(v1, i32(41463), v4+i32(64))
+			t1 := m._sscanf(v1, i32(41653), v4+i32(64))
 			mem = m.memory
 			if t1 != i32(1) {
 				goto l0
@@ -98103,7 +98222,7 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 			l2:
 				{
 					t5 := int32(load32(mem, uint32(v8)))
-					t6 := m._strcmp(t5, i32(16947))
+					t6 := m._strcmp(t5, i32(17197))
 					mem = m.memory
 					if t6 == 0 {
 						goto l1
@@ -98139,7 +98258,7 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 		}
 	l0:
 		store32(mem, uint32(v4), uint32(v1))
-		_ = m._snprintf(v2, v3, i32(36432), v4)
+		_ = m._snprintf(v2, v3, i32(36578), v4)
 		mem = m.memory
 		goto l4
 	l3:
@@ -98152,11 +98271,11 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 				goto l5
 			}
 			store32(mem, uint64(uint32(v4))+48, uint32(v7))
-			_ = m._snprintf(v4+i32(80), i32(32), i32(74758), v4+i32(48))
+			_ = m._snprintf(v4+i32(80), i32(32), i32(74948), v4+i32(48))
 			mem = m.memory
 		}
 	l5:
-		p16 := i32(75173)
+		p16 := i32(75363)
 		if v6 != 0 {
 			p16 = v6
 		}
@@ -98191,13 +98310,13 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 		store32(mem, uint64(uint32(v4))+28, uint32(t23))
 		store32(mem, uint32(v4+i32(32)), uint32(v4+i32(112)))
 		t25 := v4
-		p24 := i32(75173)
+		p24 := i32(75363)
 		if v8 != 0 {
-			p24 = i32(74947)
+			p24 = i32(75137)
 		}
 		store32(mem, uint64(uint32(t25))+20, uint32(p24))
 		store32(mem, uint64(uint32(v4))+24, uint32(v4+i32(80)))
-		_ = m._snprintf(v2, v3, i32(35321), v4+i32(16))
+		_ = m._snprintf(v2, v3, i32(35467), v4+i32(16))
 	}
 l4:
 	m.___stack_pointer = v4 + i32(272)
@@ -98329,7 +98448,7 @@ func (m *Module) _rlk_quote_at(v0 int32) int32 {
 				goto l0
 			}
 			v2 = i32(1)
-			t1 := m._memchr(i32(59064), v1, i32(6))
+			t1 := m._memchr(i32(59254), v1, i32(6))
 			if t1 != 0 {
 				goto l1
 			}
@@ -98363,7 +98482,7 @@ l1:
 func (m *Module) _rlk_starts_url(v0 int32) int32 {
 	var v1, v2 int32
 	v1 = i32(1)
-	t0 := m._strspn(v0, i32(52817))
+	t0 := m._strspn(v0, i32(53007))
 	v2 = t0
 	{
 		t1 := m._rlk_group_scheme(v0)
@@ -98376,11 +98495,11 @@ func (m *Module) _rlk_starts_url(v0 int32) int32 {
 		return i32(0)
 	l1:
 		v0 = v0 + v2
-		t2 := m._strncmp(v0, i32(65033), i32(3))
+		t2 := m._strncmp(v0, i32(65223), i32(3))
 		if t2 == 0 {
 			goto l0
 		}
-		t3 := m._strncmp(v0, i32(64227), i32(5))
+		t3 := m._strncmp(v0, i32(64417), i32(5))
 		var p4 int32
 		if t3 == 0 {
 			p4 = 1
@@ -98427,12 +98546,12 @@ l33:
 				goto l2
 			}
 			{
-				t6 := m._memchr(i32(52804), v2<<24>>24, i32(5))
+				t6 := m._memchr(i32(52994), v2<<24>>24, i32(5))
 				mem = m.memory
 				if t6 == 0 {
 					goto l3
 				}
-				t7 := m._strspn(v6, i32(16928))
+				t7 := m._strspn(v6, i32(17178))
 				mem = m.memory
 				v2 = v6 + t7
 				t8 := int32(mem[uint32(v2)])
@@ -98465,7 +98584,7 @@ l33:
 					}
 				}
 			l4:
-				t14 := m._strspn(v2, i32(52817))
+				t14 := m._strspn(v2, i32(53007))
 				mem = m.memory
 				v7 = t14
 				t15 := m._rlk_group_scheme(v2)
@@ -98477,12 +98596,12 @@ l33:
 					goto l3
 				}
 				v2 = v2 + v7
-				t16 := m._strncmp(v2, i32(65033), i32(3))
+				t16 := m._strncmp(v2, i32(65223), i32(3))
 				mem = m.memory
 				if t16 == 0 {
 					goto l2
 				}
-				t17 := m._strncmp(v2, i32(64227), i32(5))
+				t17 := m._strncmp(v2, i32(64417), i32(5))
 				mem = m.memory
 				if t17 == 0 {
 					goto l2
@@ -98524,7 +98643,7 @@ l33:
 				goto l8
 			}
 			v9 = i32(-1)
-			t23 := m._memchr(i32(59064), v8<<24>>24, i32(6))
+			t23 := m._memchr(i32(59254), v8<<24>>24, i32(6))
 			mem = m.memory
 			if t23 != 0 {
 				goto l9
@@ -98543,7 +98662,7 @@ l33:
 					if v7 == 0 {
 						goto l11
 					}
-					t25 := m._memchr(i32(59064), v7, i32(6))
+					t25 := m._memchr(i32(59254), v7, i32(6))
 					mem = m.memory
 					if t25 != 0 {
 						goto l12
@@ -98573,7 +98692,7 @@ l33:
 				if v6 == 0 {
 					goto l13
 				}
-				t29 := m._memchr(i32(59064), v6, i32(6))
+				t29 := m._memchr(i32(59254), v6, i32(6))
 				mem = m.memory
 				if t29 != 0 {
 					goto l10
@@ -98832,11 +98951,11 @@ l33:
 		if v5 != 0 {
 			t81 := int32(load32(mem, uint32(v0)))
 			v2 = t81
-			t82 := m._strspn(v2, i32(59582))
+			t82 := m._strspn(v2, i32(59772))
 			mem = m.memory
 			v6 = t82
 			{
-				t83 := m._strspn(v2, i32(65037))
+				t83 := m._strspn(v2, i32(65227))
 				mem = m.memory
 				if uint32(t83) >= uint32(v5) {
 					goto l30
@@ -98908,7 +99027,7 @@ l4:
 				if t3 != 0 {
 					goto l0
 				}
-				t4 := m._memchr(i32(59064), v4, i32(6))
+				t4 := m._memchr(i32(59254), v4, i32(6))
 				if t4 != 0 {
 					goto l2
 				}
@@ -98979,7 +99098,7 @@ l0:
 			goto l2
 		}
 		v1 = v1 + i32(1)
-		t3 := m._strspn(v1, i32(59593))
+		t3 := m._strspn(v1, i32(59783))
 		v4 = v1 + t3
 		v1 = v4
 		{
@@ -99026,11 +99145,11 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 	store64(mem, uint32(v5), uint64(i64(0)))
 	t1 := v1
 	v6 = v0 * i32(60)
-	t2 := int32(load32(mem, uint32(v6+i32(83164))))
+	t2 := int32(load32(mem, uint32(v6+i32(83404))))
 	v7 = t1 + t2
 	{
 		{
-			t3 := int32(load32(mem, uint32(v6+i32(83160))))
+			t3 := int32(load32(mem, uint32(v6+i32(83400))))
 			v1 = t3
 			if uint32(v1+i32(-5)) > uint32(i32(2)) {
 				goto l0
@@ -99044,96 +99163,96 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 			case 3:
 				{
 					{
-						t9 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(40425), v2)
+						t9 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(40615), v2)
 						mem = m.memory
 						if t9 != 0 {
 							goto l11
 						}
-						v1 = i32(84736)
+						v1 = i32(84976)
 						v8 = i64(0)
 						goto l12
 					}
 				l11:
 					v8 = i64(1)
 					{
-						t10 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(32302), v2)
+						t10 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(32552), v2)
 						mem = m.memory
 						if t10 != 0 {
 							goto l13
 						}
-						v1 = i32(84740)
+						v1 = i32(84980)
 						goto l12
 					}
 				l13:
 					{
-						t11 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(44383), v2)
+						t11 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(44573), v2)
 						mem = m.memory
 						if t11 != 0 {
 							goto l14
 						}
-						v1 = i32(84744)
+						v1 = i32(84984)
 						v8 = i64(0)
 						goto l12
 					}
 				l14:
 					{
-						t12 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(43627), v2)
+						t12 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(43817), v2)
 						mem = m.memory
 						if t12 != 0 {
 							goto l15
 						}
-						v1 = i32(84748)
+						v1 = i32(84988)
 						goto l12
 					}
 				l15:
 					{
-						t13 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(43527), v2)
+						t13 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(43717), v2)
 						mem = m.memory
 						if t13 != 0 {
 							goto l16
 						}
-						v1 = i32(84752)
+						v1 = i32(84992)
 						v8 = i64(0)
 						goto l12
 					}
 				l16:
 					{
-						t14 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(41176), v2)
+						t14 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(41366), v2)
 						mem = m.memory
 						if t14 != 0 {
 							goto l17
 						}
-						v1 = i32(84756)
+						v1 = i32(84996)
 						goto l12
 					}
 				l17:
 					{
-						t15 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(64221), v2)
+						t15 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(64411), v2)
 						mem = m.memory
 						if t15 != 0 {
 							goto l18
 						}
-						v1 = i32(84760)
+						v1 = i32(85000)
 						v8 = i64(0)
 						goto l12
 					}
 				l18:
 					{
-						t16 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(61975), v2)
+						t16 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(62165), v2)
 						mem = m.memory
 						if t16 == 0 {
 							goto l19
 						}
-						v1 = i32(40409)
+						v1 = i32(40599)
 						v8 = i64(0)
 						goto l20
 					}
 				l19:
-					v1 = i32(84764)
+					v1 = i32(85004)
 				l12:
 					t17 := int32(load32(mem, uint32(v1)))
 					v6 = t17
-					p18 := i32(40409)
+					p18 := i32(40599)
 					if v6 != 0 {
 						p18 = i32(0)
 					}
@@ -99158,9 +99277,9 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 					if v1 != v2 {
 						t22 := int32(mem[uint32(v1)])
 						v2 = t22
-						p23 := i32(47527)
+						p23 := i32(47717)
 						if v2 != 0 {
-							p23 = i32(39836)
+							p23 = i32(39982)
 						}
 						v1 = p23
 						if v2 != 0 {
@@ -99172,12 +99291,12 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 						t24 := int64(load64(mem, uint32(v5)))
 						p25 := i32(0)
 						if uint64(t24) > uint64(i64(0xffffffff)) {
-							p25 = i32(47527)
+							p25 = i32(47717)
 						}
 						v1 = p25
 						goto l7
 					}
-					v1 = i32(39836)
+					v1 = i32(39982)
 					goto l7
 				}
 			default:
@@ -99192,17 +99311,17 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 				if !(t27 == 0) {
 					goto l7
 				}
-				v1 = i32(63964)
+				v1 = i32(64154)
 				goto l22
 			}
 		}
 		{
 			v1 = v0 * i32(60)
-			t4 := int32(load32(mem, uint32(v1+i32(83188))))
+			t4 := int32(load32(mem, uint32(v1+i32(83428))))
 			t5 := m.t0[uint(v4)].(func(int32, int32) int32)(t4, v2)
 			mem = m.memory
 			if t5 != 0 {
-				v1 = v1 + i32(83192)
+				v1 = v1 + i32(83432)
 				v8 = i64(0)
 			l6:
 				{
@@ -99210,7 +99329,7 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 					v6 = t6
 					if v6 == 0 {
 						store64(mem, uint32(v5), uint64(i64(-1)))
-						t8 := int32(load32(mem, uint32(v0*i32(60)+i32(83204))))
+						t8 := int32(load32(mem, uint32(v0*i32(60)+i32(83444))))
 						v1 = t8
 						goto l7
 					}
@@ -99271,19 +99390,19 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 		if i32_shr_u(i32(7644063), v0)&i32(1) != 0 {
 			goto l0
 		}
-		p1 := i32(75173)
+		p1 := i32(75363)
 		if v0&i32(-2) == i32(6) {
-			p1 = i32(32142)
+			p1 = i32(32392)
 		}
 		p2 := p1
 		if i32_shr_u(i32(127008), v0)&i32(1) != 0 {
-			p2 = i32(32142)
+			p2 = i32(32392)
 		}
 		v6 = p2
 		v7 = v0 * i32(60)
-		v8 = v7 + i32(83172)
+		v8 = v7 + i32(83412)
 		v5 = i32(1)
-		t3 := int32(load32(mem, uint32(v7+i32(83164))))
+		t3 := int32(load32(mem, uint32(v7+i32(83404))))
 		t4 := int32(load32(mem, uint32(v1+t3)))
 		v7 = t4
 		{
@@ -99293,11 +99412,11 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 				}
 				t5 := v1
 				v9 = v0 * i32(60)
-				t6 := int32(load32(mem, uint32(v9+i32(83184))))
+				t6 := int32(load32(mem, uint32(v9+i32(83424))))
 				t7 := int32(load32(mem, uint32(t5+t6)))
 				v0 = t7
 				{
-					t8 := int32(load32(mem, uint32(v9+i32(83176))))
+					t8 := int32(load32(mem, uint32(v9+i32(83416))))
 					if uint32(v7) < uint32(t8) {
 						goto l2
 					}
@@ -99312,7 +99431,7 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 				store32(mem, uint64(uint32(v4))+4, uint32(v0))
 				t9 := int32(load32(mem, uint32(v8)))
 				store32(mem, uint32(v4), uint32(t9))
-				_ = m._snprintf(v2, v3, i32(34498), v4)
+				_ = m._snprintf(v2, v3, i32(34644), v4)
 				mem = m.memory
 				goto l3
 			}
@@ -99320,11 +99439,11 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 			{
 				t11 := v7
 				v0 = v0 * i32(60)
-				t12 := int32(load32(mem, uint32(v0+i32(83176))))
+				t12 := int32(load32(mem, uint32(v0+i32(83416))))
 				if uint32(t11) < uint32(t12) {
 					goto l4
 				}
-				t13 := int32(load32(mem, uint32(v0+i32(83180))))
+				t13 := int32(load32(mem, uint32(v0+i32(83420))))
 				if uint32(v7) <= uint32(t13) {
 					goto l0
 				}
@@ -99333,7 +99452,7 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 			store32(mem, uint64(uint32(v4))+36, uint32(v6))
 			t14 := int32(load32(mem, uint32(v8)))
 			store32(mem, uint64(uint32(v4))+32, uint32(t14))
-			_ = m._snprintf(v2, v3, i32(35032), v4+i32(32))
+			_ = m._snprintf(v2, v3, i32(35178), v4+i32(32))
 		}
 	l3:
 		v5 = i32(0)
@@ -99361,11 +99480,11 @@ func (m *Module) _rlk_option_text(v0, v1 int32) int32 {
 	mem := m.memory
 	{
 		v0 = v0 * i32(60)
-		t0 := int32(load32(mem, uint32(v0+i32(83160))))
+		t0 := int32(load32(mem, uint32(v0+i32(83400))))
 		if uint32(t0+i32(-5)) > uint32(i32(2)) {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint32(v0+i32(83164))))
+		t1 := int32(load32(mem, uint32(v0+i32(83404))))
 		t2 := int32(load32(mem, uint32(v1+t1)))
 		v2 = t2
 	}
@@ -99377,9 +99496,9 @@ func (m *Module) _rlk_option_equals(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		v3 = v0 * i32(60)
-		t0 := int32(load32(mem, uint32(v3+i32(83160))))
+		t0 := int32(load32(mem, uint32(v3+i32(83400))))
 		if uint32(t0+i32(-5)) < uint32(i32(3)) {
-			t2 := int32(load32(mem, uint32(v3+i32(83164))))
+			t2 := int32(load32(mem, uint32(v3+i32(83404))))
 			t3 := v1
 			v3 = t2
 			t4 := int32(load32(mem, uint32(t3+v3)))
@@ -99400,12 +99519,12 @@ func (m *Module) _rlk_option_equals(v0, v1, v2 int32) int32 {
 			}
 			return p7
 		}
-		t1 := int32(load32(mem, uint32(v3+i32(83164))))
+		t1 := int32(load32(mem, uint32(v3+i32(83404))))
 		v3 = t1
 		goto l1
 	}
 l1:
-	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(83168))))
+	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(83408))))
 	t9 := m._memcmp(v1+v3, v2+v3, t8)
 	var p10 int32
 	if t9 == 0 {
@@ -99418,9 +99537,9 @@ func (m *Module) _rlk_option_is_default(v0, v1 int32) int32 {
 	mem := m.memory
 	{
 		v2 = v0 * i32(60)
-		t0 := int32(load32(mem, uint32(v2+i32(83160))))
+		t0 := int32(load32(mem, uint32(v2+i32(83400))))
 		if uint32(t0+i32(-5)) < uint32(i32(3)) {
-			t2 := int32(load32(mem, uint32(v2+i32(83164))))
+			t2 := int32(load32(mem, uint32(v2+i32(83404))))
 			t3 := v1
 			v2 = t2
 			t4 := int32(load32(mem, uint32(t3+v2)))
@@ -99428,7 +99547,7 @@ func (m *Module) _rlk_option_is_default(v0, v1 int32) int32 {
 			if v3 == 0 {
 				goto l1
 			}
-			t5 := int32(load32(mem, uint32(v2+i32(84592))))
+			t5 := int32(load32(mem, uint32(v2+i32(84832))))
 			v4 = t5
 			if v4 == 0 {
 				goto l1
@@ -99441,13 +99560,13 @@ func (m *Module) _rlk_option_is_default(v0, v1 int32) int32 {
 			}
 			return p7
 		}
-		t1 := int32(load32(mem, uint32(v2+i32(83164))))
+		t1 := int32(load32(mem, uint32(v2+i32(83404))))
 		v2 = t1
 		goto l1
 	}
 l1:
-	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(83168))))
-	t9 := m._memcmp(v1+v2, v2+i32(84592), t8)
+	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(83408))))
+	t9 := m._memcmp(v1+v2, v2+i32(84832), t8)
 	var p10 int32
 	if t9 == 0 {
 		p10 = 1
@@ -99459,9 +99578,9 @@ func (m *Module) _rlk_option_copy(v0, v1, v2 int32) {
 	t0 := v1
 	v0 = v0 * i32(60)
 	mem := m.memory
-	t1 := int32(load32(mem, uint32(v0+i32(83164))))
+	t1 := int32(load32(mem, uint32(v0+i32(83404))))
 	v3 = t1
-	t2 := int32(load32(mem, uint32(v0+i32(83168))))
+	t2 := int32(load32(mem, uint32(v0+i32(83408))))
 	memory_copy(mem, uint32(t0+v3), uint32(v2+v3), uint32(t2))
 }
 func (m *Module) _rlk_reason_about(v0, v1 int32) int32 {
@@ -99477,7 +99596,7 @@ func (m *Module) _rlk_reason_about(v0, v1 int32) int32 {
 			goto l0
 		}
 		v1 = v0 + v3
-		t4 := m._strncmp(v1, i32(74947), i32(2))
+		t4 := m._strncmp(v1, i32(75137), i32(2))
 		p5 := v1 + i32(2)
 		if t4 != 0 {
 			p5 = i32(0)
@@ -99489,7 +99608,7 @@ l0:
 }
 func (m *Module) _rlk_option_of_message(v0, v1 int32) int32 {
 	var v2, v3, v4, v5 int32
-	v2 = i32(83152)
+	v2 = i32(83392)
 	v3 = i32(0)
 l1:
 	{
@@ -99505,7 +99624,7 @@ l1:
 				goto l0
 			}
 			v4 = v0 + v5
-			t5 := m._strncmp(v4, i32(74947), i32(2))
+			t5 := m._strncmp(v4, i32(75137), i32(2))
 			if t5 != 0 {
 				goto l0
 			}
@@ -99560,7 +99679,7 @@ func (m *Module) _rlk_percent_write(v0, v1, v2, v3 int32) int32 {
 				goto l3
 			l2:
 				store32(mem, uint32(v4), uint32(v5&i32(255)))
-				t3 := m._sprintf(v0, i32(52919), v4)
+				t3 := m._sprintf(v0, i32(53109), v4)
 				mem = m.memory
 				v0 = v0 + t3
 			}
@@ -99613,13 +99732,13 @@ l3:
 		if v6 == 0 {
 			goto l1
 		}
-		t2 := m._memchr(i32(84784), v6, i32(17))
+		t2 := m._memchr(i32(85024), v6, i32(17))
 		mem = m.memory
 		v7 = t2
 		if v7 == 0 {
 			goto l1
 		}
-		if v7-i32(84784) < i32(0) {
+		if v7-i32(85024) < i32(0) {
 			goto l1
 		}
 		t3 := int32(int8(mem[uint64(uint32(v0))+2]))
@@ -99627,23 +99746,23 @@ l3:
 		if v7 == 0 {
 			goto l1
 		}
-		t4 := m._memchr(i32(84784), v7, i32(17))
+		t4 := m._memchr(i32(85024), v7, i32(17))
 		mem = m.memory
 		v7 = t4
 		if v7 == 0 {
 			goto l1
 		}
-		v7 = v7 - i32(84784)
+		v7 = v7 - i32(85024)
 		if v7 < i32(0) {
 			goto l1
 		}
-		t5 := m._memchr(i32(84784), v6, i32(17))
+		t5 := m._memchr(i32(85024), v6, i32(17))
 		mem = m.memory
 		t6 := v2 + v5
 		v4 = t5
 		p7 := i32(240)
 		if v4 != 0 {
-			p7 = (v4 - i32(84784)) << 4
+			p7 = (v4 - i32(85024)) << 4
 		}
 		mem[uint32(t6)] = byte(p7 + v7)
 		v0 = v0 + i32(3)
@@ -99667,13 +99786,13 @@ l0:
 }
 func (m *Module) _redlock_strerror(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(30350)
+	v1 = i32(30600)
 	{
 		v0 = v0 + i32(16)
 		if uint32(v0) > uint32(i32(16)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(84916))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(85156))))
 		v1 = t0
 	}
 l0:
@@ -99681,13 +99800,13 @@ l0:
 }
 func (m *Module) _redlock_status_name(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(40506)
+	v1 = i32(40696)
 	{
 		v0 = v0 + i32(16)
 		if uint32(v0) > uint32(i32(16)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(84848))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(85088))))
 		v1 = t0
 	}
 l0:
@@ -99695,12 +99814,12 @@ l0:
 }
 func (m *Module) _redlock_vote_name(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(40506)
+	v1 = i32(40696)
 	{
 		if uint32(v0) > uint32(i32(7)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(84816))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(85056))))
 		v1 = t0
 	}
 l0:
@@ -99728,19 +99847,19 @@ func (m *Module) _rlk_error_of_status(v0, v1 int32) int32 {
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(16)
 	m.___stack_pointer = v2
-	v3 = i32(30350)
+	v3 = i32(30600)
 	mem := m.memory
 	{
 		v4 = v1 + i32(16)
 		if uint32(v4) > uint32(i32(16)) {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint32(v4<<2+i32(84916))))
+		t1 := int32(load32(mem, uint32(v4<<2+i32(85156))))
 		v3 = t1
 	}
 l0:
 	store32(mem, uint32(v2), uint32(v3))
-	t2 := m._rlk_error(v0, v1, i32(36432), v2)
+	t2 := m._rlk_error(v0, v1, i32(36578), v2)
 	v1 = t2
 	m.___stack_pointer = v2 + i32(16)
 	return v1
@@ -99753,14 +99872,14 @@ func (m *Module) Xrelease(v0 int32) {
 	m._free(v0)
 }
 func (m *Module) XerrorText() int32 {
-	return i32(88660)
+	return i32(88900)
 }
 func (m *Module) XstatusName(v0 int32) int32 {
 	t0 := m._redlock_status_name(v0)
 	return t0
 }
 func (m *Module) XerrorStatus() int32 {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+88656))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+88896))
 	return t0
 }
 func (m *Module) Xopen(v0, v1 int32) int32 {
@@ -99769,24 +99888,24 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 	v2 = t0 - i32(272)
 	m.___stack_pointer = v2
 	mem := m.memory
-	t1 := int32(mem[uint64(uint32(i32(90736)))+137])
+	t1 := int32(mem[uint64(uint32(i32(90976)))+137])
 	p2 := i32(0)
 	if t1 != 0 {
 		p2 = i32(175)
 	}
-	store32(mem, uint64(uint32(i32(90736)))+64, uint32(p2))
-	t3 := int32(mem[uint64(uint32(i32(90736)))+138])
+	store32(mem, uint64(uint32(i32(90976)))+64, uint32(p2))
+	t3 := int32(mem[uint64(uint32(i32(90976)))+138])
 	p4 := i32(0)
 	if t3 != 0 {
 		p4 = i32(176)
 	}
-	store32(mem, uint64(uint32(i32(90736)))+112, uint32(p4))
-	t5 := int32(mem[uint64(uint32(i32(90736)))+136])
+	store32(mem, uint64(uint32(i32(90976)))+112, uint32(p4))
+	t5 := int32(mem[uint64(uint32(i32(90976)))+136])
 	p6 := i32(0)
 	if t5 != 0 {
 		p6 = i32(177)
 	}
-	store32(mem, uint64(uint32(i32(90736)))+92, uint32(p6))
+	store32(mem, uint64(uint32(i32(90976)))+92, uint32(p6))
 	memory_zero(mem, uint32(v2), uint32(i32(264)))
 	{
 		{
@@ -99795,15 +99914,15 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			t7 := _rlk_loop()
 			mem = m.memory
-			t8 := int32(mem[uint64(uint32(i32(90736)))+139])
-			t9 := m._rlk_client_new(i32(89684), t7, i32(0), i32(0), i32(90736), t8, i32(88656))
+			t8 := int32(mem[uint64(uint32(i32(90976)))+139])
+			t9 := m._rlk_client_new(i32(89924), t7, i32(0), i32(0), i32(90976), t8, i32(88896))
 			mem = m.memory
 			v0 = t9
 			if v0 != 0 {
 				goto l1
 			}
 			v0 = i32(0)
-			t10 := int32(load32(mem, uint64(uint32(i32(0)))+89684))
+			t10 := int32(load32(mem, uint64(uint32(i32(0)))+89924))
 			store32(mem, uint32(t10+i32(68560)), uint32(i32(178)))
 			goto l1
 		}
@@ -99834,20 +99953,20 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			t13 := _rlk_loop()
 			mem = m.memory
-			t14 := int32(mem[uint64(uint32(i32(90736)))+139])
-			t15 := m._rlk_client_new(i32(89684), t13, v2, v3+i32(1), i32(90736), t14, i32(88656))
+			t14 := int32(mem[uint64(uint32(i32(90976)))+139])
+			t15 := m._rlk_client_new(i32(89924), t13, v2, v3+i32(1), i32(90976), t14, i32(88896))
 			mem = m.memory
 			v0 = t15
 			if v0 != 0 {
 				goto l1
 			}
 			v0 = i32(0)
-			t16 := int32(load32(mem, uint64(uint32(i32(0)))+89684))
+			t16 := int32(load32(mem, uint64(uint32(i32(0)))+89924))
 			store32(mem, uint32(t16+i32(68560)), uint32(i32(178)))
 			goto l1
 		}
 	l2:
-		t17 := m._redlock_nodes_parse(v2+i32(268), v0, i32(88656))
+		t17 := m._redlock_nodes_parse(v2+i32(268), v0, i32(88896))
 		mem = m.memory
 		v0 = t17
 		if v0 != 0 {
@@ -99862,14 +99981,14 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 		{
 			t21 := _rlk_loop()
 			mem = m.memory
-			t22 := int32(mem[uint64(uint32(i32(90736)))+139])
-			t23 := m._rlk_client_new(i32(89684), t21, v0, v1, i32(90736), t22, i32(88656))
+			t22 := int32(mem[uint64(uint32(i32(90976)))+139])
+			t23 := m._rlk_client_new(i32(89924), t21, v0, v1, i32(90976), t22, i32(88896))
 			mem = m.memory
 			v0 = t23
 			if v0 != 0 {
 				goto l4
 			}
-			t24 := int32(load32(mem, uint64(uint32(i32(0)))+89684))
+			t24 := int32(load32(mem, uint64(uint32(i32(0)))+89924))
 			store32(mem, uint32(t24+i32(68560)), uint32(i32(178)))
 		}
 	l4:
@@ -99920,29 +100039,29 @@ func (m *Module) _on_warning(v0, v1 int32) {
 }
 func (m *Module) Xwarning() int32 {
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+89684))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+89924))
 	t1 := int32(mem[uint32(t0+i32(68572))])
 	p2 := i32(0)
 	if t1 != 0 {
-		p2 = i32(88660)
+		p2 = i32(88900)
 	}
 	return p2
 }
 func (m *Module) Xclose() {
 	m._rlk_leases_revoke_adoptions()
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+89684))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+89924))
 	_ = m._redlock_client_close(t0, i32(179), i32(0))
 }
-func (m *Module) fn1028(v0, v1, v2, v3 int32) {
+func (m *Module) fn1031(v0, v1, v2, v3 int32) {
 	m._host_notify(i32(0), i32(6), v1, i32(0), i32(0))
 }
 func (m *Module) Xdrain(v0 int32) int32 {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+89684))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+89924))
 	t1 := m._redlock_client_drain(t0, i32(180), v0)
-	t2 := m._rlk_error_of_status(i32(88656), t1)
+	t2 := m._rlk_error_of_status(i32(88896), t1)
 	return t2
 }
-func (m *Module) fn1030(v0, v1, v2, v3 int32) {
+func (m *Module) fn1033(v0, v1, v2, v3 int32) {
 	m._rlk_notify(v3, i32(8), v1, i32(0))
 }
 func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
@@ -99958,8 +100077,8 @@ func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
 			}
 			m._rlk_environment_forget()
 			mem = m.memory
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+89684))
-			t2 := m._redlock_client_set_nodes(t1, i32(0), i32(0), i32(181), v2, i32(88656))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+89924))
+			t2 := m._redlock_client_set_nodes(t1, i32(0), i32(0), i32(181), v2, i32(88896))
 			mem = m.memory
 			v0 = t2
 			goto l1
@@ -99990,25 +100109,25 @@ func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
 					goto l3
 				}
 			}
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+89684))
-			t6 := m._redlock_client_set_nodes(t5, v3, v4+i32(1), i32(181), v2, i32(88656))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+89924))
+			t6 := m._redlock_client_set_nodes(t5, v3, v4+i32(1), i32(181), v2, i32(88896))
 			mem = m.memory
 			v0 = t6
 			goto l1
 		}
 	l2:
-		t7 := m._redlock_nodes_parse(v3+i32(268), v0, i32(88656))
+		t7 := m._redlock_nodes_parse(v3+i32(268), v0, i32(88896))
 		mem = m.memory
 		v0 = t7
 		if v0 != 0 {
 			goto l1
 		}
-		t8 := int32(load32(mem, uint64(uint32(i32(0)))+89684))
+		t8 := int32(load32(mem, uint64(uint32(i32(0)))+89924))
 		t9 := int32(load32(mem, uint64(uint32(v3))+268))
 		v0 = t9
 		t10 := int32(load32(mem, uint64(uint32(v0))+4))
 		t11 := int32(load32(mem, uint32(v0)))
-		t12 := m._redlock_client_set_nodes(t8, t10, t11, i32(181), v2, i32(88656))
+		t12 := m._redlock_client_set_nodes(t8, t10, t11, i32(181), v2, i32(88896))
 		mem = m.memory
 		v0 = t12
 		t13 := int32(load32(mem, uint64(uint32(v3))+268))
@@ -100022,7 +100141,7 @@ func (m *Module) _on_changed(v0, v1, v2, v3 int32) {
 	if v1 != i32(-9) {
 		goto l0
 	}
-	m._host_notify(v3, i32(9), i32(-9), i32(29951), i32(0))
+	m._host_notify(v3, i32(9), i32(-9), i32(30201), i32(0))
 	return
 l0:
 	m._rlk_notify(v3, i32(9), v1, i32(0))
@@ -100033,7 +100152,7 @@ func (m *Module) XleaveNodes(v0 int32) {
 	v1 = t0 - i32(1040)
 	m.___stack_pointer = v1
 	{
-		t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+89684))
+		t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+89924))
 		t2 := m._rlk_set_nodes_leave(t1, v0, v1+i32(8))
 		if t2 == 0 {
 			goto l0
@@ -100047,7 +100166,7 @@ l0:
 func (m *Module) Xmetrics(v0 int32) int32 {
 	var v1, v2 int32
 	{
-		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+89684))
+		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+89924))
 		t1 := m._redlock_client_stats_text(t0, v0, i32(0), i32(0))
 		v1 = t1 + i32(1)
 		t2 := m._malloc(v1)
@@ -100055,7 +100174,7 @@ func (m *Module) Xmetrics(v0 int32) int32 {
 		if v2 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(m.memory, uint64(uint32(i32(0)))+89684))
+		t3 := int32(load32(m.memory, uint64(uint32(i32(0)))+89924))
 		_ = m._redlock_client_stats_text(t3, v0, v2, v1)
 	}
 l0:
@@ -100069,7 +100188,7 @@ func (m *Module) Xpeek(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+89684))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+89924))
 			t2 := m._redlock_peek_ex(t1, v0, v1, i32(182), v2)
 			mem = m.memory
 			v0 = t2
@@ -100078,12 +100197,12 @@ func (m *Module) Xpeek(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(v3))+4, uint32(v1))
 			store32(mem, uint32(v3), uint32(i32(65536)))
-			t3 := m._rlk_error(i32(88656), i32(-1), i32(27244), v3)
+			t3 := m._rlk_error(i32(88896), i32(-1), i32(27494), v3)
 			v1 = t3
 			goto l1
 		}
 	l0:
-		t4 := m._rlk_error_of_status(i32(88656), v0)
+		t4 := m._rlk_error_of_status(i32(88896), v0)
 		v1 = t4
 	}
 l1:
@@ -100115,7 +100234,7 @@ func (m *Module) _on_peeked(v0, v1, v2, v3, v4 int32) {
 			goto l1
 		}
 	l0:
-		t6 := m._strcmp(v2+i32(16), i32(50669))
+		t6 := m._strcmp(v2+i32(16), i32(50859))
 		v6 = t6
 		t8 := v5 + i32(8)
 		t9 := v0
@@ -100159,7 +100278,7 @@ func (m *Module) Xending(v0 int32) int32 {
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+89684))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+89924))
 		_ = m._rlk_cluster_deliver(t3 + i32(280))
 		mem = m.memory
 		t5 := int32(load32(mem, uint64(uint32(v0))+44))
@@ -100262,7 +100381,7 @@ func (m *Module) _rlk_notify(v0, v1, v2, v3 int32) {
 			}
 		}
 	l2:
-		t15 := int32(load32(mem, uint64(uint32(i32(0)))+89684))
+		t15 := int32(load32(mem, uint64(uint32(i32(0)))+89924))
 		_ = m._rlk_explain(v4+i32(1032), t15, i32(0), i32(0), v2, v3)
 		mem = m.memory
 		if v2 != i32(-9) {
@@ -100288,7 +100407,7 @@ func (m *Module) _rlk_leases_revoke_adoptions() {
 	m.___stack_pointer = v0
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+89688))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+89928))
 		v1 = t1
 		if v1 == 0 {
 			goto l0
@@ -100323,7 +100442,7 @@ func (m *Module) _rlk_leases_revoke_adoptions() {
 					if t6 != 0 {
 						goto l3
 					}
-					t7 := int32(load32(mem, uint64(uint32(i32(0)))+89684))
+					t7 := int32(load32(mem, uint64(uint32(i32(0)))+89924))
 					_ = m._rlk_explain(v0+i32(8), t7, i32(0), i32(0), i32(-10), i32(0))
 					mem = m.memory
 					t9 := m._strdup(v2)
@@ -100333,7 +100452,7 @@ func (m *Module) _rlk_leases_revoke_adoptions() {
 			l3:
 				t10 := int32(load32(mem, uint64(uint32(v1))+4))
 				v3 = t10
-				t11 := int32(load32(mem, uint64(uint32(i32(0)))+89684))
+				t11 := int32(load32(mem, uint64(uint32(i32(0)))+89924))
 				_ = m._rlk_explain(v0+i32(8), t11, i32(0), i32(0), i32(-10), i32(0))
 				mem = m.memory
 				m._host_notify(v3, i32(4), i32(-10), v2, i32(0))
@@ -100363,7 +100482,7 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 				mem = m.memory
 				v5 = t1
 				if v5 == 0 {
-					_ = m._rlk_error_of_status(i32(88656), i32(-2))
+					_ = m._rlk_error_of_status(i32(88896), i32(-2))
 					mem = m.memory
 					v5 = i32(0)
 					goto l4
@@ -100425,37 +100544,37 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 	l1:
 		store32(mem, uint64(uint32(v5))+44, uint32(i32(-7)))
 		store32(mem, uint64(uint32(v5))+4, uint32(v0))
-		t11 := int64(load64(mem, uint32(i32(90736)+i32(224))))
+		t11 := int64(load64(mem, uint32(i32(90976)+i32(224))))
 		store64(mem, uint64(uint32(v5))+8, uint64(t11))
 		{
 			{
-				t12 := int32(mem[uint32(i32(90736)+i32(192))])
+				t12 := int32(mem[uint32(i32(90976)+i32(192))])
 				if t12 == 0 {
 					goto l6
 				}
-				t13 := int32(load32(mem, uint32(i32(90736)+i32(172))))
+				t13 := int32(load32(mem, uint32(i32(90976)+i32(172))))
 				if t13 == 0 {
 					goto l6
 				}
-				t14 := m._rlk_error(i32(88656), i32(-1), i32(66650), i32(0))
+				t14 := m._rlk_error(i32(88896), i32(-1), i32(66840), i32(0))
 				mem = m.memory
 				v6 = t14
 				goto l7
 			}
 		l6:
-			store32(mem, uint32(i32(90736)+i32(184)), uint32(i32(183)))
-			store32(mem, uint32(i32(90736)+i32(180)), uint32(i32(184)))
-			store32(mem, uint32(i32(90736)+i32(200)), uint32(i32(88656)))
-			store32(mem, uint32(i32(90736)+i32(188)), uint32(v5))
-			t15 := int32(mem[uint32(i32(90736)+i32(232))])
-			t17 := i32(90736) + i32(196)
+			store32(mem, uint32(i32(90976)+i32(184)), uint32(i32(183)))
+			store32(mem, uint32(i32(90976)+i32(180)), uint32(i32(184)))
+			store32(mem, uint32(i32(90976)+i32(200)), uint32(i32(88896)))
+			store32(mem, uint32(i32(90976)+i32(188)), uint32(v5))
+			t15 := int32(mem[uint32(i32(90976)+i32(232))])
+			t17 := i32(90976) + i32(196)
 			p16 := i32(0)
 			if t15 != 0 {
 				p16 = i32(185)
 			}
 			store32(mem, uint32(t17), uint32(p16))
-			t18 := int32(load32(mem, uint64(uint32(i32(0)))+89684))
-			t19 := m._redlock_lock_new_all(v5, t18, v4, v3, i32(90736)+i32(144))
+			t18 := int32(load32(mem, uint64(uint32(i32(0)))+89924))
+			t19 := m._redlock_lock_new_all(v5, t18, v4, v3, i32(90976)+i32(144))
 			mem = m.memory
 			v6 = t19
 		}
@@ -100473,14 +100592,14 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 		store32(mem, uint32(v5+i32(36)), uint32(v0))
 		t20 := int32(load32(mem, uint32(v5)))
 		store32(mem, uint32(v5+i32(32)), uint32(t20))
-		t21 := int32(mem[uint32(i32(90736)+i32(232))])
+		t21 := int32(mem[uint32(i32(90976)+i32(232))])
 		mem[uint64(uint32(v5))+22] = byte(t21)
 	}
 l4:
 	m.___stack_pointer = v4 + i32(144)
 	return v5
 }
-func (m *Module) fn1043(v0, v1, v2, v3 int32) {
+func (m *Module) fn1046(v0, v1, v2, v3 int32) {
 	var v4 int32
 	t0 := m.___stack_pointer
 	v4 = t0 - i32(1040)
@@ -100507,7 +100626,7 @@ func (m *Module) fn1043(v0, v1, v2, v3 int32) {
 			if t3 != 0 {
 				goto l2
 			}
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+89684))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+89924))
 			_ = m._rlk_explain(v4+i32(8), t4, i32(0), i32(0), v1, v2)
 			mem = m.memory
 			t6 := m._strdup(v4 + i32(8) | i32(4))
@@ -100521,7 +100640,7 @@ func (m *Module) fn1043(v0, v1, v2, v3 int32) {
 l1:
 	m.___stack_pointer = v4 + i32(1040)
 }
-func (m *Module) fn1044(v0, v1, v2, v3 int32) {
+func (m *Module) fn1047(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	{
 		{
@@ -100548,7 +100667,7 @@ func (m *Module) fn1044(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t4, i32(3), v1, v2)
 	}
 }
-func (m *Module) fn1045(v0, v1, v2, v3 int32) {
+func (m *Module) fn1048(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	{
 		{
@@ -100588,7 +100707,7 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 				if t3 != 0 {
 					goto l0
 				}
-				t4 := int32(load32(mem, uint64(uint32(i32(0)))+89684))
+				t4 := int32(load32(mem, uint64(uint32(i32(0)))+89924))
 				_ = m._rlk_cluster_deliver(t4 + i32(280))
 				mem = m.memory
 				t6 := int32(load32(mem, uint64(uint32(v0))+44))
@@ -100636,7 +100755,7 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 				}
 				m._rlk_lock_check_expiry(v1 + i32(80))
 				mem = m.memory
-				t16 := int32(load32(mem, uint64(uint32(i32(0)))+89684))
+				t16 := int32(load32(mem, uint64(uint32(i32(0)))+89924))
 				_ = m._rlk_cluster_deliver(t16 + i32(280))
 				mem = m.memory
 			}
@@ -100654,14 +100773,14 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 					}
 				}
 			l8:
-				t20 := int32(load32(mem, uint64(uint32(i32(0)))+89684))
+				t20 := int32(load32(mem, uint64(uint32(i32(0)))+89924))
 				t21 := m._rlk_drain_strerror(t20, v3)
 				mem = m.memory
 				v0 = t21
 			}
 		l9:
 			store32(mem, uint32(v2), uint32(v0))
-			t22 := m._rlk_error(i32(88656), v3, i32(36432), v2)
+			t22 := m._rlk_error(i32(88896), v3, i32(36578), v2)
 			mem = m.memory
 			v3 = t22
 			goto l10
@@ -100689,7 +100808,7 @@ l10:
 	m.___stack_pointer = v2 + i32(16)
 	return v3
 }
-func (m *Module) fn1047(v0, v1, v2, v3 int32) {
+func (m *Module) fn1050(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
 	store32(mem, uint64(uint32(v3))+16, uint32(t0+i32(-1)))
@@ -100725,7 +100844,7 @@ func (m *Module) fn1047(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t4, i32(0), v1, v2)
 	}
 }
-func (m *Module) fn1048(v0, v1, v2, v3 int32) {
+func (m *Module) fn1051(v0, v1, v2, v3 int32) {
 	var v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
@@ -100755,8 +100874,8 @@ func (m *Module) fn1048(v0, v1, v2, v3 int32) {
 				goto l2
 			}
 			mem[uint64(uint32(v3))+20] = byte(i32(1))
-			store32(mem, uint64(uint32(v3))+56, uint32(i32(89688)))
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+89688))
+			store32(mem, uint64(uint32(v3))+56, uint32(i32(89928)))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+89928))
 			t5 := v3
 			v4 = t4
 			store32(mem, uint64(uint32(t5))+52, uint32(v4))
@@ -100765,14 +100884,14 @@ func (m *Module) fn1048(v0, v1, v2, v3 int32) {
 			}
 			store32(mem, uint64(uint32(v4))+56, uint32(v3+i32(52)))
 		l3:
-			store32(mem, uint64(uint32(i32(0)))+89688, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+89928, uint32(v3))
 		}
 	l2:
 		t6 := int32(load32(mem, uint64(uint32(v3))+4))
 		m._rlk_notify(t6, i32(1), v1, v2)
 	}
 }
-func (m *Module) fn1049(v0, v1, v2, v3 int32) {
+func (m *Module) fn1052(v0, v1, v2, v3 int32) {
 	var v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
@@ -100825,7 +100944,7 @@ func (m *Module) Xleave(v0 int32) int32 {
 				if t3 != 0 {
 					goto l0
 				}
-				t4 := int32(load32(mem, uint64(uint32(i32(0)))+89684))
+				t4 := int32(load32(mem, uint64(uint32(i32(0)))+89924))
 				_ = m._rlk_cluster_deliver(t4 + i32(280))
 				mem = m.memory
 				t6 := int32(load32(mem, uint64(uint32(v0))+44))
@@ -100859,7 +100978,7 @@ func (m *Module) Xleave(v0 int32) int32 {
 			}
 			m._rlk_lock_check_expiry(v3 + i32(80))
 			mem = m.memory
-			t11 := int32(load32(mem, uint64(uint32(i32(0)))+89684))
+			t11 := int32(load32(mem, uint64(uint32(i32(0)))+89924))
 			_ = m._rlk_cluster_deliver(t11 + i32(280))
 			mem = m.memory
 		}
@@ -100877,14 +100996,14 @@ func (m *Module) Xleave(v0 int32) int32 {
 				}
 			}
 		l4:
-			t15 := int32(load32(mem, uint64(uint32(i32(0)))+89684))
+			t15 := int32(load32(mem, uint64(uint32(i32(0)))+89924))
 			t16 := m._rlk_drain_strerror(t15, v2)
 			mem = m.memory
 			v0 = t16
 		}
 	l5:
 		store32(mem, uint32(v1), uint32(v0))
-		t17 := m._rlk_error(i32(88656), v2, i32(36432), v1)
+		t17 := m._rlk_error(i32(88896), v2, i32(36578), v1)
 		v0 = t17
 	}
 l2:
@@ -100979,7 +101098,7 @@ func (m *Module) Xtoken(v0 int32) int32 {
 	return t1
 }
 func _rlk_loop() int32 {
-	return i32(89692)
+	return i32(89932)
 }
 func (m *Module) _uv_prepare_init(v0, v1 int32) int32 {
 	store32(m.memory, uint64(uint32(v1))+4, uint32(v0))
@@ -101049,7 +101168,7 @@ func (m *Module) _uv_poll_init_socket(v0, v1, v2 int32) int32 {
 	v3 = i32(0)
 	store32(mem, uint64(uint32(v1))+24, uint32(i32(0)))
 	store32(mem, uint64(uint32(v1))+20, uint32(v2))
-	store32(mem, uint32(v2<<2+i32(89712)), uint32(v1))
+	store32(mem, uint32(v2<<2+i32(89952)), uint32(v1))
 l0:
 	return v3
 }
@@ -101108,7 +101227,7 @@ l1:
 	v3 = i32(-1024)
 l8:
 	{
-		v4 = v3 + i32(90736)
+		v4 = v3 + i32(90976)
 		t5 := int32(load32(mem, uint32(v4)))
 		if t5 != v0 {
 			goto l4
@@ -101117,7 +101236,7 @@ l8:
 	}
 l4:
 	{
-		v4 = v3 + i32(90740)
+		v4 = v3 + i32(90980)
 		t6 := int32(load32(mem, uint32(v4)))
 		if t6 != v0 {
 			goto l5
@@ -101126,7 +101245,7 @@ l4:
 	}
 l5:
 	{
-		v4 = v3 + i32(90744)
+		v4 = v3 + i32(90984)
 		t7 := int32(load32(mem, uint32(v4)))
 		if t7 != v0 {
 			goto l6
@@ -101135,7 +101254,7 @@ l5:
 	}
 l6:
 	{
-		v4 = v3 + i32(90748)
+		v4 = v3 + i32(90988)
 		t8 := int32(load32(mem, uint32(v4)))
 		if t8 != v0 {
 			goto l7
@@ -101164,7 +101283,7 @@ func (m *Module) Xready(v0, v1 int32) int32 {
 			goto l0
 		}
 		{
-			t0 := int32(load32(mem, uint32(v0<<2+i32(89712))))
+			t0 := int32(load32(mem, uint32(v0<<2+i32(89952))))
 			v3 = t0
 			if v3 != 0 {
 				goto l1
@@ -101194,7 +101313,7 @@ func (m *Module) Xflush() float64 {
 	var v0, v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+89692))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+89932))
 		v0 = t0
 		if v0 == 0 {
 			goto l0
@@ -101205,14 +101324,14 @@ func (m *Module) Xflush() float64 {
 	}
 l0:
 	{
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+89708))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+89948))
 		v0 = t2
 		if v0 == 0 {
 			goto l1
 		}
 	l4:
 		{
-			store32(mem, uint64(uint32(i32(0)))+89708, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+89948, uint32(i32(0)))
 		l3:
 			{
 				t3 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -101232,7 +101351,7 @@ l0:
 					goto l3
 				}
 			}
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+89708))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+89948))
 			v0 = t5
 			if v0 != 0 {
 				goto l4
@@ -101241,9 +101360,9 @@ l0:
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+89704))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+89944))
 		if t6 == 0 {
-			t8 := int32(load32(mem, uint64(uint32(i32(0)))+89700))
+			t8 := int32(load32(mem, uint64(uint32(i32(0)))+89940))
 			v0 = t8
 			if v0 != 0 {
 				t9 := math.Float64frombits(load64(mem, uint64(uint32(v0))+24))
@@ -101262,7 +101381,7 @@ func (m *Module) Xturn() float64 {
 	var v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+89700))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+89940))
 		v0 = t0
 		if v0 == 0 {
 			goto l0
@@ -101284,7 +101403,7 @@ func (m *Module) Xturn() float64 {
 	}
 l0:
 	{
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+89696))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+89936))
 		v0 = t4
 		if v0 == 0 {
 			goto l1
@@ -101295,7 +101414,7 @@ l0:
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+89692))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+89932))
 		v0 = t6
 		if v0 == 0 {
 			goto l2
@@ -101306,14 +101425,14 @@ l1:
 	}
 l2:
 	{
-		t8 := int32(load32(mem, uint64(uint32(i32(0)))+89708))
+		t8 := int32(load32(mem, uint64(uint32(i32(0)))+89948))
 		v0 = t8
 		if v0 == 0 {
 			goto l3
 		}
 	l6:
 		{
-			store32(mem, uint64(uint32(i32(0)))+89708, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+89948, uint32(i32(0)))
 		l5:
 			{
 				t9 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -101333,7 +101452,7 @@ l2:
 					goto l5
 				}
 			}
-			t11 := int32(load32(mem, uint64(uint32(i32(0)))+89708))
+			t11 := int32(load32(mem, uint64(uint32(i32(0)))+89948))
 			v0 = t11
 			if v0 != 0 {
 				goto l6
@@ -101342,9 +101461,9 @@ l2:
 	}
 l3:
 	{
-		t12 := int32(load32(mem, uint64(uint32(i32(0)))+89704))
+		t12 := int32(load32(mem, uint64(uint32(i32(0)))+89944))
 		if t12 == 0 {
-			t14 := int32(load32(mem, uint64(uint32(i32(0)))+89700))
+			t14 := int32(load32(mem, uint64(uint32(i32(0)))+89940))
 			v0 = t14
 			if v0 != 0 {
 				t15 := math.Float64frombits(load64(mem, uint64(uint32(v0))+24))
@@ -101377,7 +101496,7 @@ func (m *Module) _rlk_socket_send(v0, v1, v2 int32) int32 {
 			goto l0
 		}
 		t1 := m._host_fault(v0, i32(0), i32(0))
-		t2 := m.___tls_base + i32(91480)
+		t2 := m.___tls_base + i32(91720)
 		v2 = t1
 		p3 := i32(64)
 		if v2 != 0 {
@@ -101433,7 +101552,7 @@ l5:
 		t8 := int32(load32(mem, uint64(uint32(v0))+136))
 		t9 := m._host_fault(t8, v0+i32(8), i32(128))
 		mem = m.memory
-		t10 := m.___tls_base + i32(91480)
+		t10 := m.___tls_base + i32(91720)
 		v0 = t9
 		p11 := i32(64)
 		if v0 != 0 {
@@ -101459,13 +101578,13 @@ func (m *Module) _redisNetRead(v0, v1, v2 int32) int32 {
 			goto l0
 		case 6:
 			store32(mem, uint64(uint32(v0))+4, uint32(i32(3)))
-			t2 := int64(load64(mem, uint64(uint32(i32(0)))+41080))
+			t2 := int64(load64(mem, uint64(uint32(i32(0)))+41270))
 			store64(mem, uint64(uint32(v0))+8, uint64(t2))
-			t3 := int64(load64(mem, uint64(uint32(i32(0)))+41088))
+			t3 := int64(load64(mem, uint64(uint32(i32(0)))+41278))
 			store64(mem, uint32(v0+i32(16)), uint64(t3))
-			t4 := int64(load64(mem, uint64(uint32(i32(0)))+41096))
+			t4 := int64(load64(mem, uint64(uint32(i32(0)))+41286))
 			store64(mem, uint32(v0+i32(24)), uint64(t4))
-			t5 := int64(load64(mem, uint64(uint32(i32(0)))+41101))
+			t5 := int64(load64(mem, uint64(uint32(i32(0)))+41291))
 			store64(mem, uint32(v0+i32(29)), uint64(t5))
 			goto l3
 		default:
@@ -101477,7 +101596,7 @@ func (m *Module) _redisNetRead(v0, v1, v2 int32) int32 {
 			t6 := int32(load32(mem, uint64(uint32(v0))+136))
 			t7 := m._host_fault(t6, v0+i32(8), i32(128))
 			mem = m.memory
-			t8 := m.___tls_base + i32(91480)
+			t8 := m.___tls_base + i32(91720)
 			v0 = t7
 			p9 := i32(64)
 			if v0 != 0 {
@@ -101526,7 +101645,7 @@ func (m *Module) _redisCheckSocketError(v0 int32) int32 {
 		t2 := int32(load32(mem, uint64(uint32(v0))+136))
 		t3 := m._host_fault(t2, v0+i32(8), i32(128))
 		mem = m.memory
-		t4 := m.___tls_base + i32(91480)
+		t4 := m.___tls_base + i32(91720)
 		v0 = t3
 		p5 := i32(64)
 		if v0 != 0 {
@@ -101583,12 +101702,12 @@ func _redisSetTcpNoDelay(v0 int32) int32 {
 }
 func (m *Module) XoptionName(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(75173)
+	v1 = i32(75363)
 	{
 		if uint32(v0) > uint32(i32(39)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<4+i32(84992))))
+		t0 := int32(load32(m.memory, uint32(v0<<4+i32(85232))))
 		v1 = t0
 	}
 l0:
@@ -101602,29 +101721,29 @@ func (m *Module) XoptionOfLock(v0 int32) int32 {
 	return p0
 }
 func (m *Module) Xbegin() {
-	memory_zero(m.memory, uint32(i32(90736)), uint32(i32(240)))
-	m._redlock_options_init_sized(i32(90736), i32(136))
-	m._redlock_lock_options_init_sized(i32(90880), i32(80))
-	store64(m.memory, uint64(uint32(i32(0)))+90960, uint64(i64(-1)))
+	memory_zero(m.memory, uint32(i32(90976)), uint32(i32(240)))
+	m._redlock_options_init_sized(i32(90976), i32(136))
+	m._redlock_lock_options_init_sized(i32(91120), i32(80))
+	store64(m.memory, uint64(uint32(i32(0)))+91200, uint64(i64(-1)))
 }
 func (m *Module) Xexpected(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(46309)
+	v1 = i32(46499)
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint32(v0<<4+i32(84996))))
+		t0 := int32(load32(mem, uint32(v0<<4+i32(85236))))
 		switch t0 {
 		case 1:
-			return i32(63984)
+			return i32(64174)
 		case 4:
-			t1 := int32(load32(mem, uint64(uint32(i32(83152)+v0*i32(60)))+56))
+			t1 := int32(load32(mem, uint64(uint32(i32(83392)+v0*i32(60)))+56))
 			return t1
 		case 2:
-			return i32(44375)
+			return i32(44565)
 		case 5:
-			return i32(40776)
+			return i32(40966)
 		default:
-			v1 = i32(43323)
+			v1 = i32(43513)
 			fallthrough
 		case 0:
 			return v1
@@ -101640,7 +101759,7 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 				goto l0
 			}
 			v3 = i32(0)
-			t0 := m._rlk_option_parse(v0, i32(90736), v1, i32(0), i32(189))
+			t0 := m._rlk_option_parse(v0, i32(90976), v1, i32(0), i32(189))
 			mem = m.memory
 			if t0 == 0 {
 				goto l1
@@ -101650,23 +101769,23 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 		if int32(i64_shr_u(i64(0x40000031f), int64(uint32(v0))))&i32(1) != 0 {
 			goto l2
 		}
-		v3 = i32(46309)
+		v3 = i32(46499)
 		{
-			t1 := int32(load32(mem, uint32(v0<<4+i32(84996))))
+			t1 := int32(load32(mem, uint32(v0<<4+i32(85236))))
 			switch t1 {
 			case 0:
 				goto l1
 			case 1:
-				return i32(63984)
+				return i32(64174)
 			case 4:
-				t2 := int32(load32(mem, uint64(uint32(i32(83152)+v0*i32(60)))+56))
+				t2 := int32(load32(mem, uint64(uint32(i32(83392)+v0*i32(60)))+56))
 				return t2
 			case 2:
-				return i32(44375)
+				return i32(44565)
 			case 5:
-				return i32(40776)
+				return i32(40966)
 			default:
-				return i32(43323)
+				return i32(43513)
 			}
 		}
 	l2:
@@ -101674,10 +101793,10 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 			if v0 != i32(34) {
 				goto l8
 			}
-			store32(mem, uint64(uint32(i32(0)))+90912, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+91152, uint32(v2))
 			goto l9
 		l8:
-			v3 = i32(39300)
+			v3 = i32(39446)
 			t3 := m._strlen(v1)
 			mem = m.memory
 			if t3 != v2 {
@@ -101685,8 +101804,8 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 			}
 		}
 	l9:
-		t4 := int32(load32(mem, uint32(v0<<4+i32(85000))))
-		store32(mem, uint32(t4+i32(90736)), uint32(v1))
+		t4 := int32(load32(mem, uint32(v0<<4+i32(85240))))
+		store32(mem, uint32(t4+i32(90976)), uint32(v1))
 		v3 = i32(0)
 	}
 l1:
@@ -101726,23 +101845,23 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 		if int32(i64_shr_u(i64(0x60e00000c0), v3))&i32(1) != 0 {
 			goto l0
 		}
-		v6 = i32(46309)
+		v6 = i32(46499)
 		{
-			t6 := int32(load32(mem, uint32(v0<<4+i32(84996))))
+			t6 := int32(load32(mem, uint32(v0<<4+i32(85236))))
 			switch t6 {
 			case 0:
 				goto l1
 			case 1:
-				return i32(63984)
+				return i32(64174)
 			case 4:
-				t7 := int32(load32(mem, uint64(uint32(i32(83152)+v0*i32(60)))+56))
+				t7 := int32(load32(mem, uint64(uint32(i32(83392)+v0*i32(60)))+56))
 				return t7
 			case 2:
-				return i32(44375)
+				return i32(44565)
 			case 5:
-				return i32(40776)
+				return i32(40966)
 			default:
-				return i32(43323)
+				return i32(43513)
 			}
 		}
 	l0:
@@ -101751,7 +101870,7 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 		}
 		v6 = i32(0)
 		{
-			t8 := int32(load32(mem, uint32(v0<<4+i32(85000))))
+			t8 := int32(load32(mem, uint32(v0<<4+i32(85240))))
 			v7 = t8
 			switch v7 + i32(-208) {
 			case 0, 16:
@@ -101775,33 +101894,33 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 			goto l10
 		}
 	l9:
-		v6 = i32(39819)
+		v6 = i32(39965)
 		if v4 < v1 {
 			goto l1
 		}
-		v6 = i32(46309)
+		v6 = i32(46499)
 		{
-			t9 := int32(load32(mem, uint32(v0<<4+i32(84996))))
+			t9 := int32(load32(mem, uint32(v0<<4+i32(85236))))
 			switch t9 {
 			case 0:
 				goto l1
 			case 1:
-				return i32(63984)
+				return i32(64174)
 			case 4:
-				t10 := int32(load32(mem, uint64(uint32(i32(83152)+v0*i32(60)))+56))
+				t10 := int32(load32(mem, uint64(uint32(i32(83392)+v0*i32(60)))+56))
 				return t10
 			case 2:
-				return i32(44375)
+				return i32(44565)
 			case 5:
-				return i32(40776)
+				return i32(40966)
 			default:
-				return i32(43323)
+				return i32(43513)
 			}
 		}
 	l10:
-		t11 := int32(load32(mem, uint32(v0<<4+i32(85000))))
-		t12 := int32(load32(mem, uint32(v0<<4+i32(85004))))
-		memory_copy(mem, uint32(t11+i32(90736)), uint32(v2+i32(8)), uint32(t12))
+		t11 := int32(load32(mem, uint32(v0<<4+i32(85240))))
+		t12 := int32(load32(mem, uint32(v0<<4+i32(85244))))
+		memory_copy(mem, uint32(t11+i32(90976)), uint32(v2+i32(8)), uint32(t12))
 		v6 = i32(0)
 	}
 l1:
@@ -101809,25 +101928,25 @@ l1:
 }
 func (m *Module) XsetFlag(v0, v1 int32) int32 {
 	var v2, v3 int32
-	v2 = i32(46309)
+	v2 = i32(46499)
 	mem := m.memory
 	{
 		v3 = v0 << 4
-		t0 := int32(load32(mem, uint32(v3+i32(84996))))
+		t0 := int32(load32(mem, uint32(v3+i32(85236))))
 		switch t0 {
 		case 1:
-			return i32(63984)
+			return i32(64174)
 		case 4:
-			t1 := int32(load32(mem, uint64(uint32(i32(83152)+v0*i32(60)))+56))
+			t1 := int32(load32(mem, uint64(uint32(i32(83392)+v0*i32(60)))+56))
 			return t1
 		case 5:
-			return i32(40776)
+			return i32(40966)
 		default:
-			return i32(43323)
+			return i32(43513)
 		case 2:
 			v2 = i32(0)
-			t2 := int32(load32(mem, uint32(v3+i32(85000))))
-			t3 := t2 + i32(90736)
+			t2 := int32(load32(mem, uint32(v3+i32(85240))))
+			t3 := t2 + i32(90976)
 			var p4 int32
 			if v1 != i32(0) {
 				p4 = 1
@@ -101841,24 +101960,24 @@ func (m *Module) XsetFlag(v0, v1 int32) int32 {
 }
 func (m *Module) XsetFunction(v0 int32) int32 {
 	var v1, v2 int32
-	v1 = i32(46309)
+	v1 = i32(46499)
 	mem := m.memory
 	{
 		v2 = v0 << 4
-		t0 := int32(load32(mem, uint32(v2+i32(84996))))
+		t0 := int32(load32(mem, uint32(v2+i32(85236))))
 		switch t0 {
 		case 1:
-			return i32(63984)
+			return i32(64174)
 		case 4:
-			t1 := int32(load32(mem, uint64(uint32(i32(83152)+v0*i32(60)))+56))
+			t1 := int32(load32(mem, uint64(uint32(i32(83392)+v0*i32(60)))+56))
 			return t1
 		case 2:
-			return i32(44375)
+			return i32(44565)
 		default:
-			return i32(43323)
+			return i32(43513)
 		case 5:
-			t2 := int32(load32(mem, uint32(v2+i32(85000))))
-			mem[uint32(t2+i32(90736))] = byte(i32(1))
+			t2 := int32(load32(mem, uint32(v2+i32(85240))))
+			mem[uint32(t2+i32(90976))] = byte(i32(1))
 			v1 = i32(0)
 			fallthrough
 		case 0:
@@ -101877,7 +101996,7 @@ func (m *Module) XmessageOption(v0 int32) int32 {
 		if v2 != i32(24) {
 			goto l0
 		}
-		t2 := m._rlk_reason_about(v0, i32(32146))
+		t2 := m._rlk_reason_about(v0, i32(32396))
 		p3 := i32(-1)
 		if t2 != 0 {
 			p3 = i32(24)
@@ -101904,7 +102023,7 @@ func (m *Module) XmessageReason(v0 int32) int32 {
 			goto l1
 		}
 	l0:
-		t3 := m._rlk_reason_about(v0, i32(32146))
+		t3 := m._rlk_reason_about(v0, i32(32396))
 		v0 = t3
 	}
 l1:
@@ -101957,7 +102076,7 @@ l0:
 func (m *Module) _rlk_resolver_close(v0 int32) {
 	m._uv_close(v0, i32(190))
 }
-func (m *Module) fn1108(v0 int32) {
+func (m *Module) fn1111(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -102043,7 +102162,7 @@ func (m *Module) Xresolved(v0, v1, v2 int32) {
 				goto l2
 			}
 			store32(mem, uint32(v3), uint32(v1))
-			_ = m._snprintf(v0+i32(1036), i32(128), i32(36432), v3)
+			_ = m._snprintf(v0+i32(1036), i32(128), i32(36578), v3)
 			mem = m.memory
 			t5 := v0 + i32(1164)
 			var p6 int32
@@ -102089,7 +102208,7 @@ func (m *Module) _clock_gettime(v0, v1 int32) int32 {
 	var v3 int64
 	{
 		{
-			if v0 != i32(85636) {
+			if v0 != i32(85876) {
 				goto l0
 			}
 			t0 := m._host_wall()
@@ -102152,7 +102271,7 @@ func (m *Module) _rlk_environment_forget() {
 	m._free(v0)
 }
 func (m *Module) _rlk_process_note(v0 int32) {
-	store32(m.memory, uint32(v0), uint32(i32(85632)))
+	store32(m.memory, uint32(v0), uint32(i32(85872)))
 	t0 := m._host_process()
 	store32(m.memory, uint64(uint32(v0))+4, uint32(t0))
 }
@@ -102184,7 +102303,7 @@ func (m *Module) ___assert_fail(v0, v1, v2, v3 int32) {
 	store32(mem, uint64(uint32(v4))+4, uint32(v1))
 	store32(mem, uint64(uint32(v4))+8, uint32(v2))
 	store32(mem, uint64(uint32(v4))+12, uint32(v3))
-	_ = m._snprintf(v4+i32(16), i32(256), i32(71370), v4)
+	_ = m._snprintf(v4+i32(16), i32(256), i32(71560), v4)
 	m._host_fail(v4 + i32(16))
 	panic("unreachable")
 }
@@ -102282,7 +102401,7 @@ func (m *Module) _rlk_tls_end(v0 int32) {
 		}
 	l1:
 		store32(m.memory, uint32(v1), uint32(v1+i32(16)))
-		_ = m._snprintf(v0+i32(158), i32(65), i32(36432), v1)
+		_ = m._snprintf(v0+i32(158), i32(65), i32(36578), v1)
 		t8 := m._strlen(v1 + i32(16))
 		v3 = v1 + i32(16) + t8
 		t9 := int32(m.memory[uint64(uint32(v3))+1])
@@ -102325,27 +102444,27 @@ func (m *Module) _rlk_tls_waits(v0 int32) int32 {
 func (m *Module) _rlk_waiter_add(v0 int32) {
 	var v1 int32
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+90976))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+91216))
 	store32(mem, uint64(uint32(v0))+16, uint32(t0))
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+90980))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+91220))
 		v1 = t1
 		if v1 != 0 {
 			goto l0
 		}
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+89684))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+89924))
 		t3 := m._rlk_clock_us()
 		mem = m.memory
-		m._rlk_timer_set(t2+i32(376), i32(88480), t3+i64(1000000))
+		m._rlk_timer_set(t2+i32(376), i32(88720), t3+i64(1000000))
 		mem = m.memory
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+90980))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+91220))
 		v1 = t4
 	}
 l0:
 	store32(mem, uint32(v0), uint32(v1))
-	store32(mem, uint64(uint32(v0))+4, uint32(i32(90980)))
+	store32(mem, uint64(uint32(v0))+4, uint32(i32(91220)))
 	{
-		t5 := int32(load32(mem, uint64(uint32(i32(0)))+90980))
+		t5 := int32(load32(mem, uint64(uint32(i32(0)))+91220))
 		v1 = t5
 		if v1 == 0 {
 			goto l1
@@ -102353,7 +102472,7 @@ l0:
 		store32(mem, uint64(uint32(v1))+4, uint32(v0))
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+90980, uint32(v0))
+	store32(mem, uint64(uint32(i32(0)))+91220, uint32(v0))
 }
 func (m *Module) _rlk_waiter_remove(v0 int32) {
 	var v1 int32
@@ -102377,32 +102496,32 @@ func (m *Module) _rlk_waiter_remove(v0 int32) {
 		}
 	l1:
 		store32(mem, uint64(uint32(v0))+4, uint32(i32(0)))
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+90980))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+91220))
 		if t4 != 0 {
 			return
 		}
-		t5 := int32(load32(mem, uint64(uint32(i32(0)))+89684))
-		m._rlk_timer_stop(t5+i32(376), i32(88480))
+		t5 := int32(load32(mem, uint64(uint32(i32(0)))+89924))
+		m._rlk_timer_stop(t5+i32(376), i32(88720))
 	}
 }
-func (m *Module) fn1139(v0 int32, v1 int64) {
+func (m *Module) fn1142(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(112)
 	m.___stack_pointer = v2
 	mem := m.memory
-	t1 := int32(load32(mem, uint64(uint32(i32(0)))+90976))
-	store32(mem, uint64(uint32(i32(0)))+90976, uint32(t1+i32(1)))
-	t2 := int32(load32(mem, uint64(uint32(i32(0)))+89684))
+	t1 := int32(load32(mem, uint64(uint32(i32(0)))+91216))
+	store32(mem, uint64(uint32(i32(0)))+91216, uint32(t1+i32(1)))
+	t2 := int32(load32(mem, uint64(uint32(i32(0)))+89924))
 	m._rlk_timer_set(t2+i32(376), v0, v1+i64(1000000))
 	mem = m.memory
 	{
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+90980))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+91220))
 		v0 = t3
 		if v0 == 0 {
 			goto l0
 		}
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+90976))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+91216))
 		v3 = t4
 		v4 = i32(0)
 		{
@@ -102418,7 +102537,7 @@ func (m *Module) fn1139(v0 int32, v1 int64) {
 					t7 := m._rlk_lock_why(t6, v2)
 					mem = m.memory
 					v6 = t7
-					t8 := int32(load32(mem, uint64(uint32(i32(0)))+90976))
+					t8 := int32(load32(mem, uint64(uint32(i32(0)))+91216))
 					v3 = t8
 					if v6 == i32(-1) {
 						goto l1
@@ -102482,7 +102601,7 @@ func (m *Module) fn1139(v0 int32, v1 int64) {
 			if v5 == 0 {
 				goto l0
 			}
-			t14 := int32(load32(mem, uint64(uint32(i32(0)))+90976))
+			t14 := int32(load32(mem, uint64(uint32(i32(0)))+91216))
 			t15 := int32(load32(mem, uint64(uint32(v5))+16))
 			v0 = t14 - t15
 			if uint32(v0) < uint32(i32(2)) {
@@ -102562,74 +102681,74 @@ func (m *Module) _dlmalloc(v0 int32) int32 {
 	m.___stack_pointer = v1
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+91008))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+91248))
 		if t1 != 0 {
 			goto l0
 		}
 		t2 := m._sbrk(i32(0))
 		mem = m.memory
-		v2 = t2 - i32(353712)
+		v2 = t2 - i32(353952)
 		if uint32(v2) < uint32(i32(89)) {
 			goto l0
 		}
 		v3 = i32(0)
 		{
-			t3 := int32(load32(mem, uint64(uint32(i32(0)))+91456))
+			t3 := int32(load32(mem, uint64(uint32(i32(0)))+91696))
 			v4 = t3
 			if v4 != 0 {
 				goto l1
 			}
-			store64(mem, uint64(uint32(i32(0)))+91468, uint64(i64(-1)))
-			store64(mem, uint64(uint32(i32(0)))+91460, uint64(i64(0x1000000010000)))
+			store64(mem, uint64(uint32(i32(0)))+91708, uint64(i64(-1)))
+			store64(mem, uint64(uint32(i32(0)))+91700, uint64(i64(0x1000000010000)))
 			v4 = (v1+i32(8))&i32(-16) ^ i32(0x55555558)
-			store32(mem, uint64(uint32(i32(0)))+91456, uint32(v4))
-			store32(mem, uint64(uint32(i32(0)))+91476, uint32(i32(0)))
-			store32(mem, uint64(uint32(i32(0)))+91428, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+91696, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+91716, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+91668, uint32(i32(0)))
 		}
 	l1:
-		store32(mem, uint64(uint32(i32(0)))+91436, uint32(v2))
-		store32(mem, uint64(uint32(i32(0)))+91432, uint32(i32(353712)))
-		store32(mem, uint64(uint32(i32(0)))+91000, uint32(i32(353712)))
-		store32(mem, uint64(uint32(i32(0)))+91020, uint32(v4))
-		store32(mem, uint64(uint32(i32(0)))+91016, uint32(i32(-1)))
+		store32(mem, uint64(uint32(i32(0)))+91676, uint32(v2))
+		store32(mem, uint64(uint32(i32(0)))+91672, uint32(i32(353952)))
+		store32(mem, uint64(uint32(i32(0)))+91240, uint32(i32(353952)))
+		store32(mem, uint64(uint32(i32(0)))+91260, uint32(v4))
+		store32(mem, uint64(uint32(i32(0)))+91256, uint32(i32(-1)))
 	l2:
 		{
-			t4 := v3 + i32(91044)
-			v4 = v3 + i32(91032)
+			t4 := v3 + i32(91284)
+			v4 = v3 + i32(91272)
 			store32(mem, uint32(t4), uint32(v4))
 			t5 := v4
-			v5 = v3 + i32(91024)
+			v5 = v3 + i32(91264)
 			store32(mem, uint32(t5), uint32(v5))
-			store32(mem, uint32(v3+i32(91036)), uint32(v5))
-			t6 := v3 + i32(91052)
-			v5 = v3 + i32(91040)
+			store32(mem, uint32(v3+i32(91276)), uint32(v5))
+			t6 := v3 + i32(91292)
+			v5 = v3 + i32(91280)
 			store32(mem, uint32(t6), uint32(v5))
 			store32(mem, uint32(v5), uint32(v4))
-			t7 := v3 + i32(91060)
-			v4 = v3 + i32(91048)
+			t7 := v3 + i32(91300)
+			v4 = v3 + i32(91288)
 			store32(mem, uint32(t7), uint32(v4))
 			store32(mem, uint32(v4), uint32(v5))
-			store32(mem, uint32(v3+i32(91056)), uint32(v4))
+			store32(mem, uint32(v3+i32(91296)), uint32(v4))
 			v3 = v3 + i32(32)
 			if v3 != i32(256) {
 				goto l2
 			}
 		}
 		p8 := i32(0)
-		if (i32(353712)+i32(8))&i32(15) != 0 {
-			p8 = (i32(-8) - i32(353712)) & i32(15)
+		if (i32(353952)+i32(8))&i32(15) != 0 {
+			p8 = (i32(-8) - i32(353952)) & i32(15)
 		}
 		v3 = p8
-		v4 = i32(353712) + v3
+		v4 = i32(353952) + v3
 		t9 := v4 + i32(4)
 		v5 = v2 + i32(-56)
 		v3 = v5 - v3
 		store32(mem, uint32(t9), uint32(v3|i32(1)))
-		t10 := int32(load32(mem, uint64(uint32(i32(0)))+91472))
-		store32(mem, uint64(uint32(i32(0)))+91012, uint32(t10))
-		store32(mem, uint64(uint32(i32(0)))+90996, uint32(v3))
-		store32(mem, uint64(uint32(i32(0)))+91008, uint32(v4))
-		store32(mem, uint64(uint32(i32(353712)+v5))+4, uint32(i32(56)))
+		t10 := int32(load32(mem, uint64(uint32(i32(0)))+91712))
+		store32(mem, uint64(uint32(i32(0)))+91252, uint32(t10))
+		store32(mem, uint64(uint32(i32(0)))+91236, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+91248, uint32(v4))
+		store32(mem, uint64(uint32(i32(353952)+v5))+4, uint32(i32(56)))
 	}
 l0:
 	{
@@ -102642,7 +102761,7 @@ l0:
 					}
 					v3 = v0 + i32(19)
 					v2 = v3 & i32(-16)
-					t58 := int32(load32(mem, uint64(uint32(i32(0)))+90988))
+					t58 := int32(load32(mem, uint64(uint32(i32(0)))+91228))
 					v7 = t58
 					if v7 == 0 {
 						goto l8
@@ -102672,7 +102791,7 @@ l0:
 					v4 = i32(0) - v2
 					{
 						{
-							t62 := int32(load32(mem, uint32(v11<<2+i32(91288))))
+							t62 := int32(load32(mem, uint32(v11<<2+i32(91528))))
 							v5 = t62
 							if v5 != 0 {
 								goto l24
@@ -102756,7 +102875,7 @@ l0:
 						t76 := t75 | v5
 						v3 = i32_shr_u(v3, v5)
 						v5 = int32(uint32(v3)>>1) & i32(1)
-						t77 := int32(load32(mem, uint32((t76|v5+i32_shr_u(v3, v5))<<2+i32(91288))))
+						t77 := int32(load32(mem, uint32((t76|v5+i32_shr_u(v3, v5))<<2+i32(91528))))
 						v3 = t77
 					}
 				l29:
@@ -102801,7 +102920,7 @@ l0:
 					if v8 == 0 {
 						goto l8
 					}
-					t84 := int32(load32(mem, uint64(uint32(i32(0)))+90992))
+					t84 := int32(load32(mem, uint64(uint32(i32(0)))+91232))
 					if uint32(v4) >= uint32(t84-v2) {
 						goto l8
 					}
@@ -102846,7 +102965,7 @@ l0:
 							store32(mem, uint32(v6), uint32(i32(0)))
 							goto l34
 						}
-						t87 := int32(load32(mem, uint64(uint32(i32(0)))+91000))
+						t87 := int32(load32(mem, uint64(uint32(i32(0)))+91240))
 						t88 := int32(load32(mem, uint64(uint32(v8))+8))
 						v3 = t88
 						var p89 int32
@@ -102860,7 +102979,7 @@ l0:
 					}
 				}
 				{
-					t11 := int32(load32(mem, uint64(uint32(i32(0)))+90984))
+					t11 := int32(load32(mem, uint64(uint32(i32(0)))+91224))
 					v6 = t11
 					t13 := v6
 					p12 := (v0 + i32(19)) & i32(-16)
@@ -102871,7 +102990,7 @@ l0:
 					v4 = int32(uint32(v2) >> 3)
 					v3 = i32_shr_u(t13, v4)
 					if v3&i32(3) == 0 {
-						t19 := int32(load32(mem, uint64(uint32(i32(0)))+90992))
+						t19 := int32(load32(mem, uint64(uint32(i32(0)))+91232))
 						t20 := v2
 						v7 = t19
 						if uint32(t20) <= uint32(v7) {
@@ -102879,7 +102998,7 @@ l0:
 						}
 						{
 							if v3 == 0 {
-								t34 := int32(load32(mem, uint64(uint32(i32(0)))+90988))
+								t34 := int32(load32(mem, uint64(uint32(i32(0)))+91228))
 								v9 = t34
 								if v9 == 0 {
 									goto l8
@@ -102898,7 +103017,7 @@ l0:
 								t38 := t37 | v4
 								v3 = i32_shr_u(v3, v4)
 								v4 = int32(uint32(v3)>>1) & i32(1)
-								t39 := int32(load32(mem, uint32((t38|v4+i32_shr_u(v3, v4))<<2+i32(91288))))
+								t39 := int32(load32(mem, uint32((t38|v4+i32_shr_u(v3, v4))<<2+i32(91528))))
 								v0 = t39
 								t40 := int32(load32(mem, uint64(uint32(v0))+4))
 								v4 = t40&i32(-8) - v2
@@ -102955,7 +103074,7 @@ l0:
 													store32(mem, uint32(v11), uint32(i32(0)))
 													goto l19
 												}
-												t51 := int32(load32(mem, uint64(uint32(i32(0)))+91000))
+												t51 := int32(load32(mem, uint64(uint32(i32(0)))+91240))
 												t52 := int32(load32(mem, uint64(uint32(v0))+8))
 												v3 = t52
 												var p53 int32
@@ -103013,17 +103132,17 @@ l0:
 								v4 = int32(uint32(v3)>>1) & i32(1)
 								v5 = t25 | v4 + i32_shr_u(v3, v4)
 								v0 = v5 << 3
-								t26 := int32(load32(mem, uint32(v0+i32(91032))))
+								t26 := int32(load32(mem, uint32(v0+i32(91272))))
 								v4 = t26
 								t27 := int32(load32(mem, uint64(uint32(v4))+8))
 								v3 = t27
 								t28 := v3
-								v0 = v0 + i32(91024)
+								v0 = v0 + i32(91264)
 								if t28 != v0 {
 									goto l10
 								}
 								v6 = v6 & i32_rotl(i32(-2), v5)
-								store32(mem, uint64(uint32(i32(0)))+90984, uint32(v6))
+								store32(mem, uint64(uint32(i32(0)))+91224, uint32(v6))
 								goto l11
 							}
 						l10:
@@ -103044,8 +103163,8 @@ l0:
 									goto l12
 								}
 								v8 = int32(uint32(v7) >> 3)
-								v2 = v8<<3 + i32(91024)
-								t31 := int32(load32(mem, uint64(uint32(i32(0)))+91004))
+								v2 = v8<<3 + i32(91264)
+								t31 := int32(load32(mem, uint64(uint32(i32(0)))+91244))
 								v4 = t31
 								{
 									{
@@ -103054,7 +103173,7 @@ l0:
 										if t32&v8 != 0 {
 											goto l13
 										}
-										store32(mem, uint64(uint32(i32(0)))+90984, uint32(v6|v8))
+										store32(mem, uint64(uint32(i32(0)))+91224, uint32(v6|v8))
 										v8 = v2
 										goto l14
 									}
@@ -103069,25 +103188,25 @@ l0:
 								store32(mem, uint64(uint32(v4))+8, uint32(v8))
 							}
 						l12:
-							store32(mem, uint64(uint32(i32(0)))+91004, uint32(v0))
-							store32(mem, uint64(uint32(i32(0)))+90992, uint32(v5))
+							store32(mem, uint64(uint32(i32(0)))+91244, uint32(v0))
+							store32(mem, uint64(uint32(i32(0)))+91232, uint32(v5))
 							goto l7
 						}
 					}
 					v5 = v3&i32(1) | v4 ^ i32(1)
 					v0 = v5 << 3
-					t14 := int32(load32(mem, uint32(v0+i32(91032))))
+					t14 := int32(load32(mem, uint32(v0+i32(91272))))
 					v4 = t14
 					v3 = v4 + i32(8)
 					{
 						t15 := int32(load32(mem, uint64(uint32(v4))+8))
 						v2 = t15
 						t16 := v2
-						v0 = v0 + i32(91024)
+						v0 = v0 + i32(91264)
 						if t16 != v0 {
 							goto l5
 						}
-						store32(mem, uint64(uint32(i32(0)))+90984, uint32(v6&i32_rotl(i32(-2), v5)))
+						store32(mem, uint64(uint32(i32(0)))+91224, uint32(v6&i32_rotl(i32(-2), v5)))
 						goto l6
 					}
 				l5:
@@ -103104,27 +103223,27 @@ l0:
 				}
 			l8:
 				{
-					t94 := int32(load32(mem, uint64(uint32(i32(0)))+90992))
+					t94 := int32(load32(mem, uint64(uint32(i32(0)))+91232))
 					v3 = t94
 					if uint32(v3) < uint32(v2) {
-						t97 := int32(load32(mem, uint64(uint32(i32(0)))+90996))
+						t97 := int32(load32(mem, uint64(uint32(i32(0)))+91236))
 						v0 = t97
 						if uint32(v0) <= uint32(v2) {
 							{
-								t100 := int32(load32(mem, uint64(uint32(i32(0)))+91456))
+								t100 := int32(load32(mem, uint64(uint32(i32(0)))+91696))
 								if t100 == 0 {
 									goto l42
 								}
-								t101 := int32(load32(mem, uint64(uint32(i32(0)))+91464))
+								t101 := int32(load32(mem, uint64(uint32(i32(0)))+91704))
 								v4 = t101
 								goto l43
 							}
 						l42:
-							store64(mem, uint64(uint32(i32(0)))+91468, uint64(i64(-1)))
-							store64(mem, uint64(uint32(i32(0)))+91460, uint64(i64(0x1000000010000)))
-							store32(mem, uint64(uint32(i32(0)))+91456, uint32((v1+i32(12))&i32(-16)^i32(0x55555558)))
-							store32(mem, uint64(uint32(i32(0)))+91476, uint32(i32(0)))
-							store32(mem, uint64(uint32(i32(0)))+91428, uint32(i32(0)))
+							store64(mem, uint64(uint32(i32(0)))+91708, uint64(i64(-1)))
+							store64(mem, uint64(uint32(i32(0)))+91700, uint64(i64(0x1000000010000)))
+							store32(mem, uint64(uint32(i32(0)))+91696, uint32((v1+i32(12))&i32(-16)^i32(0x55555558)))
+							store32(mem, uint64(uint32(i32(0)))+91716, uint32(i32(0)))
+							store32(mem, uint64(uint32(i32(0)))+91668, uint32(i32(0)))
 							v4 = i32(65536)
 						l43:
 							v3 = i32(0)
@@ -103137,13 +103256,13 @@ l0:
 								v8 = t103 & v11
 								if uint32(v8) > uint32(v2) {
 									{
-										t104 := int32(load32(mem, uint64(uint32(i32(0)))+91424))
+										t104 := int32(load32(mem, uint64(uint32(i32(0)))+91664))
 										v3 = t104
 										if v3 == 0 {
 											goto l45
 										}
 										{
-											t105 := int32(load32(mem, uint64(uint32(i32(0)))+91416))
+											t105 := int32(load32(mem, uint64(uint32(i32(0)))+91656))
 											v4 = t105
 											v5 = v4 + v8
 											if uint32(v5) <= uint32(v4) {
@@ -103155,23 +103274,23 @@ l0:
 										}
 									l46:
 										v3 = i32(0)
-										store32(mem, uint64(uint32(i32(0)))+91480, uint32(i32(48)))
+										store32(mem, uint64(uint32(i32(0)))+91720, uint32(i32(48)))
 										goto l7
 									}
 								l45:
-									t106 := int32(mem[uint64(uint32(i32(0)))+91428])
+									t106 := int32(mem[uint64(uint32(i32(0)))+91668])
 									if t106&i32(4) != 0 {
 										goto l47
 									}
 									{
 										{
 											{
-												t107 := int32(load32(mem, uint64(uint32(i32(0)))+91008))
+												t107 := int32(load32(mem, uint64(uint32(i32(0)))+91248))
 												v4 = t107
 												if v4 == 0 {
 													goto l48
 												}
-												v3 = i32(91432)
+												v3 = i32(91672)
 											l51:
 												{
 													{
@@ -103202,7 +103321,7 @@ l0:
 											}
 											v6 = v8
 											{
-												t112 := int32(load32(mem, uint64(uint32(i32(0)))+91460))
+												t112 := int32(load32(mem, uint64(uint32(i32(0)))+91700))
 												v3 = t112
 												v4 = v3 + i32(-1)
 												if v4&v0 == 0 {
@@ -103218,12 +103337,12 @@ l0:
 												goto l52
 											}
 											{
-												t113 := int32(load32(mem, uint64(uint32(i32(0)))+91424))
+												t113 := int32(load32(mem, uint64(uint32(i32(0)))+91664))
 												v3 = t113
 												if v3 == 0 {
 													goto l54
 												}
-												t114 := int32(load32(mem, uint64(uint32(i32(0)))+91416))
+												t114 := int32(load32(mem, uint64(uint32(i32(0)))+91656))
 												v4 = t114
 												v5 = v4 + v6
 												if uint32(v5) <= uint32(v4) {
@@ -103265,7 +103384,7 @@ l0:
 										goto l58
 									}
 									{
-										t119 := int32(load32(mem, uint64(uint32(i32(0)))+91464))
+										t119 := int32(load32(mem, uint64(uint32(i32(0)))+91704))
 										t120 := v7 - v6
 										v4 = t119
 										v4 = (t120 + v4) & (i32(0) - v4)
@@ -103291,23 +103410,23 @@ l0:
 									}
 									goto l52
 								}
-								store32(mem, uint64(uint32(i32(0)))+91480, uint32(i32(48)))
+								store32(mem, uint64(uint32(i32(0)))+91720, uint32(i32(48)))
 								goto l7
 							}
 						}
-						t98 := int32(load32(mem, uint64(uint32(i32(0)))+91008))
+						t98 := int32(load32(mem, uint64(uint32(i32(0)))+91248))
 						v3 = t98
 						v4 = v3 + v2
 						t99 := v4
 						v5 = v0 - v2
 						store32(mem, uint64(uint32(t99))+4, uint32(v5|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+90996, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+91008, uint32(v4))
+						store32(mem, uint64(uint32(i32(0)))+91236, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+91248, uint32(v4))
 						store32(mem, uint64(uint32(v3))+4, uint32(v2|i32(3)))
 						v3 = v3 + i32(8)
 						goto l7
 					}
-					t95 := int32(load32(mem, uint64(uint32(i32(0)))+91004))
+					t95 := int32(load32(mem, uint64(uint32(i32(0)))+91244))
 					v4 = t95
 					{
 						v5 = v3 - v2
@@ -103316,8 +103435,8 @@ l0:
 						}
 						v0 = v4 + v2
 						store32(mem, uint64(uint32(v0))+4, uint32(v5|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+90992, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+91004, uint32(v0))
+						store32(mem, uint64(uint32(i32(0)))+91232, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+91244, uint32(v0))
 						store32(mem, uint32(v4+v3), uint32(v5))
 						store32(mem, uint64(uint32(v4))+4, uint32(v2|i32(3)))
 						goto l40
@@ -103326,8 +103445,8 @@ l0:
 						v3 = v4 + v3
 						t96 := int32(load32(mem, uint64(uint32(v3))+4))
 						store32(mem, uint64(uint32(v3))+4, uint32(t96|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+91004, uint32(i32(0)))
-						store32(mem, uint64(uint32(i32(0)))+90992, uint32(i32(0)))
+						store32(mem, uint64(uint32(i32(0)))+91244, uint32(i32(0)))
+						store32(mem, uint64(uint32(i32(0)))+91232, uint32(i32(0)))
 					}
 				l40:
 					v3 = v4 + i32(8)
@@ -103338,8 +103457,8 @@ l0:
 					goto l56
 				}
 			l52:
-				t123 := int32(load32(mem, uint64(uint32(i32(0)))+91428))
-				store32(mem, uint64(uint32(i32(0)))+91428, uint32(t123|i32(4)))
+				t123 := int32(load32(mem, uint64(uint32(i32(0)))+91668))
+				store32(mem, uint64(uint32(i32(0)))+91668, uint32(t123|i32(4)))
 			}
 		l47:
 			if uint32(v8) > uint32(i32(0x7ffffffe)) {
@@ -103366,24 +103485,24 @@ l0:
 			}
 		}
 	l56:
-		t126 := int32(load32(mem, uint64(uint32(i32(0)))+91416))
+		t126 := int32(load32(mem, uint64(uint32(i32(0)))+91656))
 		v3 = t126 + v6
-		store32(mem, uint64(uint32(i32(0)))+91416, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+91656, uint32(v3))
 		{
-			t127 := int32(load32(mem, uint64(uint32(i32(0)))+91420))
+			t127 := int32(load32(mem, uint64(uint32(i32(0)))+91660))
 			if uint32(v3) <= uint32(t127) {
 				goto l62
 			}
-			store32(mem, uint64(uint32(i32(0)))+91420, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+91660, uint32(v3))
 		}
 	l62:
 		{
 			{
-				t128 := int32(load32(mem, uint64(uint32(i32(0)))+91008))
+				t128 := int32(load32(mem, uint64(uint32(i32(0)))+91248))
 				v4 = t128
 				if v4 == 0 {
 					{
-						t134 := int32(load32(mem, uint64(uint32(i32(0)))+91000))
+						t134 := int32(load32(mem, uint64(uint32(i32(0)))+91240))
 						v3 = t134
 						if v3 == 0 {
 							goto l67
@@ -103393,33 +103512,33 @@ l0:
 						}
 					}
 				l67:
-					store32(mem, uint64(uint32(i32(0)))+91000, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+91240, uint32(v0))
 				l68:
 					v3 = i32(0)
-					store32(mem, uint64(uint32(i32(0)))+91436, uint32(v6))
-					store32(mem, uint64(uint32(i32(0)))+91432, uint32(v0))
-					store32(mem, uint64(uint32(i32(0)))+91016, uint32(i32(-1)))
-					t135 := int32(load32(mem, uint64(uint32(i32(0)))+91456))
-					store32(mem, uint64(uint32(i32(0)))+91020, uint32(t135))
-					store32(mem, uint64(uint32(i32(0)))+91444, uint32(i32(0)))
+					store32(mem, uint64(uint32(i32(0)))+91676, uint32(v6))
+					store32(mem, uint64(uint32(i32(0)))+91672, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+91256, uint32(i32(-1)))
+					t135 := int32(load32(mem, uint64(uint32(i32(0)))+91696))
+					store32(mem, uint64(uint32(i32(0)))+91260, uint32(t135))
+					store32(mem, uint64(uint32(i32(0)))+91684, uint32(i32(0)))
 				l69:
 					{
-						t136 := v3 + i32(91044)
-						v4 = v3 + i32(91032)
+						t136 := v3 + i32(91284)
+						v4 = v3 + i32(91272)
 						store32(mem, uint32(t136), uint32(v4))
 						t137 := v4
-						v5 = v3 + i32(91024)
+						v5 = v3 + i32(91264)
 						store32(mem, uint32(t137), uint32(v5))
-						store32(mem, uint32(v3+i32(91036)), uint32(v5))
-						t138 := v3 + i32(91052)
-						v5 = v3 + i32(91040)
+						store32(mem, uint32(v3+i32(91276)), uint32(v5))
+						t138 := v3 + i32(91292)
+						v5 = v3 + i32(91280)
 						store32(mem, uint32(t138), uint32(v5))
 						store32(mem, uint32(v5), uint32(v4))
-						t139 := v3 + i32(91060)
-						v4 = v3 + i32(91048)
+						t139 := v3 + i32(91300)
+						v4 = v3 + i32(91288)
 						store32(mem, uint32(t139), uint32(v4))
 						store32(mem, uint32(v4), uint32(v5))
-						store32(mem, uint32(v3+i32(91056)), uint32(v4))
+						store32(mem, uint32(v3+i32(91296)), uint32(v4))
 						v3 = v3 + i32(32)
 						if v3 != i32(256) {
 							goto l69
@@ -103436,14 +103555,14 @@ l0:
 					v5 = v6 + i32(-56)
 					v3 = v5 - v3
 					store32(mem, uint64(uint32(t142))+4, uint32(v3|i32(1)))
-					t143 := int32(load32(mem, uint64(uint32(i32(0)))+91472))
-					store32(mem, uint64(uint32(i32(0)))+91012, uint32(t143))
-					store32(mem, uint64(uint32(i32(0)))+90996, uint32(v3))
-					store32(mem, uint64(uint32(i32(0)))+91008, uint32(v4))
+					t143 := int32(load32(mem, uint64(uint32(i32(0)))+91712))
+					store32(mem, uint64(uint32(i32(0)))+91252, uint32(t143))
+					store32(mem, uint64(uint32(i32(0)))+91236, uint32(v3))
+					store32(mem, uint64(uint32(i32(0)))+91248, uint32(v4))
 					store32(mem, uint64(uint32(v0+v5))+4, uint32(i32(56)))
 					goto l70
 				}
-				v3 = i32(91432)
+				v3 = i32(91672)
 			l65:
 				{
 					t129 := int32(load32(mem, uint32(v3)))
@@ -103470,16 +103589,16 @@ l0:
 						}
 						v5 = p145
 						v0 = t146 + v5
-						t147 := int32(load32(mem, uint64(uint32(i32(0)))+90996))
+						t147 := int32(load32(mem, uint64(uint32(i32(0)))+91236))
 						t148 := v0
 						v11 = t147 + v6
 						v5 = v11 - v5
 						store32(mem, uint64(uint32(t148))+4, uint32(v5|i32(1)))
 						store32(mem, uint64(uint32(v3))+4, uint32(v8+v6))
-						t149 := int32(load32(mem, uint64(uint32(i32(0)))+91472))
-						store32(mem, uint64(uint32(i32(0)))+91012, uint32(t149))
-						store32(mem, uint64(uint32(i32(0)))+90996, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+91008, uint32(v0))
+						t149 := int32(load32(mem, uint64(uint32(i32(0)))+91712))
+						store32(mem, uint64(uint32(i32(0)))+91252, uint32(t149))
+						store32(mem, uint64(uint32(i32(0)))+91236, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+91248, uint32(v0))
 						store32(mem, uint64(uint32(v4+v11))+4, uint32(i32(56)))
 						goto l70
 					}
@@ -103493,18 +103612,18 @@ l0:
 			}
 		l66:
 			{
-				t150 := int32(load32(mem, uint64(uint32(i32(0)))+91000))
+				t150 := int32(load32(mem, uint64(uint32(i32(0)))+91240))
 				t151 := v0
 				v8 = t150
 				if uint32(t151) >= uint32(v8) {
 					goto l71
 				}
-				store32(mem, uint64(uint32(i32(0)))+91000, uint32(v0))
+				store32(mem, uint64(uint32(i32(0)))+91240, uint32(v0))
 				v8 = v0
 			}
 		l71:
 			v5 = v0 + v6
-			v3 = i32(91432)
+			v3 = i32(91672)
 			{
 				{
 				l73:
@@ -103544,7 +103663,7 @@ l0:
 						v5 = t163 - v2
 						{
 							if v4 != v6 {
-								t165 := int32(load32(mem, uint64(uint32(i32(0)))+91004))
+								t165 := int32(load32(mem, uint64(uint32(i32(0)))+91244))
 								if t165 != v6 {
 									{
 										t167 := int32(load32(mem, uint64(uint32(v6))+4))
@@ -103562,7 +103681,7 @@ l0:
 												v4 = t168
 												t169 := v4
 												v8 = int32(uint32(v3) >> 3)
-												v0 = v8<<3 + i32(91024)
+												v0 = v8<<3 + i32(91264)
 												var p170 int32
 												if t169 == v0 {
 													p170 = 1
@@ -103581,8 +103700,8 @@ l0:
 														store32(mem, uint64(uint32(v4))+12, uint32(v3))
 														goto l85
 													}
-													t172 := int32(load32(mem, uint64(uint32(i32(0)))+90984))
-													store32(mem, uint64(uint32(i32(0)))+90984, uint32(t172&i32_rotl(i32(-2), v8)))
+													t172 := int32(load32(mem, uint64(uint32(i32(0)))+91224))
+													store32(mem, uint64(uint32(i32(0)))+91224, uint32(t172&i32_rotl(i32(-2), v8)))
 													goto l85
 												}
 											}
@@ -103650,7 +103769,7 @@ l0:
 												{
 													t183 := int32(load32(mem, uint64(uint32(v6))+28))
 													v4 = t183
-													v3 = v4<<2 + i32(91288)
+													v3 = v4<<2 + i32(91528)
 													t184 := int32(load32(mem, uint32(v3)))
 													if t184 != v6 {
 														goto l90
@@ -103659,8 +103778,8 @@ l0:
 													if v0 != 0 {
 														goto l91
 													}
-													t185 := int32(load32(mem, uint64(uint32(i32(0)))+90988))
-													store32(mem, uint64(uint32(i32(0)))+90988, uint32(t185&i32_rotl(i32(-2), v4)))
+													t185 := int32(load32(mem, uint64(uint32(i32(0)))+91228))
+													store32(mem, uint64(uint32(i32(0)))+91228, uint32(t185&i32_rotl(i32(-2), v4)))
 													goto l85
 												}
 											l90:
@@ -103725,9 +103844,9 @@ l0:
 									l96:
 										store32(mem, uint64(uint32(v2))+28, uint32(v3))
 										store64(mem, uint64(uint32(v2))+16, uint64(i64(0)))
-										v4 = v3<<2 + i32(91288)
+										v4 = v3<<2 + i32(91528)
 										{
-											t198 := int32(load32(mem, uint64(uint32(i32(0)))+90988))
+											t198 := int32(load32(mem, uint64(uint32(i32(0)))+91228))
 											v0 = t198
 											t199 := v0
 											v8 = i32_shl(i32(1), v3)
@@ -103763,7 +103882,7 @@ l0:
 												goto l80
 											}
 											store32(mem, uint32(v4), uint32(v2))
-											store32(mem, uint64(uint32(i32(0)))+90988, uint32(v0|v8))
+											store32(mem, uint64(uint32(i32(0)))+91228, uint32(v0|v8))
 											store32(mem, uint64(uint32(v2))+24, uint32(v4))
 											store32(mem, uint64(uint32(v2))+8, uint32(v2))
 											store32(mem, uint64(uint32(v2))+12, uint32(v2))
@@ -103771,17 +103890,17 @@ l0:
 										}
 									}
 									v4 = int32(uint32(v5) >> 3)
-									v3 = v4<<3 + i32(91024)
+									v3 = v4<<3 + i32(91264)
 									{
 										{
-											t192 := int32(load32(mem, uint64(uint32(i32(0)))+90984))
+											t192 := int32(load32(mem, uint64(uint32(i32(0)))+91224))
 											v5 = t192
 											t193 := v5
 											v4 = i32_shl(i32(1), v4)
 											if t193&v4 != 0 {
 												goto l94
 											}
-											store32(mem, uint64(uint32(i32(0)))+90984, uint32(v5|v4))
+											store32(mem, uint64(uint32(i32(0)))+91224, uint32(v5|v4))
 											v4 = v3
 											goto l95
 										}
@@ -103796,25 +103915,25 @@ l0:
 									store32(mem, uint64(uint32(v2))+8, uint32(v4))
 									goto l80
 								}
-								store32(mem, uint64(uint32(i32(0)))+91004, uint32(v2))
-								t166 := int32(load32(mem, uint64(uint32(i32(0)))+90992))
+								store32(mem, uint64(uint32(i32(0)))+91244, uint32(v2))
+								t166 := int32(load32(mem, uint64(uint32(i32(0)))+91232))
 								v3 = t166 + v5
-								store32(mem, uint64(uint32(i32(0)))+90992, uint32(v3))
+								store32(mem, uint64(uint32(i32(0)))+91232, uint32(v3))
 								store32(mem, uint64(uint32(v2))+4, uint32(v3|i32(1)))
 								store32(mem, uint32(v2+v3), uint32(v3))
 								goto l80
 							}
-							store32(mem, uint64(uint32(i32(0)))+91008, uint32(v2))
-							t164 := int32(load32(mem, uint64(uint32(i32(0)))+90996))
+							store32(mem, uint64(uint32(i32(0)))+91248, uint32(v2))
+							t164 := int32(load32(mem, uint64(uint32(i32(0)))+91236))
 							v3 = t164 + v5
-							store32(mem, uint64(uint32(i32(0)))+90996, uint32(v3))
+							store32(mem, uint64(uint32(i32(0)))+91236, uint32(v3))
 							store32(mem, uint64(uint32(v2))+4, uint32(v3|i32(1)))
 							goto l80
 						}
 					}
 				}
 			l74:
-				v3 = i32(91432)
+				v3 = i32(91672)
 			l78:
 				{
 					{
@@ -103851,18 +103970,18 @@ l0:
 							}
 							v8 = p211
 							store32(mem, uint64(uint32(v8))+4, uint32(i32(35)))
-							t212 := int32(load32(mem, uint64(uint32(i32(0)))+91472))
-							store32(mem, uint64(uint32(i32(0)))+91012, uint32(t212))
-							store32(mem, uint64(uint32(i32(0)))+90996, uint32(v3))
-							store32(mem, uint64(uint32(i32(0)))+91008, uint32(v11))
-							t213 := int64(load64(mem, uint64(uint32(i32(0)))+91440))
+							t212 := int32(load32(mem, uint64(uint32(i32(0)))+91712))
+							store32(mem, uint64(uint32(i32(0)))+91252, uint32(t212))
+							store32(mem, uint64(uint32(i32(0)))+91236, uint32(v3))
+							store32(mem, uint64(uint32(i32(0)))+91248, uint32(v11))
+							t213 := int64(load64(mem, uint64(uint32(i32(0)))+91680))
 							store64(mem, uint32(v8+i32(16)), uint64(t213))
-							t214 := int64(load64(mem, uint64(uint32(i32(0)))+91432))
+							t214 := int64(load64(mem, uint64(uint32(i32(0)))+91672))
 							store64(mem, uint64(uint32(v8))+8, uint64(t214))
-							store32(mem, uint64(uint32(i32(0)))+91440, uint32(v8+i32(8)))
-							store32(mem, uint64(uint32(i32(0)))+91436, uint32(v6))
-							store32(mem, uint64(uint32(i32(0)))+91432, uint32(v0))
-							store32(mem, uint64(uint32(i32(0)))+91444, uint32(i32(0)))
+							store32(mem, uint64(uint32(i32(0)))+91680, uint32(v8+i32(8)))
+							store32(mem, uint64(uint32(i32(0)))+91676, uint32(v6))
+							store32(mem, uint64(uint32(i32(0)))+91672, uint32(v0))
+							store32(mem, uint64(uint32(i32(0)))+91684, uint32(i32(0)))
 							v3 = v8 + i32(36)
 						l100:
 							{
@@ -103903,9 +104022,9 @@ l0:
 							l104:
 								store64(mem, uint64(uint32(v4))+16, uint64(i64(0)))
 								store32(mem, uint32(v4+i32(28)), uint32(v3))
-								v5 = v3<<2 + i32(91288)
+								v5 = v3<<2 + i32(91528)
 								{
-									t224 := int32(load32(mem, uint64(uint32(i32(0)))+90988))
+									t224 := int32(load32(mem, uint64(uint32(i32(0)))+91228))
 									v0 = t224
 									t225 := v0
 									v8 = i32_shl(i32(1), v3)
@@ -103941,7 +104060,7 @@ l0:
 										goto l70
 									}
 									store32(mem, uint32(v5), uint32(v4))
-									store32(mem, uint64(uint32(i32(0)))+90988, uint32(v0|v8))
+									store32(mem, uint64(uint32(i32(0)))+91228, uint32(v0|v8))
 									store32(mem, uint32(v4+i32(24)), uint32(v5))
 									store32(mem, uint64(uint32(v4))+8, uint32(v4))
 									store32(mem, uint64(uint32(v4))+12, uint32(v4))
@@ -103949,17 +104068,17 @@ l0:
 								}
 							}
 							v5 = int32(uint32(v6) >> 3)
-							v3 = v5<<3 + i32(91024)
+							v3 = v5<<3 + i32(91264)
 							{
 								{
-									t218 := int32(load32(mem, uint64(uint32(i32(0)))+90984))
+									t218 := int32(load32(mem, uint64(uint32(i32(0)))+91224))
 									v0 = t218
 									t219 := v0
 									v5 = i32_shl(i32(1), v5)
 									if t219&v5 != 0 {
 										goto l102
 									}
-									store32(mem, uint64(uint32(i32(0)))+90984, uint32(v0|v5))
+									store32(mem, uint64(uint32(i32(0)))+91224, uint32(v0|v5))
 									v5 = v3
 									goto l103
 								}
@@ -104002,26 +104121,26 @@ l0:
 			store32(mem, uint64(uint32(v4))+8, uint32(v3))
 		}
 	l70:
-		t233 := int32(load32(mem, uint64(uint32(i32(0)))+90996))
+		t233 := int32(load32(mem, uint64(uint32(i32(0)))+91236))
 		v3 = t233
 		if uint32(v3) <= uint32(v2) {
 			goto l61
 		}
-		t234 := int32(load32(mem, uint64(uint32(i32(0)))+91008))
+		t234 := int32(load32(mem, uint64(uint32(i32(0)))+91248))
 		v4 = t234
 		v5 = v4 + v2
 		t235 := v5
 		v3 = v3 - v2
 		store32(mem, uint64(uint32(t235))+4, uint32(v3|i32(1)))
-		store32(mem, uint64(uint32(i32(0)))+90996, uint32(v3))
-		store32(mem, uint64(uint32(i32(0)))+91008, uint32(v5))
+		store32(mem, uint64(uint32(i32(0)))+91236, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+91248, uint32(v5))
 		store32(mem, uint64(uint32(v4))+4, uint32(v2|i32(3)))
 		v3 = v4 + i32(8)
 		goto l7
 	}
 l61:
 	v3 = i32(0)
-	store32(mem, uint64(uint32(i32(0)))+91480, uint32(i32(48)))
+	store32(mem, uint64(uint32(i32(0)))+91720, uint32(i32(48)))
 	goto l7
 l34:
 	{
@@ -104033,7 +104152,7 @@ l34:
 				t236 := int32(load32(mem, uint64(uint32(v8))+28))
 				t237 := v8
 				v5 = t236
-				v3 = v5<<2 + i32(91288)
+				v3 = v5<<2 + i32(91528)
 				t238 := int32(load32(mem, uint32(v3)))
 				if t237 != t238 {
 					goto l109
@@ -104043,7 +104162,7 @@ l34:
 					goto l110
 				}
 				v7 = v7 & i32_rotl(i32(-2), v5)
-				store32(mem, uint64(uint32(i32(0)))+90988, uint32(v7))
+				store32(mem, uint64(uint32(i32(0)))+91228, uint32(v7))
 				goto l108
 			}
 		l109:
@@ -104101,17 +104220,17 @@ l108:
 			goto l114
 		}
 		v4 = int32(uint32(v4) >> 3)
-		v3 = v4<<3 + i32(91024)
+		v3 = v4<<3 + i32(91264)
 		{
 			{
-				t246 := int32(load32(mem, uint64(uint32(i32(0)))+90984))
+				t246 := int32(load32(mem, uint64(uint32(i32(0)))+91224))
 				v5 = t246
 				t247 := v5
 				v4 = i32_shl(i32(1), v4)
 				if t247&v4 != 0 {
 					goto l115
 				}
-				store32(mem, uint64(uint32(i32(0)))+90984, uint32(v5|v4))
+				store32(mem, uint64(uint32(i32(0)))+91224, uint32(v5|v4))
 				v4 = v3
 				goto l116
 			}
@@ -104146,7 +104265,7 @@ l108:
 	l117:
 		store32(mem, uint64(uint32(v0))+28, uint32(v3))
 		store64(mem, uint64(uint32(v0))+16, uint64(i64(0)))
-		v5 = v3<<2 + i32(91288)
+		v5 = v3<<2 + i32(91528)
 		{
 			t252 := v7
 			v2 = i32_shl(i32(1), v3)
@@ -104154,7 +104273,7 @@ l108:
 				goto l118
 			}
 			store32(mem, uint32(v5), uint32(v0))
-			store32(mem, uint64(uint32(i32(0)))+90988, uint32(v7|v2))
+			store32(mem, uint64(uint32(i32(0)))+91228, uint32(v7|v2))
 			store32(mem, uint64(uint32(v0))+24, uint32(v5))
 			store32(mem, uint64(uint32(v0))+8, uint32(v0))
 			store32(mem, uint64(uint32(v0))+12, uint32(v0))
@@ -104212,7 +104331,7 @@ l19:
 				t259 := int32(load32(mem, uint64(uint32(v0))+28))
 				t260 := v0
 				v5 = t259
-				v3 = v5<<2 + i32(91288)
+				v3 = v5<<2 + i32(91528)
 				t261 := int32(load32(mem, uint32(v3)))
 				if t260 != t261 {
 					goto l122
@@ -104221,7 +104340,7 @@ l19:
 				if v8 != 0 {
 					goto l123
 				}
-				store32(mem, uint64(uint32(i32(0)))+90988, uint32(v9&i32_rotl(i32(-2), v5)))
+				store32(mem, uint64(uint32(i32(0)))+91228, uint32(v9&i32_rotl(i32(-2), v5)))
 				goto l121
 			}
 		l122:
@@ -104279,15 +104398,15 @@ l125:
 			goto l127
 		}
 		v8 = int32(uint32(v7) >> 3)
-		v2 = v8<<3 + i32(91024)
-		t269 := int32(load32(mem, uint64(uint32(i32(0)))+91004))
+		v2 = v8<<3 + i32(91264)
+		t269 := int32(load32(mem, uint64(uint32(i32(0)))+91244))
 		v3 = t269
 		{
 			v8 = i32_shl(i32(1), v8)
 			if v8&v6 != 0 {
 				goto l128
 			}
-			store32(mem, uint64(uint32(i32(0)))+90984, uint32(v8|v6))
+			store32(mem, uint64(uint32(i32(0)))+91224, uint32(v8|v6))
 			v8 = v2
 			goto l129
 		l128:
@@ -104301,8 +104420,8 @@ l125:
 		store32(mem, uint64(uint32(v3))+8, uint32(v8))
 	}
 l127:
-	store32(mem, uint64(uint32(i32(0)))+91004, uint32(v5))
-	store32(mem, uint64(uint32(i32(0)))+90992, uint32(v4))
+	store32(mem, uint64(uint32(i32(0)))+91244, uint32(v5))
+	store32(mem, uint64(uint32(i32(0)))+91232, uint32(v4))
 l126:
 	v3 = v0 + i32(8)
 l7:
@@ -104336,7 +104455,7 @@ func (m *Module) _dlfree(v0 int32) {
 			t3 := v1
 			v2 = t2
 			v1 = t3 - v2
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+91000))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+91240))
 			t5 := v1
 			v4 = t4
 			if uint32(t5) < uint32(v4) {
@@ -104344,7 +104463,7 @@ func (m *Module) _dlfree(v0 int32) {
 			}
 			v0 = v2 + v0
 			{
-				t6 := int32(load32(mem, uint64(uint32(i32(0)))+91004))
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+91244))
 				if t6 == v1 {
 					t30 := int32(load32(mem, uint64(uint32(v3))+4))
 					v2 = t30
@@ -104352,7 +104471,7 @@ func (m *Module) _dlfree(v0 int32) {
 						goto l1
 					}
 					store32(mem, uint64(uint32(v3))+4, uint32(v2&i32(-2)))
-					store32(mem, uint64(uint32(i32(0)))+90992, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+91232, uint32(v0))
 					store32(mem, uint32(v1+v0), uint32(v0))
 					store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
 					return
@@ -104422,7 +104541,7 @@ func (m *Module) _dlfree(v0 int32) {
 							{
 								t22 := int32(load32(mem, uint64(uint32(v1))+28))
 								v4 = t22
-								v2 = v4<<2 + i32(91288)
+								v2 = v4<<2 + i32(91528)
 								t23 := int32(load32(mem, uint32(v2)))
 								if t23 != v1 {
 									goto l9
@@ -104431,8 +104550,8 @@ func (m *Module) _dlfree(v0 int32) {
 								if v6 != 0 {
 									goto l10
 								}
-								t24 := int32(load32(mem, uint64(uint32(i32(0)))+90988))
-								store32(mem, uint64(uint32(i32(0)))+90988, uint32(t24&i32_rotl(i32(-2), v4)))
+								t24 := int32(load32(mem, uint64(uint32(i32(0)))+91228))
+								store32(mem, uint64(uint32(i32(0)))+91228, uint32(t24&i32_rotl(i32(-2), v4)))
 								goto l1
 							}
 						l9:
@@ -104472,7 +104591,7 @@ func (m *Module) _dlfree(v0 int32) {
 					v4 = t7
 					t8 := v4
 					v5 = int32(uint32(v2) >> 3)
-					v6 = v5<<3 + i32(91024)
+					v6 = v5<<3 + i32(91264)
 					var p9 int32
 					if t8 == v6 {
 						p9 = 1
@@ -104491,8 +104610,8 @@ func (m *Module) _dlfree(v0 int32) {
 							store32(mem, uint64(uint32(v4))+12, uint32(v2))
 							goto l1
 						}
-						t11 := int32(load32(mem, uint64(uint32(i32(0)))+90984))
-						store32(mem, uint64(uint32(i32(0)))+90984, uint32(t11&i32_rotl(i32(-2), v5)))
+						t11 := int32(load32(mem, uint64(uint32(i32(0)))+91224))
+						store32(mem, uint64(uint32(i32(0)))+91224, uint32(t11&i32_rotl(i32(-2), v5)))
 						goto l1
 					}
 				}
@@ -104511,9 +104630,9 @@ func (m *Module) _dlfree(v0 int32) {
 			goto l12
 		}
 		{
-			t32 := int32(load32(mem, uint64(uint32(i32(0)))+91008))
+			t32 := int32(load32(mem, uint64(uint32(i32(0)))+91248))
 			if t32 != v3 {
-				t35 := int32(load32(mem, uint64(uint32(i32(0)))+91004))
+				t35 := int32(load32(mem, uint64(uint32(i32(0)))+91244))
 				if t35 != v3 {
 					v0 = v2&i32(-8) + v0
 					{
@@ -104525,7 +104644,7 @@ func (m *Module) _dlfree(v0 int32) {
 							v4 = t37
 							t38 := v4
 							v5 = int32(uint32(v2) >> 3)
-							v6 = v5<<3 + i32(91024)
+							v6 = v5<<3 + i32(91264)
 							var p39 int32
 							if t38 == v6 {
 								p39 = 1
@@ -104544,8 +104663,8 @@ func (m *Module) _dlfree(v0 int32) {
 									store32(mem, uint64(uint32(v4))+12, uint32(v2))
 									goto l17
 								}
-								t41 := int32(load32(mem, uint64(uint32(i32(0)))+90984))
-								store32(mem, uint64(uint32(i32(0)))+90984, uint32(t41&i32_rotl(i32(-2), v5)))
+								t41 := int32(load32(mem, uint64(uint32(i32(0)))+91224))
+								store32(mem, uint64(uint32(i32(0)))+91224, uint32(t41&i32_rotl(i32(-2), v5)))
 								goto l17
 							}
 						}
@@ -104558,7 +104677,7 @@ func (m *Module) _dlfree(v0 int32) {
 							if v6 == v3 {
 								goto l18
 							}
-							t45 := int32(load32(mem, uint64(uint32(i32(0)))+91000))
+							t45 := int32(load32(mem, uint64(uint32(i32(0)))+91240))
 							t46 := int32(load32(mem, uint64(uint32(v3))+8))
 							v2 = t46
 							var p47 int32
@@ -104613,7 +104732,7 @@ func (m *Module) _dlfree(v0 int32) {
 							{
 								t52 := int32(load32(mem, uint64(uint32(v3))+28))
 								v4 = t52
-								v2 = v4<<2 + i32(91288)
+								v2 = v4<<2 + i32(91528)
 								t53 := int32(load32(mem, uint32(v2)))
 								if t53 != v3 {
 									goto l22
@@ -104622,8 +104741,8 @@ func (m *Module) _dlfree(v0 int32) {
 								if v6 != 0 {
 									goto l23
 								}
-								t54 := int32(load32(mem, uint64(uint32(i32(0)))+90988))
-								store32(mem, uint64(uint32(i32(0)))+90988, uint32(t54&i32_rotl(i32(-2), v4)))
+								t54 := int32(load32(mem, uint64(uint32(i32(0)))+91228))
+								store32(mem, uint64(uint32(i32(0)))+91228, uint32(t54&i32_rotl(i32(-2), v4)))
 								goto l17
 							}
 						l22:
@@ -104661,32 +104780,32 @@ func (m *Module) _dlfree(v0 int32) {
 				l17:
 					store32(mem, uint32(v1+v0), uint32(v0))
 					store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
-					t60 := int32(load32(mem, uint64(uint32(i32(0)))+91004))
+					t60 := int32(load32(mem, uint64(uint32(i32(0)))+91244))
 					if v1 != t60 {
 						goto l25
 					}
-					store32(mem, uint64(uint32(i32(0)))+90992, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+91232, uint32(v0))
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+91004, uint32(v1))
-				t36 := int32(load32(mem, uint64(uint32(i32(0)))+90992))
+				store32(mem, uint64(uint32(i32(0)))+91244, uint32(v1))
+				t36 := int32(load32(mem, uint64(uint32(i32(0)))+91232))
 				v0 = t36 + v0
-				store32(mem, uint64(uint32(i32(0)))+90992, uint32(v0))
+				store32(mem, uint64(uint32(i32(0)))+91232, uint32(v0))
 				store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
 				store32(mem, uint32(v1+v0), uint32(v0))
 				return
 			}
-			store32(mem, uint64(uint32(i32(0)))+91008, uint32(v1))
-			t33 := int32(load32(mem, uint64(uint32(i32(0)))+90996))
+			store32(mem, uint64(uint32(i32(0)))+91248, uint32(v1))
+			t33 := int32(load32(mem, uint64(uint32(i32(0)))+91236))
 			v0 = t33 + v0
-			store32(mem, uint64(uint32(i32(0)))+90996, uint32(v0))
+			store32(mem, uint64(uint32(i32(0)))+91236, uint32(v0))
 			store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
-			t34 := int32(load32(mem, uint64(uint32(i32(0)))+91004))
+			t34 := int32(load32(mem, uint64(uint32(i32(0)))+91244))
 			if v1 != t34 {
 				return
 			}
-			store32(mem, uint64(uint32(i32(0)))+90992, uint32(i32(0)))
-			store32(mem, uint64(uint32(i32(0)))+91004, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+91232, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+91244, uint32(i32(0)))
 			return
 		}
 	l12:
@@ -104698,17 +104817,17 @@ func (m *Module) _dlfree(v0 int32) {
 			goto l26
 		}
 		v2 = int32(uint32(v0) >> 3)
-		v0 = v2<<3 + i32(91024)
+		v0 = v2<<3 + i32(91264)
 		{
 			{
-				t61 := int32(load32(mem, uint64(uint32(i32(0)))+90984))
+				t61 := int32(load32(mem, uint64(uint32(i32(0)))+91224))
 				v4 = t61
 				t62 := v4
 				v2 = i32_shl(i32(1), v2)
 				if t62&v2 != 0 {
 					goto l27
 				}
-				store32(mem, uint64(uint32(i32(0)))+90984, uint32(v4|v2))
+				store32(mem, uint64(uint32(i32(0)))+91224, uint32(v4|v2))
 				v2 = v0
 				goto l28
 			}
@@ -104743,10 +104862,10 @@ func (m *Module) _dlfree(v0 int32) {
 	l29:
 		store64(mem, uint64(uint32(v1))+16, uint64(i64(0)))
 		store32(mem, uint32(v1+i32(28)), uint32(v2))
-		v4 = v2<<2 + i32(91288)
+		v4 = v2<<2 + i32(91528)
 		{
 			{
-				t67 := int32(load32(mem, uint64(uint32(i32(0)))+90988))
+				t67 := int32(load32(mem, uint64(uint32(i32(0)))+91228))
 				v6 = t67
 				t68 := v6
 				v3 = i32_shl(i32(1), v2)
@@ -104754,7 +104873,7 @@ func (m *Module) _dlfree(v0 int32) {
 					goto l30
 				}
 				store32(mem, uint32(v4), uint32(v1))
-				store32(mem, uint64(uint32(i32(0)))+90988, uint32(v6|v3))
+				store32(mem, uint64(uint32(i32(0)))+91228, uint32(v6|v3))
 				store32(mem, uint32(v1+i32(24)), uint32(v4))
 				store32(mem, uint64(uint32(v1))+8, uint32(v1))
 				store32(mem, uint64(uint32(v1))+12, uint32(v1))
@@ -104800,13 +104919,13 @@ func (m *Module) _dlfree(v0 int32) {
 			store32(mem, uint64(uint32(v1))+8, uint32(v0))
 		}
 	l31:
-		t75 := int32(load32(mem, uint64(uint32(i32(0)))+91016))
+		t75 := int32(load32(mem, uint64(uint32(i32(0)))+91256))
 		v1 = t75 + i32(-1)
 		p76 := i32(-1)
 		if v1 != 0 {
 			p76 = v1
 		}
-		store32(mem, uint64(uint32(i32(0)))+91016, uint32(p76))
+		store32(mem, uint64(uint32(i32(0)))+91256, uint32(p76))
 	}
 }
 func (m *Module) _calloc(v0, v1 int32) int32 {
@@ -104868,9 +104987,9 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 							v7 = v6 + v5
 							{
 								if uint32(v5) < uint32(v2) {
-									t5 := int32(load32(mem, uint64(uint32(i32(0)))+91008))
+									t5 := int32(load32(mem, uint64(uint32(i32(0)))+91248))
 									if t5 != v7 {
-										t7 := int32(load32(mem, uint64(uint32(i32(0)))+91004))
+										t7 := int32(load32(mem, uint64(uint32(i32(0)))+91244))
 										if t7 != v7 {
 											t11 := int32(load32(mem, uint64(uint32(v7))+4))
 											v8 = t11
@@ -104891,7 +105010,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													v1 = t12
 													t13 := v1
 													v11 = int32(uint32(v8) >> 3)
-													v8 = v11<<3 + i32(91024)
+													v8 = v11<<3 + i32(91264)
 													var p14 int32
 													if t13 == v8 {
 														p14 = 1
@@ -104910,8 +105029,8 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 															store32(mem, uint64(uint32(v1))+12, uint32(v5))
 															goto l12
 														}
-														t16 := int32(load32(mem, uint64(uint32(i32(0)))+90984))
-														store32(mem, uint64(uint32(i32(0)))+90984, uint32(t16&i32_rotl(i32(-2), v11)))
+														t16 := int32(load32(mem, uint64(uint32(i32(0)))+91224))
+														store32(mem, uint64(uint32(i32(0)))+91224, uint32(t16&i32_rotl(i32(-2), v11)))
 														goto l12
 													}
 												}
@@ -104924,7 +105043,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													if v8 == v7 {
 														goto l13
 													}
-													t20 := int32(load32(mem, uint64(uint32(i32(0)))+91000))
+													t20 := int32(load32(mem, uint64(uint32(i32(0)))+91240))
 													t21 := int32(load32(mem, uint64(uint32(v7))+8))
 													v1 = t21
 													var p22 int32
@@ -104979,7 +105098,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													{
 														t27 := int32(load32(mem, uint64(uint32(v7))+28))
 														v5 = t27
-														v1 = v5<<2 + i32(91288)
+														v1 = v5<<2 + i32(91528)
 														t28 := int32(load32(mem, uint32(v1)))
 														if t28 != v7 {
 															goto l17
@@ -104988,8 +105107,8 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 														if v8 != 0 {
 															goto l18
 														}
-														t29 := int32(load32(mem, uint64(uint32(i32(0)))+90988))
-														store32(mem, uint64(uint32(i32(0)))+90988, uint32(t29&i32_rotl(i32(-2), v5)))
+														t29 := int32(load32(mem, uint64(uint32(i32(0)))+91228))
+														store32(mem, uint64(uint32(i32(0)))+91228, uint32(t29&i32_rotl(i32(-2), v5)))
 														goto l12
 													}
 												l17:
@@ -105044,7 +105163,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 												return v0
 											}
 										}
-										t8 := int32(load32(mem, uint64(uint32(i32(0)))+90992))
+										t8 := int32(load32(mem, uint64(uint32(i32(0)))+91232))
 										v5 = t8 + v5
 										if uint32(v5) < uint32(v2) {
 											goto l3
@@ -105073,20 +105192,20 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 											v2 = i32(0)
 										}
 									l9:
-										store32(mem, uint64(uint32(i32(0)))+91004, uint32(v2))
-										store32(mem, uint64(uint32(i32(0)))+90992, uint32(v1))
+										store32(mem, uint64(uint32(i32(0)))+91244, uint32(v2))
+										store32(mem, uint64(uint32(i32(0)))+91232, uint32(v1))
 										return v0
 									}
-									t6 := int32(load32(mem, uint64(uint32(i32(0)))+90996))
+									t6 := int32(load32(mem, uint64(uint32(i32(0)))+91236))
 									v5 = t6 + v5
 									if uint32(v5) <= uint32(v2) {
 										goto l3
 									}
 									store32(mem, uint32(v3), uint32(v2|v4&i32(1)|i32(2)))
 									v1 = v6 + v2
-									store32(mem, uint64(uint32(i32(0)))+91008, uint32(v1))
+									store32(mem, uint64(uint32(i32(0)))+91248, uint32(v1))
 									v2 = v5 - v2
-									store32(mem, uint64(uint32(i32(0)))+90996, uint32(v2))
+									store32(mem, uint64(uint32(i32(0)))+91236, uint32(v2))
 									store32(mem, uint64(uint32(v1))+4, uint32(v2|i32(1)))
 									return v0
 								}
@@ -105110,7 +105229,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 						if uint32(v5) < uint32(v2|i32(4)) {
 							goto l3
 						}
-						t3 := int32(load32(mem, uint64(uint32(i32(0)))+91464))
+						t3 := int32(load32(mem, uint64(uint32(i32(0)))+91704))
 						if uint32(v5-v2) <= uint32(t3<<1) {
 							goto l4
 						}
@@ -105148,7 +105267,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 			l4:
 				return v0
 			}
-			store32(mem, uint64(uint32(i32(0)))+91480, uint32(i32(48)))
+			store32(mem, uint64(uint32(i32(0)))+91720, uint32(i32(48)))
 			return i32(0)
 		}
 		t0 := m._dlmalloc(v1)
@@ -105173,7 +105292,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 			v3 = t1
 			v1 = v3 + v1
 			{
-				t2 := int32(load32(mem, uint64(uint32(i32(0)))+91004))
+				t2 := int32(load32(mem, uint64(uint32(i32(0)))+91244))
 				v0 = v0 - v3
 				if t2 == v0 {
 					t25 := int32(load32(mem, uint64(uint32(v2))+4))
@@ -105182,7 +105301,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 						goto l0
 					}
 					store32(mem, uint64(uint32(v2))+4, uint32(v3&i32(-2)))
-					store32(mem, uint64(uint32(i32(0)))+90992, uint32(v1))
+					store32(mem, uint64(uint32(i32(0)))+91232, uint32(v1))
 					store32(mem, uint32(v2), uint32(v1))
 					store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
 					return
@@ -105197,7 +105316,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 							if v6 == v0 {
 								goto l5
 							}
-							t10 := int32(load32(mem, uint64(uint32(i32(0)))+91000))
+							t10 := int32(load32(mem, uint64(uint32(i32(0)))+91240))
 							t11 := int32(load32(mem, uint64(uint32(v0))+8))
 							v3 = t11
 							var p12 int32
@@ -105252,7 +105371,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 							{
 								t17 := int32(load32(mem, uint64(uint32(v0))+28))
 								v4 = t17
-								v3 = v4<<2 + i32(91288)
+								v3 = v4<<2 + i32(91528)
 								t18 := int32(load32(mem, uint32(v3)))
 								if t18 != v0 {
 									goto l9
@@ -105261,8 +105380,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								if v6 != 0 {
 									goto l10
 								}
-								t19 := int32(load32(mem, uint64(uint32(i32(0)))+90988))
-								store32(mem, uint64(uint32(i32(0)))+90988, uint32(t19&i32_rotl(i32(-2), v4)))
+								t19 := int32(load32(mem, uint64(uint32(i32(0)))+91228))
+								store32(mem, uint64(uint32(i32(0)))+91228, uint32(t19&i32_rotl(i32(-2), v4)))
 								goto l0
 							}
 						l9:
@@ -105302,7 +105421,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					v4 = t3
 					t4 := v4
 					v5 = int32(uint32(v3) >> 3)
-					v6 = v5<<3 + i32(91024)
+					v6 = v5<<3 + i32(91264)
 					var p5 int32
 					if t4 == v6 {
 						p5 = 1
@@ -105313,8 +105432,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					if v3 != v4 {
 						goto l4
 					}
-					t7 := int32(load32(mem, uint64(uint32(i32(0)))+90984))
-					store32(mem, uint64(uint32(i32(0)))+90984, uint32(t7&i32_rotl(i32(-2), v5)))
+					t7 := int32(load32(mem, uint64(uint32(i32(0)))+91224))
+					store32(mem, uint64(uint32(i32(0)))+91224, uint32(t7&i32_rotl(i32(-2), v5)))
 					goto l0
 				}
 			}
@@ -105336,9 +105455,9 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 				goto l12
 			}
 			{
-				t28 := int32(load32(mem, uint64(uint32(i32(0)))+91008))
+				t28 := int32(load32(mem, uint64(uint32(i32(0)))+91248))
 				if t28 != v2 {
-					t31 := int32(load32(mem, uint64(uint32(i32(0)))+91004))
+					t31 := int32(load32(mem, uint64(uint32(i32(0)))+91244))
 					if t31 != v2 {
 						v1 = v3&i32(-8) + v1
 						{
@@ -105350,7 +105469,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								v4 = t33
 								t34 := v4
 								v5 = int32(uint32(v3) >> 3)
-								v6 = v5<<3 + i32(91024)
+								v6 = v5<<3 + i32(91264)
 								var p35 int32
 								if t34 == v6 {
 									p35 = 1
@@ -105369,8 +105488,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 										store32(mem, uint64(uint32(v4))+12, uint32(v3))
 										goto l17
 									}
-									t37 := int32(load32(mem, uint64(uint32(i32(0)))+90984))
-									store32(mem, uint64(uint32(i32(0)))+90984, uint32(t37&i32_rotl(i32(-2), v5)))
+									t37 := int32(load32(mem, uint64(uint32(i32(0)))+91224))
+									store32(mem, uint64(uint32(i32(0)))+91224, uint32(t37&i32_rotl(i32(-2), v5)))
 									goto l17
 								}
 							}
@@ -105383,7 +105502,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								if v6 == v2 {
 									goto l18
 								}
-								t41 := int32(load32(mem, uint64(uint32(i32(0)))+91000))
+								t41 := int32(load32(mem, uint64(uint32(i32(0)))+91240))
 								t42 := int32(load32(mem, uint64(uint32(v2))+8))
 								v3 = t42
 								var p43 int32
@@ -105438,7 +105557,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								{
 									t48 := int32(load32(mem, uint64(uint32(v2))+28))
 									v4 = t48
-									v3 = v4<<2 + i32(91288)
+									v3 = v4<<2 + i32(91528)
 									t49 := int32(load32(mem, uint32(v3)))
 									if t49 != v2 {
 										goto l22
@@ -105447,8 +105566,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 									if v6 != 0 {
 										goto l23
 									}
-									t50 := int32(load32(mem, uint64(uint32(i32(0)))+90988))
-									store32(mem, uint64(uint32(i32(0)))+90988, uint32(t50&i32_rotl(i32(-2), v4)))
+									t50 := int32(load32(mem, uint64(uint32(i32(0)))+91228))
+									store32(mem, uint64(uint32(i32(0)))+91228, uint32(t50&i32_rotl(i32(-2), v4)))
 									goto l17
 								}
 							l22:
@@ -105486,32 +105605,32 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					l17:
 						store32(mem, uint32(v0+v1), uint32(v1))
 						store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
-						t56 := int32(load32(mem, uint64(uint32(i32(0)))+91004))
+						t56 := int32(load32(mem, uint64(uint32(i32(0)))+91244))
 						if v0 != t56 {
 							goto l25
 						}
-						store32(mem, uint64(uint32(i32(0)))+90992, uint32(v1))
+						store32(mem, uint64(uint32(i32(0)))+91232, uint32(v1))
 						return
 					}
-					store32(mem, uint64(uint32(i32(0)))+91004, uint32(v0))
-					t32 := int32(load32(mem, uint64(uint32(i32(0)))+90992))
+					store32(mem, uint64(uint32(i32(0)))+91244, uint32(v0))
+					t32 := int32(load32(mem, uint64(uint32(i32(0)))+91232))
 					v1 = t32 + v1
-					store32(mem, uint64(uint32(i32(0)))+90992, uint32(v1))
+					store32(mem, uint64(uint32(i32(0)))+91232, uint32(v1))
 					store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
 					store32(mem, uint32(v0+v1), uint32(v1))
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+91008, uint32(v0))
-				t29 := int32(load32(mem, uint64(uint32(i32(0)))+90996))
+				store32(mem, uint64(uint32(i32(0)))+91248, uint32(v0))
+				t29 := int32(load32(mem, uint64(uint32(i32(0)))+91236))
 				v1 = t29 + v1
-				store32(mem, uint64(uint32(i32(0)))+90996, uint32(v1))
+				store32(mem, uint64(uint32(i32(0)))+91236, uint32(v1))
 				store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
-				t30 := int32(load32(mem, uint64(uint32(i32(0)))+91004))
+				t30 := int32(load32(mem, uint64(uint32(i32(0)))+91244))
 				if v0 != t30 {
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+90992, uint32(i32(0)))
-				store32(mem, uint64(uint32(i32(0)))+91004, uint32(i32(0)))
+				store32(mem, uint64(uint32(i32(0)))+91232, uint32(i32(0)))
+				store32(mem, uint64(uint32(i32(0)))+91244, uint32(i32(0)))
 				return
 			}
 		}
@@ -105524,17 +105643,17 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 			goto l26
 		}
 		v3 = int32(uint32(v1) >> 3)
-		v1 = v3<<3 + i32(91024)
+		v1 = v3<<3 + i32(91264)
 		{
 			{
-				t57 := int32(load32(mem, uint64(uint32(i32(0)))+90984))
+				t57 := int32(load32(mem, uint64(uint32(i32(0)))+91224))
 				v4 = t57
 				t58 := v4
 				v3 = i32_shl(i32(1), v3)
 				if t58&v3 != 0 {
 					goto l27
 				}
-				store32(mem, uint64(uint32(i32(0)))+90984, uint32(v4|v3))
+				store32(mem, uint64(uint32(i32(0)))+91224, uint32(v4|v3))
 				v3 = v1
 				goto l28
 			}
@@ -105569,9 +105688,9 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 	l29:
 		store64(mem, uint64(uint32(v0))+16, uint64(i64(0)))
 		store32(mem, uint32(v0+i32(28)), uint32(v3))
-		v4 = v3<<2 + i32(91288)
+		v4 = v3<<2 + i32(91528)
 		{
-			t63 := int32(load32(mem, uint64(uint32(i32(0)))+90988))
+			t63 := int32(load32(mem, uint64(uint32(i32(0)))+91228))
 			v6 = t63
 			t64 := v6
 			v2 = i32_shl(i32(1), v3)
@@ -105579,7 +105698,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 				goto l30
 			}
 			store32(mem, uint32(v4), uint32(v0))
-			store32(mem, uint64(uint32(i32(0)))+90988, uint32(v6|v2))
+			store32(mem, uint64(uint32(i32(0)))+91228, uint32(v6|v2))
 			store32(mem, uint32(v0+i32(24)), uint32(v4))
 			store32(mem, uint64(uint32(v0))+8, uint32(v0))
 			store32(mem, uint64(uint32(v0))+12, uint32(v0))
@@ -105645,7 +105764,7 @@ func (m *Module) _read(v0, v1, v2 int32) int32 {
 			if v0 == i32(76) {
 				p2 = i32(8)
 			}
-			store32(mem, uint64(uint32(i32(0)))+91480, uint32(p2))
+			store32(mem, uint64(uint32(i32(0)))+91720, uint32(p2))
 			v0 = i32(-1)
 			goto l1
 		}
@@ -105661,7 +105780,7 @@ func (m *Module) _close(v0 int32) int32 {
 	t0 := m.___wasi_fd_close(v0)
 	v0 = t0
 	if v0 != 0 {
-		store32(m.memory, uint64(uint32(i32(0)))+91480, uint32(v0))
+		store32(m.memory, uint64(uint32(i32(0)))+91720, uint32(v0))
 		return i32(-1)
 	}
 	return i32(0)
@@ -105682,7 +105801,7 @@ func (m *Module) _fstat(v0, v1 int32) int32 {
 			if v0 == 0 {
 				goto l0
 			}
-			store32(mem, uint64(uint32(i32(0)))+91480, uint32(v0))
+			store32(mem, uint64(uint32(i32(0)))+91720, uint32(v0))
 			v0 = i32(-1)
 			goto l1
 		}
@@ -105738,7 +105857,7 @@ func (m *Module) _fstat(v0, v1 int32) int32 {
 		if uint32(v9&i32(255)) > uint32(i32(6)) {
 			goto l1
 		}
-		t20 := int32(load32(mem, uint32(v9<<24>>24<<2+i32(85644))))
+		t20 := int32(load32(mem, uint32(v9<<24>>24<<2+i32(85884))))
 		store32(mem, uint32(v1+i32(24)), uint32(t20))
 	}
 l1:
@@ -105759,7 +105878,7 @@ func (m *Module) _sbrk(v0 int32) int32 {
 			if v0 != i32(-1) {
 				return v0 << 16
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+91480, uint32(i32(48)))
+			store32(m.memory, uint64(uint32(i32(0)))+91720, uint32(i32(48)))
 			return i32(-1)
 		}
 	l1:
@@ -105785,13 +105904,13 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			goto l0
 		}
 		{
-			t0 := int32(load32(mem, uint64(uint32(i32(0)))+91484))
+			t0 := int32(load32(mem, uint64(uint32(i32(0)))+91724))
 			v2 = t0
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+91492))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+91732))
 			if v2 != t1 {
 				goto l7
 			}
-			t2 := int32(load32(mem, uint64(uint32(i32(0)))+91488))
+			t2 := int32(load32(mem, uint64(uint32(i32(0)))+91728))
 			v3 = t2
 			{
 				p3 := i32(4)
@@ -105811,8 +105930,8 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			t5 := m._memcpy(v5, v3, v2<<3)
 			mem = m.memory
 			v2 = t5
-			store32(mem, uint64(uint32(i32(0)))+91492, uint32(v4))
-			store32(mem, uint64(uint32(i32(0)))+91488, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+91732, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+91728, uint32(v2))
 			m._free(v3)
 			mem = m.memory
 			m._assert_invariants()
@@ -105848,10 +105967,10 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			mem = m.memory
 			v2 = t8
 			if v2 != 0 {
-				t9 := int32(load32(mem, uint64(uint32(i32(0)))+91484))
+				t9 := int32(load32(mem, uint64(uint32(i32(0)))+91724))
 				v1 = t9
-				store32(mem, uint64(uint32(i32(0)))+91484, uint32(v1+i32(1)))
-				t10 := int32(load32(mem, uint64(uint32(i32(0)))+91488))
+				store32(mem, uint64(uint32(i32(0)))+91724, uint32(v1+i32(1)))
+				t10 := int32(load32(mem, uint64(uint32(i32(0)))+91728))
 				v1 = t10 + v1<<3
 				store32(mem, uint64(uint32(v1))+4, uint32(v0))
 				store32(mem, uint32(v1), uint32(v2))
@@ -105869,15 +105988,15 @@ func (m *Module) _assert_invariants() {
 	var v0, v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+91484))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+91724))
 		v0 = t0
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+91492))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+91732))
 		t2 := v0
 		v1 = t1
 		if uint32(t2) > uint32(v1) {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+91488))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+91728))
 		v2 = t3
 		if v1 == 0 {
 			goto l1
@@ -105960,12 +106079,12 @@ l0:
 	}
 	v4 = i32(0)
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+91484))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+91724))
 		v5 = t1
 		if v5 == 0 {
 			goto l1
 		}
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+91488))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+91728))
 		v6 = t2
 		v7 = i32(-1)
 	l8:
@@ -106049,7 +106168,7 @@ l0:
 				}
 			}
 			t13 := v2
-			p12 := i32(66025)
+			p12 := i32(66215)
 			if v3 != 0 {
 				p12 = v0
 			}
@@ -106058,7 +106177,7 @@ l0:
 		}
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+91480, uint32(i32(44)))
+	store32(mem, uint64(uint32(i32(0)))+91720, uint32(i32(44)))
 	return i32(-1)
 }
 func (m *Module) ___wasilibc_populate_preopens() {
@@ -106135,7 +106254,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 				goto l2
 			}
 		l0:
-			store32(mem, uint64(uint32(i32(0)))+91480, uint32(i32(28)))
+			store32(mem, uint64(uint32(i32(0)))+91720, uint32(i32(28)))
 			v4 = i32(-1)
 			goto l3
 		l1:
@@ -106158,7 +106277,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 			if v4 == 0 {
 				goto l4
 			}
-			store32(mem, uint64(uint32(i32(0)))+91480, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+91720, uint32(v4))
 			v4 = i32(-1)
 			goto l3
 		}
@@ -106177,7 +106296,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l5
 			}
-			store32(mem, uint64(uint32(i32(0)))+91480, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+91720, uint32(v2))
 			goto l3
 		}
 	l5:
@@ -106198,13 +106317,13 @@ func (m *Module) _open(v0, v1, v2 int32) int32 {
 			if i32(0) == 0 {
 				goto l0
 			}
-			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v3+i32(12), i32(91496), i32(91500), i32(1))
+			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v3+i32(12), i32(91736), i32(91740), i32(1))
 			v4 = t1
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+91500))
-		t3 := m.___wasilibc_find_relpath(v0, v3+i32(12), i32(91496), t2)
+		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+91740))
+		t3 := m.___wasilibc_find_relpath(v0, v3+i32(12), i32(91736), t2)
 		v4 = t3
 	}
 l1:
@@ -106213,10 +106332,10 @@ l1:
 		if v4 != i32(-1) {
 			goto l2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+91480, uint32(i32(76)))
+		store32(m.memory, uint64(uint32(i32(0)))+91720, uint32(i32(76)))
 		goto l3
 	l2:
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+91496))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+91736))
 		t5 := m.___wasilibc_nocwd_openat_nomode(v4, t4, v1)
 		v0 = t5
 	}
@@ -106234,13 +106353,13 @@ func (m *Module) ___wasilibc_open_nomode(v0, v1 int32) int32 {
 			if i32(0) == 0 {
 				goto l0
 			}
-			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v2+i32(12), i32(91496), i32(91500), i32(1))
+			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v2+i32(12), i32(91736), i32(91740), i32(1))
 			v3 = t1
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+91500))
-		t3 := m.___wasilibc_find_relpath(v0, v2+i32(12), i32(91496), t2)
+		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+91740))
+		t3 := m.___wasilibc_find_relpath(v0, v2+i32(12), i32(91736), t2)
 		v3 = t3
 	}
 l1:
@@ -106249,10 +106368,10 @@ l1:
 		if v3 != i32(-1) {
 			goto l2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+91480, uint32(i32(76)))
+		store32(m.memory, uint64(uint32(i32(0)))+91720, uint32(i32(76)))
 		goto l3
 	l2:
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+91496))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+91736))
 		t5 := m.___wasilibc_nocwd_openat_nomode(v3, t4, v1)
 		v0 = t5
 	}
@@ -106317,7 +106436,7 @@ func (m *Module) ___wasi_proc_exit(v0 int32) {
 	panic("unreachable")
 }
 func (m *Module) ___wasilibc_ensure_environ() {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+88520))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+88760))
 	if t0 != i32(-1) {
 		return
 	}
@@ -106339,7 +106458,7 @@ func (m *Module) ___wasilibc_initialize_environ() {
 			if v1 != 0 {
 				goto l1
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+88520, uint32(i32(91504)))
+			store32(m.memory, uint64(uint32(i32(0)))+88760, uint32(i32(91744)))
 			goto l2
 		}
 	l1:
@@ -106376,43 +106495,43 @@ l0:
 	m.__Exit(i32(71))
 	panic("unreachable")
 l5:
-	store32(m.memory, uint64(uint32(i32(0)))+88520, uint32(v1))
+	store32(m.memory, uint64(uint32(i32(0)))+88760, uint32(v1))
 l2:
 	m.___stack_pointer = v0 + i32(16)
 }
 func (m *Module) ___wasilibc_deinitialize_environ() {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+88520))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+88760))
 	if t0 == i32(-1) {
 		return
 	}
 	_ = m._clearenv()
-	store32(m.memory, uint64(uint32(i32(0)))+88520, uint32(i32(-1)))
+	store32(m.memory, uint64(uint32(i32(0)))+88760, uint32(i32(-1)))
 }
 func (m *Module) ___wasilibc_get_environ() int32 {
 	m.___wasilibc_ensure_environ()
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+88520))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+88760))
 	return t0
 }
 func (m *Module) _strerror(v0 int32) int32 {
 	var v1 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+91532))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+91772))
 		v1 = t0
 		if v1 != 0 {
 			goto l0
 		}
-		v1 = i32(91508)
-		store32(mem, uint64(uint32(i32(0)))+91532, uint32(i32(91508)))
+		v1 = i32(91748)
+		store32(mem, uint64(uint32(i32(0)))+91772, uint32(i32(91748)))
 	}
 l0:
 	p1 := v0
 	if uint32(v0) > uint32(i32(76)) {
 		p1 = i32(0)
 	}
-	t2 := int32(load16(mem, uint32(p1<<1+i32(87232))))
+	t2 := int32(load16(mem, uint32(p1<<1+i32(87472))))
 	t3 := int32(load32(mem, uint64(uint32(v1))+20))
-	t4 := ___lctrans(t2+i32(85672), t3)
+	t4 := ___lctrans(t2+i32(85912), t3)
 	return t4
 }
 func (m *Module) _inet_pton(v0, v1, v2 int32) int32 {
@@ -106623,7 +106742,7 @@ func (m *Module) _inet_pton(v0, v1, v2 int32) int32 {
 		v4 = p41
 		goto l3
 	default:
-		store32(mem, uint64(uint32(i32(0)))+91480, uint32(i32(5)))
+		store32(mem, uint64(uint32(i32(0)))+91720, uint32(i32(5)))
 		goto l3
 	case 1:
 		{
@@ -107049,9 +107168,9 @@ func (m *Module) _clearenv() int32 {
 	var v0, v1 int32
 	m.___wasilibc_ensure_environ()
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+88520))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+88760))
 	v0 = t0
-	store32(mem, uint64(uint32(i32(0)))+88520, uint32(i32(0)))
+	store32(mem, uint64(uint32(i32(0)))+88760, uint32(i32(0)))
 	{
 		if v0 == 0 {
 			goto l0
@@ -107091,7 +107210,7 @@ func (m *Module) _getenv(v0 int32) int32 {
 				if t1 != 0 {
 					goto l1
 				}
-				t2 := int32(load32(mem, uint64(uint32(i32(0)))+88520))
+				t2 := int32(load32(mem, uint64(uint32(i32(0)))+88760))
 				v3 = t2
 				if v3 == 0 {
 					goto l1
@@ -107134,7 +107253,7 @@ func (m *Module) _getenv(v0 int32) int32 {
 		return i32(0)
 	}
 }
-func fn1183(v0 int32) {
+func fn1186(v0 int32) {
 }
 func (m *Module) _fclose(v0 int32) int32 {
 	var v1, v2, v3, v4, v5 int32
@@ -107150,7 +107269,7 @@ func (m *Module) _fclose(v0 int32) int32 {
 		if t3&i32(1) != 0 {
 			goto l0
 		}
-		fn1183(v0)
+		fn1186(v0)
 		mem = m.memory
 		t4 := ___ofl_lock()
 		mem = m.memory
@@ -107232,22 +107351,22 @@ func (m *Module) _fflush(v0 int32) int32 {
 	}
 	v1 = i32(0)
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+91536))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+91776))
 		if t0 == 0 {
 			goto l1
 		}
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+91536))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+91776))
 		t2 := m._fflush(t1)
 		mem = m.memory
 		v1 = t2
 	}
 l1:
 	{
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+88640))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+88880))
 		if t3 == 0 {
 			goto l2
 		}
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+88640))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+88880))
 		t5 := m._fflush(t4)
 		mem = m.memory
 		v1 = t5 | v1
@@ -107562,7 +107681,7 @@ func (m *Module) _fcntl(v0, v1, v2 int32) int32 {
 			v1 = v1 | i32(0x14000000)
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+91480, uint32(v1))
+		store32(mem, uint64(uint32(i32(0)))+91720, uint32(v1))
 		goto l6
 	case 3:
 		store32(mem, uint64(uint32(v3))+8, uint32(v2+i32(4)))
@@ -107572,14 +107691,14 @@ func (m *Module) _fcntl(v0, v1, v2 int32) int32 {
 			mem = m.memory
 			v1 = t5
 			if v1 != 0 {
-				store32(mem, uint64(uint32(i32(0)))+91480, uint32(v1))
+				store32(mem, uint64(uint32(i32(0)))+91720, uint32(v1))
 				goto l6
 			}
 			v1 = i32(0)
 			goto l0
 		}
 	default:
-		store32(mem, uint64(uint32(i32(0)))+91480, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+91720, uint32(i32(28)))
 	}
 l6:
 	v1 = i32(-1)
@@ -107614,7 +107733,7 @@ func (m *Module) ___isatty(v0 int32) int32 {
 	}
 l0:
 	v2 = i32(0)
-	store32(mem, uint64(uint32(i32(0)))+91480, uint32(v0))
+	store32(mem, uint64(uint32(i32(0)))+91720, uint32(v0))
 l1:
 	m.___stack_pointer = v1 + i32(32)
 	return v2
@@ -107635,7 +107754,7 @@ func (m *Module) ___lseek(v0 int32, v1 int64, v2 int32) int64 {
 			if v0 == i32(76) {
 				p2 = i32(70)
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+91480, uint32(p2))
+			store32(m.memory, uint64(uint32(i32(0)))+91720, uint32(p2))
 			v1 = i64(-1)
 			goto l1
 		}
@@ -107663,7 +107782,7 @@ func (m *Module) _writev(v0, v1, v2 int32) int32 {
 		if v2 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+91480, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+91720, uint32(i32(28)))
 		goto l1
 	l0:
 		{
@@ -107673,7 +107792,7 @@ func (m *Module) _writev(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l2
 			}
-			store32(mem, uint64(uint32(i32(0)))+91480, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+91720, uint32(v2))
 			v4 = i32(-1)
 			goto l1
 		}
@@ -107803,7 +107922,7 @@ func (m *Module) _readv(v0, v1, v2 int32) int32 {
 		if v2 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+91480, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+91720, uint32(i32(28)))
 		goto l1
 	l0:
 		{
@@ -107813,7 +107932,7 @@ func (m *Module) _readv(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l2
 			}
-			store32(mem, uint64(uint32(i32(0)))+91480, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+91720, uint32(v2))
 			v4 = i32(-1)
 			goto l1
 		}
@@ -107929,13 +108048,13 @@ func (m *Module) ___fdopen(v0, v1 int32) int32 {
 		{
 			t1 := int32(int8(mem[uint32(v1)]))
 			v3 = t1
-			t2 := m._memchr(i32(52035), v3, i32(4))
+			t2 := m._memchr(i32(52225), v3, i32(4))
 			mem = m.memory
 			if t2 != 0 {
 				goto l0
 			}
 			v4 = i32(0)
-			store32(mem, uint64(uint32(i32(0)))+91480, uint32(i32(28)))
+			store32(mem, uint64(uint32(i32(0)))+91720, uint32(i32(28)))
 			goto l1
 		}
 	l0:
@@ -108034,7 +108153,7 @@ func (m *Module) _fopen(v0, v1 int32) int32 {
 	var v2 int32
 	{
 		t0 := int32(int8(m.memory[uint32(v1)]))
-		t1 := m._memchr(i32(52035), t0, i32(4))
+		t1 := m._memchr(i32(52225), t0, i32(4))
 		if t1 != 0 {
 			v2 = i32(0)
 			{
@@ -108055,12 +108174,12 @@ func (m *Module) _fopen(v0, v1 int32) int32 {
 		l1:
 			return v2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+91480, uint32(i32(28)))
+		store32(m.memory, uint64(uint32(i32(0)))+91720, uint32(i32(28)))
 		return i32(0)
 	}
 }
 func ___ofl_lock() int32 {
-	return i32(91540)
+	return i32(91780)
 }
 func ___ofl_unlock() {
 }
@@ -108893,7 +109012,7 @@ l7:
 					goto l14
 				}
 				v1 = v1 + i32(1)
-				t44 := int32(mem[uint32(v20+v25*i32(58)+i32(87327))])
+				t44 := int32(mem[uint32(v20+v25*i32(58)+i32(87567))])
 				v20 = t44
 				if uint32(v20+i32(-1)) < uint32(i32(8)) {
 					goto l43
@@ -108972,7 +109091,7 @@ l7:
 											v35 = -v35
 											v36 = i32(1)
 											v37 = i32(0)
-											v38 = i32(27155)
+											v38 = i32(27405)
 											goto l104
 										l103:
 											if v30&i32(2048) == 0 {
@@ -108980,13 +109099,13 @@ l7:
 											}
 											v36 = i32(1)
 											v37 = i32(0)
-											v38 = i32(27158)
+											v38 = i32(27408)
 											goto l104
 										l105:
 											v36 = v30 & i32(1)
-											p123 := i32(27156)
+											p123 := i32(27406)
 											if v36 != 0 {
-												p123 = i32(27161)
+												p123 = i32(27411)
 											}
 											v38 = p123
 											var p124 int32
@@ -109824,7 +109943,7 @@ l7:
 															if t272&i32(32) != 0 {
 																goto l181
 															}
-															_ = m.___fwritex(i32(66025), i32(1), v0)
+															_ = m.___fwritex(i32(66215), i32(1), v0)
 															mem = m.memory
 														}
 													l181:
@@ -109995,7 +110114,7 @@ l7:
 															if t294&i32(32) != 0 {
 																goto l197
 															}
-															_ = m.___fwritex(i32(66025), i32(1), v0)
+															_ = m.___fwritex(i32(66215), i32(1), v0)
 															mem = m.memory
 														}
 													l197:
@@ -110153,13 +110272,13 @@ l7:
 													goto l112
 												}
 												v20 = v31 & i32(32)
-												p137 := i32(55111)
+												p137 := i32(55301)
 												if v20 != 0 {
-													p137 = i32(41398)
+													p137 = i32(41588)
 												}
-												p138 := i32(56899)
+												p138 := i32(57089)
 												if v20 != 0 {
-													p138 = i32(43438)
+													p138 = i32(43628)
 												}
 												p139 := p138
 												if v35 != v35 {
@@ -110237,13 +110356,13 @@ l7:
 										t83 := int64(load64(mem, uint64(uint32(v5))+56))
 										mem[uint64(uint32(v5))+55] = byte(t83)
 										v23 = i32(0)
-										v32 = i32(27145)
+										v32 = i32(27395)
 										v26 = i32(1)
 										v21 = v7
 										v20 = v17
 										goto l83
 									case 44:
-										t84 := int32(load32(mem, uint64(uint32(i32(0)))+91480))
+										t84 := int32(load32(mem, uint64(uint32(i32(0)))+91720))
 										t85 := m._strerror(t84)
 										mem = m.memory
 										v21 = t85
@@ -110254,7 +110373,7 @@ l7:
 										goto l50
 									case 52:
 										v23 = i32(0)
-										v32 = i32(27145)
+										v32 = i32(27395)
 										t50 := int64(load64(mem, uint64(uint32(v5))+56))
 										v33 = t50
 										goto l62
@@ -110303,7 +110422,7 @@ l7:
 										fallthrough
 									case 23, 55:
 										v23 = i32(0)
-										v32 = i32(27145)
+										v32 = i32(27395)
 										{
 											t59 := int64(load64(mem, uint64(uint32(v5))+56))
 											v33 = t59
@@ -110313,7 +110432,7 @@ l7:
 											l72:
 												{
 													v21 = v21 + i32(-1)
-													t60 := int32(mem[uint32(int32(v33)&i32(15)+i32(87856))])
+													t60 := int32(mem[uint32(int32(v33)&i32(15)+i32(88096))])
 													mem[uint32(v21)] = byte(t60 | v25)
 													var p61 int32
 													if uint64(v33) > uint64(i64(15)) {
@@ -110328,7 +110447,7 @@ l7:
 												if v30&i32(8) == 0 {
 													goto l71
 												}
-												v32 = v31>>4 + i32(27145)
+												v32 = v31>>4 + i32(27395)
 												v23 = i32(2)
 												goto l71
 											}
@@ -110361,7 +110480,7 @@ l7:
 										}
 									l73:
 										v23 = i32(0)
-										v32 = i32(27145)
+										v32 = i32(27395)
 										if v30&i32(8) == 0 {
 											goto l71
 										}
@@ -110384,7 +110503,7 @@ l7:
 											v33 = i64(0) - v33
 											store64(mem, uint64(uint32(t67))+56, uint64(v33))
 											v23 = i32(1)
-											v32 = i32(27145)
+											v32 = i32(27395)
 											goto l62
 										}
 									l75:
@@ -110392,13 +110511,13 @@ l7:
 											goto l76
 										}
 										v23 = i32(1)
-										v32 = i32(27146)
+										v32 = i32(27396)
 										goto l62
 									l76:
 										v23 = v30 & i32(1)
-										p68 := i32(27145)
+										p68 := i32(27395)
 										if v23 != 0 {
-											p68 = i32(27147)
+											p68 = i32(27397)
 										}
 										v32 = p68
 									}
@@ -110499,7 +110618,7 @@ l7:
 						l60:
 							t86 := int32(load32(mem, uint64(uint32(v5))+56))
 							v20 = t86
-							p87 := i32(66643)
+							p87 := i32(66833)
 							if v20 != 0 {
 								p87 = v20
 							}
@@ -110517,7 +110636,7 @@ l7:
 						mem = m.memory
 						v26 = t91
 						v20 = t89 + v26
-						v32 = i32(27145)
+						v32 = i32(27395)
 						if v24 > i32(-1) {
 							goto l83
 						}
@@ -110715,7 +110834,7 @@ l7:
 			}
 		l50:
 			v23 = i32(0)
-			v32 = i32(27145)
+			v32 = i32(27395)
 			v20 = v17
 			v29 = v30
 			v26 = v24
@@ -110942,7 +111061,7 @@ l7:
 			goto l7
 		}
 	l14:
-		store32(mem, uint64(uint32(i32(0)))+91480, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+91720, uint32(i32(28)))
 		goto l90
 	l119:
 		v23 = v38 + v31<<26>>31&i32(9)
@@ -111053,7 +111172,7 @@ l7:
 		l234:
 			v21 = i32(-0x80000000)
 		l235:
-			t364 := int32(mem[uint32(v21+i32(87856))])
+			t364 := int32(mem[uint32(v21+i32(88096))])
 			mem[uint32(v20)] = byte(t364 | v22)
 			v35 = float64(float64(v35-float64(v21)) * float64(16))
 			v21 = v20 + i32(1)
@@ -111318,7 +111437,7 @@ l206:
 		goto l7
 	}
 l0:
-	store32(mem, uint64(uint32(i32(0)))+91480, uint32(i32(61)))
+	store32(mem, uint64(uint32(i32(0)))+91720, uint32(i32(61)))
 l90:
 	v19 = i32(-1)
 l21:
@@ -111525,7 +111644,7 @@ l0:
 	m.___stack_pointer = v5 + i32(256)
 }
 func (m *Module) _long_double_not_supported() {
-	_ = m._fputs(i32(75028), i32(88528))
+	_ = m._fputs(i32(75218), i32(88768))
 	_abort()
 	panic("unreachable")
 }
@@ -111560,7 +111679,7 @@ func (m *Module) _vsnprintf(v0, v1, v2, v3 int32) int32 {
 		if v1 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+91480, uint32(i32(61)))
+		store32(mem, uint64(uint32(i32(0)))+91720, uint32(i32(61)))
 		goto l1
 	l0:
 		mem[uint32(v0)] = byte(i32(0))
@@ -111855,7 +111974,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 						}
 					l13:
 						v1 = i32(16)
-						t18 := int32(mem[uint32(v5+i32(87873))])
+						t18 := int32(mem[uint32(v5+i32(88113))])
 						if uint32(t18) < uint32(i32(16)) {
 							goto l14
 						}
@@ -111891,7 +112010,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 						p22 = v1
 					}
 					v1 = p22
-					t23 := int32(mem[uint32(v5+i32(87873))])
+					t23 := int32(mem[uint32(v5+i32(88113))])
 					if uint32(v1) > uint32(t23) {
 						goto l18
 					}
@@ -111907,7 +112026,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l19:
 					m.___shlim(v0, i64(0))
 					mem = m.memory
-					store32(mem, uint64(uint32(i32(0)))+91480, uint32(i32(28)))
+					store32(mem, uint64(uint32(i32(0)))+91720, uint32(i32(28)))
 					goto l17
 				}
 			l18:
@@ -111996,7 +112115,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				v1 = i32(10)
 				goto l29
 			l0:
-				store32(mem, uint64(uint32(i32(0)))+91480, uint32(i32(28)))
+				store32(mem, uint64(uint32(i32(0)))+91720, uint32(i32(28)))
 				v3 = i64(0)
 				goto l17
 			l25:
@@ -112011,7 +112130,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				}
 				v7 = i64(0)
 				{
-					t35 := int32(mem[uint32(v5+i32(87873))])
+					t35 := int32(mem[uint32(v5+i32(88113))])
 					t36 := v1
 					v10 = t35
 					if uint32(t36) <= uint32(v10) {
@@ -112041,7 +112160,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l34:
 					v2 = v10 + v2
 					{
-						t41 := int32(mem[uint32(v5+i32(87873))])
+						t41 := int32(mem[uint32(v5+i32(88113))])
 						t42 := v1
 						v10 = t41
 						if uint32(t42) <= uint32(v10) {
@@ -112087,7 +112206,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					}
 				l38:
 					v7 = v9 + v11
-					t48 := int32(mem[uint32(v5+i32(87873))])
+					t48 := int32(mem[uint32(v5+i32(88113))])
 					t49 := v1
 					v10 = t48
 					if uint32(t49) <= uint32(v10) {
@@ -112102,11 +112221,11 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					goto l39
 				}
 			l31:
-				t51 := int32(int8(mem[uint32(int32(uint32(v1*i32(23))>>5)&i32(7)+i32(88129))]))
+				t51 := int32(int8(mem[uint32(int32(uint32(v1*i32(23))>>5)&i32(7)+i32(88369))]))
 				v12 = t51
 				v7 = i64(0)
 				{
-					t52 := int32(mem[uint32(v5+i32(87873))])
+					t52 := int32(mem[uint32(v5+i32(88113))])
 					t53 := v1
 					v2 = t52
 					if uint32(t53) <= uint32(v2) {
@@ -112136,7 +112255,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l42:
 					v10 = v2 | v10
 					{
-						t58 := int32(mem[uint32(v5+i32(87873))])
+						t58 := int32(mem[uint32(v5+i32(88113))])
 						t59 := v1
 						v2 = t58
 						if uint32(t59) <= uint32(v2) {
@@ -112182,7 +112301,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					}
 				l46:
 					v7 = v7 | v8
-					t64 := int32(mem[uint32(v5+i32(87873))])
+					t64 := int32(mem[uint32(v5+i32(88113))])
 					t65 := v1
 					v2 = t64
 					if uint32(t65) <= uint32(v2) {
@@ -112194,7 +112313,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				}
 			}
 		l29:
-			t66 := int32(mem[uint32(v5+i32(87873))])
+			t66 := int32(mem[uint32(v5+i32(88113))])
 			if uint32(v1) <= uint32(t66) {
 				goto l30
 			}
@@ -112219,12 +112338,12 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					v5 = t70
 				}
 			l49:
-				t71 := int32(mem[uint32(v5+i32(87873))])
+				t71 := int32(mem[uint32(v5+i32(88113))])
 				if uint32(v1) > uint32(t71) {
 					goto l50
 				}
 			}
-			store32(mem, uint64(uint32(i32(0)))+91480, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+91720, uint32(i32(68)))
 			p72 := i32(0)
 			if v3&i64(1) == 0 {
 				p72 = v6
@@ -112251,14 +112370,14 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 		if v6 != 0 {
 			goto l53
 		}
-		store32(mem, uint64(uint32(i32(0)))+91480, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+91720, uint32(i32(68)))
 		v3 = v3 + i64(-1)
 		goto l17
 	l53:
 		if uint64(v7) <= uint64(v3) {
 			goto l52
 		}
-		store32(mem, uint64(uint32(i32(0)))+91480, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+91720, uint32(i32(68)))
 		goto l17
 	l52:
 		t75 := v7
@@ -112476,7 +112595,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 					}
 				l48:
 					if v2 == 0 {
-						store32(mem, uint64(uint32(i32(0)))+91480, uint32(i32(28)))
+						store32(mem, uint64(uint32(i32(0)))+91720, uint32(i32(28)))
 						m.___shlim(v0, i64(0))
 						mem = m.memory
 						goto l2
@@ -112784,7 +112903,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 			store32(mem, uint32(v8), uint32(t70+i32(-1)))
 		}
 	l58:
-		store32(mem, uint64(uint32(i32(0)))+91480, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+91720, uint32(i32(28)))
 		m.___shlim(v0, i64(0))
 		mem = m.memory
 		goto l2
@@ -113103,7 +113222,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 			goto l89
 		}
 	l88:
-		store32(mem, uint64(uint32(i32(0)))+91480, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+91720, uint32(i32(28)))
 		m.___shlim(v0, i64(0))
 		mem = m.memory
 		v7 = float64(0)
@@ -113141,14 +113260,14 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 		if v12 <= int64(uint32(v4/i32(-2))) {
 			goto l93
 		}
-		store32(mem, uint64(uint32(i32(0)))+91480, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+91720, uint32(i32(68)))
 		v7 = float64(float64(float64(v9)*float64(0x1.fffffffffffffp+1023)) * float64(0x1.fffffffffffffp+1023))
 		goto l2
 	l93:
 		if v12 >= int64(v4+i32(-106)) {
 			goto l94
 		}
-		store32(mem, uint64(uint32(i32(0)))+91480, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+91720, uint32(i32(68)))
 		v7 = float64(float64(float64(v9)*float64(0x1p-1022)) * float64(0x1p-1022))
 		goto l2
 	l94:
@@ -113217,12 +113336,12 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 						goto l102
 					}
 				l105:
-					t119 := int32(load32(mem, uint32(v16<<2+i32(88104))))
+					t119 := int32(load32(mem, uint32(v16<<2+i32(88344))))
 					v7 = float64(float64(float64(v9)*float64(uint32(v0))) * float64(t119))
 					goto l2
 				}
 				t116 := int32(load32(mem, uint32(v3)))
-				t117 := int32(load32(mem, uint32((i32(8)-v16)<<2+i32(88144))))
+				t117 := int32(load32(mem, uint32((i32(8)-v16)<<2+i32(88384))))
 				v7 = float64(float64(float64(v9)*float64(uint32(t116))) / float64(t117))
 				goto l2
 			}
@@ -113270,7 +113389,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 				v1 = i32(0)
 				goto l110
 			l109:
-				t124 := int32(load32(mem, uint32((i32(8)-v21)<<2+i32(88144))))
+				t124 := int32(load32(mem, uint32((i32(8)-v21)<<2+i32(88384))))
 				v6 = t124
 				t125 := i32_div_s(i32(1000000000), v6)
 				v17 = t125
@@ -113670,7 +113789,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 				}
 			}
 		l141:
-			store32(mem, uint64(uint32(i32(0)))+91480, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+91720, uint32(i32(68)))
 		}
 	l140:
 		t187 := _scalbn(v24, v0)
@@ -113961,7 +114080,7 @@ l15:
 			v9 = p35<<2 + v17 + i64(-32)
 			if v9 <= int64(uint32(i32(0)-v2)) {
 				if v9 < int64(v2+i32(-106)) {
-					store32(mem, uint64(uint32(i32(0)))+91480, uint32(i32(68)))
+					store32(mem, uint64(uint32(i32(0)))+91720, uint32(i32(68)))
 					return float64(float64(float64(v3)*float64(0x1p-1022)) * float64(0x1p-1022))
 				}
 				if v12 < i32(0) {
@@ -114041,14 +114160,14 @@ l15:
 					if v11 != float64(0) {
 						goto l44
 					}
-					store32(mem, uint64(uint32(i32(0)))+91480, uint32(i32(68)))
+					store32(mem, uint64(uint32(i32(0)))+91720, uint32(i32(68)))
 				}
 			l44:
 				t51 := _scalbn(v11, int32(v9))
 				mem = m.memory
 				return t51
 			}
-			store32(mem, uint64(uint32(i32(0)))+91480, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+91720, uint32(i32(68)))
 			return float64(float64(float64(v3)*float64(0x1.fffffffffffffp+1023)) * float64(0x1.fffffffffffffp+1023))
 		}
 		return float64(float64(v3) * float64(0))
@@ -114788,7 +114907,7 @@ l118:
 									store64(mem, uint32(v12), math.Float64bits(v20))
 									goto l54
 								case 2:
-									m.fn1226()
+									m.fn1229()
 									mem = m.memory
 									panic("unreachable")
 								}
@@ -115324,8 +115443,8 @@ l3:
 	m.___stack_pointer = v3 + i32(304)
 	return v6
 }
-func (m *Module) fn1226() {
-	_ = m._fputs(i32(75028), i32(88528))
+func (m *Module) fn1229() {
+	_ = m._fputs(i32(75218), i32(88768))
 	_abort()
 	panic("unreachable")
 }
@@ -117929,11 +118048,11 @@ l2:
 	m.___stack_pointer = v2 + i32(1056)
 	return v8
 }
-func fn1259(v0, v1 int32) int32 {
+func fn1262(v0, v1 int32) int32 {
 	return v0
 }
 func ___lctrans(v0, v1 int32) int32 {
-	t0 := fn1259(v0, v1)
+	t0 := fn1262(v0, v1)
 	return t0
 }
 func (m *Module) _strtod(v0, v1 int32) float64 {
@@ -118024,7 +118143,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 	var v4, v5, v6, v7 int32
 	t0 := m.___stack_pointer
 	v4 = t0 - i32(16)
-	p1 := i32(91552)
+	p1 := i32(91792)
 	if v3 != 0 {
 		p1 = v3
 	}
@@ -118073,7 +118192,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 			}
 		l5:
 			{
-				t6 := int32(load32(mem, uint64(uint32(i32(0)))+91508))
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+91748))
 				if t6 != 0 {
 					goto l6
 				}
@@ -118085,7 +118204,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 			if uint32(v3) > uint32(i32(50)) {
 				goto l1
 			}
-			t7 := int32(load32(mem, uint32(v3<<2+i32(88176))))
+			t7 := int32(load32(mem, uint32(v3<<2+i32(88416))))
 			v3 = t7
 			v7 = v2 + i32(-1)
 			if v7 == 0 {
@@ -118125,7 +118244,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 		}
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+91480, uint32(i32(25)))
+	store32(mem, uint64(uint32(i32(0)))+91720, uint32(i32(25)))
 	store32(mem, uint32(v5), uint32(i32(0)))
 	v6 = i32(-1)
 l2:
@@ -118159,7 +118278,7 @@ func (m *Module) _wcrtomb(v0, v1, v2 int32) int32 {
 	return i32(1)
 l1:
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+91508))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+91748))
 		if t0 != 0 {
 			goto l2
 		}
@@ -118167,7 +118286,7 @@ l1:
 			mem[uint32(v0)] = byte(v1)
 			return i32(1)
 		}
-		store32(mem, uint64(uint32(i32(0)))+91480, uint32(i32(25)))
+		store32(mem, uint64(uint32(i32(0)))+91720, uint32(i32(25)))
 		goto l4
 	}
 l2:
@@ -118199,7 +118318,7 @@ l7:
 	mem[uint64(uint32(v0))+1] = byte(int32(uint32(v1)>>12)&i32(63) | i32(128))
 	return i32(4)
 l8:
-	store32(mem, uint64(uint32(i32(0)))+91480, uint32(i32(25)))
+	store32(mem, uint64(uint32(i32(0)))+91720, uint32(i32(25)))
 l4:
 	v3 = i32(-1)
 l0:
@@ -118664,4 +118783,4 @@ func table_init[T1, T2, T3 int | int32 | int64](tab, elems []any, dest T1, src T
 	copy(tab[x:y:len(tab)], elems[z:w:len(elems)])
 }
 
-const data0 = "\xfe\xff\x00\xff\xfe\x00\ufeff\x00»\x00\u202f\x00\u00ad\x00«\x00\u2029\x00\u2028\x00•\x00\u00a0\x00\u2060\x00\xe2\x80\x00\u3000\x00lacks the permission ~\x00,;\\()[]{}\x00-_.:/{}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nif ARGV[1] then\n  local key, may = ARGV[3], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '')\n    or not may and string.find((redis.pcall('GET', key) or {}).err or '', 'access') then\n    key = KEYS[1] .. ':clients'\n  end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[1] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[1] ~= '' then\n    local ttl = string.match(ARGV[1], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[1], ARGV[2]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nreturn {shown, came, others}\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nlocal due = tonumber(redis.pcall('GET', line .. ':on'))\nlocal owner = redis.pcall('GET', KEYS[1])\nlocal left = redis.call('PTTL', KEYS[1])\nif type(owner) == 'table' then\n  if not string.find(owner.err, 'WRONGTYPE', 1, true) then return owner end\n  if left == -1 then return {0, '-1 0 1'} end\n  return {0, '-2 0 1'}\nend\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nlocal function wait_beside_readers()\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal function is_reader(s) return s and string.sub(s, 57, 57) == 'r' end\nlocal function notify(s, letter, ms)\n  return redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n    letter .. string.sub(s, 49) .. ms)\nend\nlocal function first_ticket(verify)\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s or not verify or is_reader(s) then return s end\n    local n = notify(s, 'n', math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return s end\n    redis.call('ZREM', line, s)\n  end\nend\nlocal function call_readers(own)\n  local longest = 0\n  for _, s in ipairs(redis.pcall('ZRANGE', line, 0, 999)) do\n    if is_reader(s) then\n      local token, ms = string.sub(s, 1, 32), string.sub(s, 45, 48) + 0\n      redis.call('ZADD', set, math.max(redis.call('ZSCORE', set, token) or 0, now + ms), token)\n      redis.pcall('ZREM', line, s)\n      if s ~= own then notify(s, 'y', '') end\n      longest = math.max(longest, ms)\n    end\n  end\n  if longest == 0 then return end\n  for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do notify(s, 'n', i * longest) end\nend\n  local overdue = due and due < now\n  if overdue or not due then due = now + left + 1000 end\n  redis.call('PSETEX', line .. ':on', life, string.format('%.0f', due))\n  if is_reader(first_ticket(overdue)) then\n    call_readers(ARGV[1])\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\n  end\n  if tonumber(redis.call('ZSCORE', set, string.sub(ARGV[1], 1, 32)) or 0) > now then\n    redis.call('ZREM', line, ARGV[1])\n    return {1, ''}\n  end\n  return {0, string.format('%.0f %d 1', left, redis.call('ZRANK', line, ARGV[1]) or 0)}\nend\nif owner == 'redlock:shared' then return wait_beside_readers() end\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared'\n  and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0)\n  .. ' ' .. foreign}\x00local line = KEYS[2]\nlocal owner = redis.pcall('GET', KEYS[1])\nlocal left = redis.call('PTTL', KEYS[1])\nif type(owner) == 'table' then\n  if not string.find(owner.err, 'WRONGTYPE', 1, true) then return owner end\n  if left == -1 then return {0, '-1 0 1'} end\n  return {0, '-2 0 1'}\nend\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared'\n  and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0)\n  .. ' ' .. foreign}\x00{redlock}\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal owner, kind = owner_of(KEYS[1])\nif type(owner) == 'table' then owner = redis.call('GET', KEYS[1]) end\nlocal line = redis.pcall('ZRANGE', KEYS[2], 0, 999)\nlocal call = redis.pcall('PUBLISH', 'redlock:wake:', '')\nreturn {owner and string.sub(owner, 1, 256), redis.call('PTTL', KEYS[1]),\n  (line.err or type(call) ~= 'number') and -1 or #line, kind}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal text, old = redis.call('GET', KEYS[1]) or '', {}\nold.run_id, old.born, old.epoch, old.since, old.admitted =\n  string.match(text, '^(%S-):(%d+):(%d+) (%d+) ([01])$')\nlocal is_of_this_data = old.run_id == ARGV[1] and old.born == ARGV[2] and tonumber(old.since) <= now\nlocal function is_stale()\n  return is_of_this_data and tonumber(old.epoch) > tonumber(ARGV[3])\n    and tonumber(old.since) >= tonumber(ARGV[5])\nend\nlocal function judge(admits)\n  if not old.since then return shown, admits end\n  if old.run_id ~= ARGV[1] or old.epoch ~= ARGV[3] or tonumber(old.since) < tonumber(ARGV[6]) then\n    return shown, '0'\n  end\n  if not is_of_this_data then return shown, admits end\n  return old.since, admits == '1' and admits or old.admitted\nend\nif is_stale() then return redis.error_reply('CHANGED the master is already in a later epoch') end\nlocal since, admitted = judge(ARGV[4])\nif is_of_this_data and ARGV[7] ~= '0' and tonumber(ARGV[7]) < tonumber(since) then\n  since, admitted = ARGV[7], ARGV[8]\nend\nlocal new = ARGV[1] .. ':' .. ARGV[2] .. ':' .. ARGV[3] .. ' ' .. since .. ' ' .. admitted\nif new ~= text then redis.call('SET', KEYS[1], new) end\nreturn {since, shown, admitted}\x00redis.call('STRLEN', ARGV[2] .. 'redlock:incarnation' .. ARGV[3])\nlocal found = redis.call('SCAN', ARGV[1], 'COUNT', 1000)\nfor _, key in ipairs(found[2]) do\n  local fenced = string.match(key, '^(.*):fence$')\n  local lock = fenced or key\n  local len = redis.pcall('STRLEN', key)\n  if string.sub(lock, 1, #ARGV[2]) == ARGV[2] and\n     string.sub(lock, #lock - #ARGV[3] + 1) == ARGV[3] and\n     (len == 14 or len == 16 or len == 32) then\n    local v = redis.call('GET', key)\n    if fenced and len == 16 and string.match(v, '^%d+$') or\n       len == 32 and string.match(v, '^[g-v]+$') or v == 'redlock:shared' then\n      return {found[1], lock}\n    end\n  end\nend\nreturn {found[1]}\x00{redlock3}\x00{redlock2}\x00local run, since, id = string.match(ARGV[3], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[2]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nif redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return {1, ''} end\nif redis.call('GET', KEYS[1]) ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nreturn {1, ''}\x00local left\nfor _, key in ipairs(KEYS) do\n  local ms = redis.call('PTTL', key)\n  if ms ~= -2 and (ARGV[3] == '0' or redis.call('GET', key) ~= ARGV[1]) then\n    left = (ms < 0 or left == -1) and -1 or math.max(left or 0, ms)\n  end\nend\nif left then return {0, string.format('%.0f', left)} end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('SET', key, ARGV[1], 'PX', ARGV[2])\n  end\nend\nreturn {1, ''}\x00local key, set, line, ticket = KEYS[1], KEYS[2], KEYS[1] .. ':line', ARGV[4]\nlocal owner = redis.call('GET', key)\nlocal left = redis.call('PTTL', key)\nlocal turn = ticket and owner == ARGV[1]\nif owner and owner ~= 'redlock:shared' and not turn then return {0, tostring(left)} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal function is_reader(s) return s and string.sub(s, 57, 57) == 'r' end\nlocal function notify(s, letter, ms)\n  return redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n    letter .. string.sub(s, 49) .. ms)\nend\nlocal function first_ticket(verify)\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s or not verify or is_reader(s) then return s end\n    local n = notify(s, 'n', math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return s end\n    redis.call('ZREM', line, s)\n  end\nend\nlocal function call_readers(own)\n  local longest = 0\n  for _, s in ipairs(redis.pcall('ZRANGE', line, 0, 999)) do\n    if is_reader(s) then\n      local token, ms = string.sub(s, 1, 32), string.sub(s, 45, 48) + 0\n      redis.call('ZADD', set, math.max(redis.call('ZSCORE', set, token) or 0, now + ms), token)\n      redis.pcall('ZREM', line, s)\n      if s ~= own then notify(s, 'y', '') end\n      longest = math.max(longest, ms)\n    end\n  end\n  if longest == 0 then return end\n  for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do notify(s, 'n', i * longest) end\nend\nlocal ends = tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0)\nlocal function check_queue()\n  if not ticket then\n    if ends > now then return {0, tostring(ends - now)} end\n    if not owner and first_ticket() then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    return {0, tostring(string.sub(t, 45, 48) + 0)}\n  end\nend\n    end\n  end\n  local first = first_ticket(not ticket)\n  turn = is_reader(first)\n  if first and not turn\n    and (not ticket or owner and type(redis.pcall('ZRANK', line, ticket)) == 'number') then\n    return {0, tostring(left)}\n  end\nend\nlocal refusal = ARGV[3] == '0' and not turn and check_queue()\nif refusal then return refusal end\nredis.call('ZADD', set, math.max(ends, now + ARGV[2]), ARGV[1])\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nif owner ~= 'redlock:shared' then\n  redis.call('SET', key, 'redlock:shared', 'PX', ARGV[2])\nend\nif ticket then redis.pcall('ZREM', line, ticket) end\nif turn then call_readers() end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn {1, ''}\x00local owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif not owner then\n  redis.call('PSETEX', KEYS[1], ARGV[2], ARGV[1])\n  redis.pcall('ZREM', KEYS[2], ARGV[3])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nreturn {1, ''}\x00if KEYS[3] then\nlocal run, since, id = string.match(ARGV[8], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[3]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nif ARGV[4] == '0' then return {-3, ''} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nlocal T, delta = tonumber(ARGV[3]), tonumber(ARGV[5])\nlocal repair, advance = ARGV[7] == '1', ARGV[7] == '2'\nif advance and not owner then return {-4, ''} end\nlocal known = tonumber(redis.call('GET', KEYS[2]) or '0')\nlocal floor = math.max(known, tonumber(ARGV[4]) + delta)\nif known == 0 then floor = math.max(floor, now + delta - tonumber(ARGV[6]) * 1000) end\nlocal too_high = T > now + delta and T ~= known + 1\nif not repair then\n  floor = math.max(floor, now - delta)\n  if T <= floor then return {-1, string.format('%.0f', math.max(floor, now))} end\n  if too_high then return {-2, string.format('%.0f', now)} end\nend\nif not owner then\n  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nlocal stored = too_high and floor or math.max(T, floor)\nredis.call('SET', KEYS[2], string.format('%.0f', stored), 'PX', ARGV[6])\nreturn {1, ''}\x00,;\\()[]{}|\x00,;|\x00,|\x00 |\x00{\x00abcdefghijklmnopqrstuvwxyz\x00; check whether the server has reached maxclients, or is down behind a proxy\x00query: sentinel_username or sentinel_password is empty\x00its memory is full: raise maxmemory\x00too many unanswered requests, or out of memory\x00Out of memory\x00options: not set up by redlock_options_init(), or for a newer library\x00options: not set up by redlock_lock_options_init(), or for a newer library\x00use a master whose INFO has a run_id, and that clients reach directly\x00, except early\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function read_login()\n  local login = {run_id = ARGV[1], synced = ARGV[2], loaded = ARGV[3], promotion = ARGV[4]}\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then lives.first, lives.recent = login.life, {} end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function is_allowed(...)\n  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true\nend\nlocal function read_info(run_id)\n  if not is_allowed('INFO') then return nil end\n  local info = ''\n  for _, section in ipairs({'server', 'stats', 'cpu', 'commandstats'}) do\n    local text = redis.pcall('INFO', section)\n    if type(text) ~= 'string' then return nil end\n    info = info .. text\n  end\n  for _, field in ipairs({'run_id:' .. run_id, 'hz:', 'evicted_keys:'}) do\n    if not string.find(info, '\\n' .. field, 1, true) then return nil end\n  end\n  return info\nend\nlocal function sum_fields(info, prefix, names, suffix)\n  local total = 0\n  for name in string.gmatch(names, '%S+') do\n    total = total + (string.match(info, '\\n' .. prefix .. name .. suffix .. '(%d+%.?%d*)') or 0)\n  end\n  return total\nend\nlocal function gather_history(login, old, rewound)\n  local info = read_info(login.run_id)\n  if not info then return nil end\n  local function sum(names) return sum_fields(info, '', names, ':') end\n  local function calls(names) return sum_fields(info, 'cmdstat_', names, ':calls=') end\n  local cycles = sum('eventloop_cycles')\n  local idle = math.max(cycles - sum('total_reads_processed total_connections_received'), 0)\n  local numbers = {\n    sum('uptime_in_seconds'),\n    cycles > 0 and idle + 1 or 0,\n    sum('configured_hz'),\n    math.max(sum('hz'), sum('clients_hz')),\n    sum('used_cpu_sys used_cpu_user') * 1e6,\n    sum('used_cpu_sys_main_thread used_cpu_user_main_thread') * 1e6,\n    calls('time'),\n    calls('config|resetstat'),\n    calls('replicaof slaveof') + sum('total_net_repl_input_bytes') + #login.promotion,\n    calls('flushall flushdb swapdb debug trimslots cluster|flushslot'),\n    sum('evicted_keys'),\n    rewound and 1 or 0,\n    old.born or 0,\n  }\n  for i, number in ipairs(numbers) do\n    numbers[i] = string.format('%.0f', math.min(number, 9e15))\n  end\n  return table.concat(numbers, ' ')\nend\nlocal function was_rewound(login, old, lives, verdict, stored)\n  local deleted = not old.born and (old.text ~= '' or lives.text or stored)\n  return deleted or verdict.rolled_back or login.seen.life == login.life\nend\nlocal function parse_history(stored, head)\n  if type(stored) ~= 'string' or #stored >= 400 then return nil end\n  if string.sub(stored, 1, #head) ~= head then return nil end\n  return string.sub(stored, #head + 1)\nend\nlocal function note_other_life(login, history)\n  if not login.seen.life or login.seen.life == login.life then return history end\n  return (string.gsub(history, '%d+$', function(other)\n    return string.format('%.0f', math.max(other, now - login.seen.ago))\n  end))\nend\nlocal function update_history(login, old, lives, verdict)\n  local key, head = KEYS[1] .. ':ran', login.run_id .. ':' .. verdict.born .. ' '\n  if not lives.usable or login.run_id == '' then return nil end\n  if not is_allowed('SET', key, '') or not is_allowed('GET', key) then return nil end\n  local stored = redis.pcall('GET', key)\n  local history\n  if verdict.kept then\n    history = parse_history(stored, head)\n  else\n    history = gather_history(login, old, was_rewound(login, old, lives, verdict, stored))\n  end\n  if not history then return nil end\n  history = note_other_life(login, history)\n  if head .. history == stored then return history end\n  if redis.pcall('SET', key, head .. history, 'PX', 86400000).err then return nil end\n  return history\nend\nlocal function exchange_settings(settings, client_name, common_key)\n  local came, others\nif settings then\n  local key, may = common_key, redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '')\n    or not may and string.find((redis.pcall('GET', key) or {}).err or '', 'access') then\n    key = KEYS[1] .. ':clients'\n  end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == settings then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if settings ~= '' then\n    local ttl = string.match(settings, ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, settings, client_name}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\n  return came, others\nend\nlocal came, others = exchange_settings(ARGV[6], ARGV[7], ARGV[8])\nlocal login, old = read_login(), read_incarnation()\nif old.born and login.run_id == '' then return {old.born, shown, '', came, others} end\nlocal lives = read_lives(old)\nlocal verdict = judge(login, old, lives)\nadd_life(login, old, lives, verdict)\nlocal history = update_history(login, old, lives, verdict)\nlocal reply = store(login, old, lives, verdict.born)\nif reply.err then return reply end\nif came then reply[4], reply[5] = came, others end\nreply[#reply + 1] = history\nreturn reply\x00connection lost: unexpected reply\x00appendonly\x00ms allows only\x00expected one URL, not a list: pass each URL separately\x00use Redis or Valkey\x00; if it requires a client certificate, set tls-cert and tls-key\x00set tls-cert and tls-key to a certificate that the server accepts and its key\x00non-local key\x00non local key\x00maxmemory_policy\x00is confirmed by\x00the lock is already held, or an operation on it is under way\x00make all nodes available, or wait for the startup delay\x00may have forgotten locks, because node %u of the list is not new: it will vote after the startup delay\x00in use, as the lock '%s' shows: it will vote after the startup delay\x00%s, so it cannot be distinguished from a restarted node: it will vote after the startup delay\x00day\x00%012llx\x00+psetex\x00ERR syntax\x00ERR Syntax\x00hand_max\x00retryMax\x00reconnectMax\x00handMax\x00%.*s~%08x\x00\\x%02x\x00-+   0X0x\x00-0X+0X 0X-0x+0x 0x\x00renew\x00expected two lists of nodes at most: old | new\x00ghijklmnopqrstuv\x00resource: expected 1 to %d bytes, got %zu\x00%s %llu\x00node %u: the master is %s:%u, in epoch %llu\x00%lu\x00%u.%06u\x00%s:%u\x00[%s]:%u\x00%.56s/%u\x00#%u\x00permits: expected 1 to %d, got %u\x00the master is confirmed by %u of %u %s, but needs %u\x00not a text file: save it as plain text\x00node-timeout\x00connectTimeout\x00nodeTimeout\x00the lease ran out\x00still held by another owner when the wait timed out\x00granted after a delay in this program: extending first\x00too many nodes: 32 at most\x00too many of them, 32 at most\x00connection lost\x00localhost\x00use one of the certificate's host names in its URL, or reissue it for this host\x00o route to host\x00no host\x00node %u: removed, since it is no longer in any list\x00the new list\x00another list\x00too many connections to list\x00same server as node %u of the list\x00same server group as node %u of the list\x00the old list\x00a reply without a request\x00export\x00its master at the announced address: TLS: no answer to the handshake: perhaps no TLS on that port\x00write redis:// instead of rediss://, or give its TLS port\x00tls-cert\x00check whether its keys were deleted, evicted or lost in a restart\x00the term script\x00the handshake script\x00the extend script\x00accept\x00hash to the same slot\x00node_rtt_seconds_count\x00request->sent\x00a reply before its request was sent\x00invalid argument\x00credentials_file: each node has its own file, so add the new nodes and their files to the settings file, or create a new client\x00%u new nodes, and this client has room for %u more: create a new client\x00handshake failure; check that the server has a cipher in common with this client\x00handed over to the next lock of this client\x00another client\x00query: not supported: remove the '?' and the parameters after it; timeouts and TLS files are options of the client\x00min_validity_percent\x00minValidityPercent\x00longer than max-ttl, which is a minute by default\x00rlk_cluster_init\x00finish the work sooner, or raise that limit\x00wait\x00quorumWait\x00this process was paused or too busy to renew it\x00check that the host is up and that no firewall blocks it\x00check that the server is not stuck and that no firewall blocks it\x00another owner may have held the lock, but too few nodes could confirm it\x00too few nodes renewed it\x00enable this command on the server: rename-command or your provider may have disabled it\x00another client may have had it\x00max_in_flight\x00node_in_flight\x00maxInFlight\x00no answer yet\x00the Cluster does not agree on this master yet\x00not connected yet\x00no answer from DNS yet\x00second_repl_offset\x00+time, +get or +set\x00+pttl or +set\x00no password is set\x00is Garnet\x00node_rtt_seconds_bucket\x00path: expected unix:///path/to/socket\x00+config|get\x00+scan, +strlen or +get\x00__redisAsyncDisconnect\x00createArrayObject\x00createIntegerObject\x00createBoolObject\x00createNilObject\x00createStringObject\x00createDoubleObject\x00another list of servers was set before this one took effect\x00key_format\x00key-format\x00%s uses the key format '%s', and this client '%s': their locks do not exclude each other. Next: give all clients the same key format\x00with voters=3, each voter gets its own hash tag: remove the hash tag from the key format\x00in this cluster, the key format\x00keyFormat\x00+pexpireat\x00executing the script can't\x00valkeys\x00always\x00unknown status\x00db: locks in a Cluster use database 0: remove the path after the hosts\x00two lists\x00both lists\x00no scripts\x00node_may_change: no INFO in scripts\x00Sentinel and Cluster need scripts\x00its contents\x00wrong number of arguments\x00cur->idx < prv->elements\x00a reply with too many elements\x00redlock:incarnation:clients\x00max number of clients\x00permits\x00node_debts\x00errorstats\x00rediss\x00aof_rewrite_in_progress\x00the group names a server that has another role: a failover may be in progress\x00node %u: cannot resolve the name: %s; trying its previous address\x00cannot resolve the name, and a different server is at the node's previous address\x00a server with another ID answers at this address\x00host: listed twice: list each server once, by its own address\x00at the announced address\x00URL of node %u: a URL with voters=3 must stand alone in its list, because its shards are not independent servers\x00Cluster servers\x00not supported by this build or by the servers\x00host: too many: the largest supported group has 64 servers\x00refuse_unseen_failovers\x00unseen-failovers\x00use a master whose INFO has a run_id, and that clients reach directly, or accept unseen failovers\x00restarts and failovers\x00refuseUnseenFailovers\x00keep the locks on a smaller group, or on independent masters\x00three voters\x00:readers\x00raise maxclients on the server, or close other connections\x00attempt->pins >= pins\x00%.20sms\x00expected 1 ms to retry_max_ms\x00expected 1 ms to reconnect_max_ms\x00connect_timeout_ms\x00node_timeout_ms\x00retry_min_ms\x00reconnect_min_ms\x00expected 1 ms to max_ttl_ms\x00held for %llu ms\x00no answer in time: %s TTL of %u ms allows only %u ms\x00node %u: no answer for %u ms\x00ttl_ms: too short: drift and min_validity_percent leave nothing of %u ms\x00; an answer took %u ms, which is too long for a TTL of %u ms\x00max_hold_ms: too short: a lease must last longer than %d ms\x00option tls\x00enable TLS 1.2 or newer in the server's tls-protocols\x00num-other-sentinels\x00Sentinels\x00no credentials\x00locks\x00redisProcessCallbacks\x00redis\x00it is\x00flags\x00yes\x00:lives\x00connected_slaves\x00no random bytes\x00token: expected 1 to 64 bytes\x00too long: the limit is 1024 bytes\x00, and votes\x00scheme: there is a quote in front of it; write the URL without quotes\x00wait_in_pauses\x00waitInPauses\x00if that server has failed, restart it or wait for the failover; otherwise make the group announce an address that this client can reach and, with TLS, a TLS port whose certificate covers the announced host (at an IP address, a host of the URL is enough); see docs/sentinel-and-cluster.md#announced-addresses\x00remove-dead-witnesses\x00; its key never expires\x00does\x00these nodes share no majority with the current ones, so two clients could hold one lock: give both lists first, 'old | new'; if the old nodes are gone for good, restart this process with only the new ones\x00the change of nodes cannot finish, because too few of the old nodes can vote: if the old nodes are gone for good, restart this process with only the new ones\x00names\x00oo many open files\x00no nodes\x00wait for the startup delay, or run 'redlock admit' if no lock was ever acquired with this list of nodes\x00%s uses %u of the %u nodes of this client: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s has %s in its list in place of %s: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u of them: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u, and not enough of them are the same: two clients may hold one lock. Next: give all clients the same list of nodes\x00ttl_ms: %u ms is above max-ttl, %u ms, of %s: line %u: ask for less, or raise max-ttl for all clients of the nodes\x00ttl_ms: %u is above the client's max_ttl_ms, %u ms: ask for less, or raise max_ttl_ms in all clients of the nodes\x00several resources\x00expected printable characters without spaces\x00node_rtt_seconds\x00uptime_in_seconds\x00the largest supported group has\x00expected only URLs\x00URL of node %u: %s is in both lists, but with different URLs\x00expected 1 to %d node URLs\x00+%.8s\x00%s%.*s\x00/id=%.*s\x00lacks the permission %s: %.*s\x00the client's\x00called from a thread other than the event loop's\x00lacks the permission +%s|%s\x00%s (%u%s), not %u%s\x00node %u: does not vote for %llu ms%s\x00too few of these nodes can vote yet, so the client keeps using the previous ones%s\x00credentials_file: %zu files for %u nodes: give one for all, or one for each, in the order of the nodes%s\x00the key '%s' %s%s and expires, so it is treated as a lock that another library holds%s\x00expected 1 to %d node URLs%s\x00%.*s%s%.*s%s\x00%s%.*s%s%s\x00%s%s%s%s\x00line %u: %s%s%s\x00node %u: up%s%s\x00restart the %zu that the group reports as down or, if %s gone for good and not merely cut off, run %s%s\x00%s: %s%s\x00new %s%s %llu s%s\x00check that this client can connect and log in to the %zu that the group does not report as down%s\x00node %u: was admitted%s\x00REDLOCK_%s\x00localhost%s@%s\x00%s:%llu:%s\x00certificate needs subjectAltName=%s:%s\x00expected NAME = VALUE, such as key-format = lock:%s\x00redlock:wake:%s\x00%s%s%sURL of node %zu (%s):%s\x00%.*s/%s\x00; use %s+cluster://%s\x00; see docs/sentinel-and-cluster.md#%s\x00the slot of the locks is unavailable: slot %u has no owner according to %u of %u %s\x00certificate is for %s, not %s\x00%s: expected the path of a file, not %s\x00cannot ask %s %s\x00unexpected reply to %s\x00%s, because %s\x00%s: in this cluster, the key format '%s' belongs to the shard %s\x00%s: a cluster needs a hash tag, and the key format '%s%%s' belongs to the shard %s\x00%s: %u of %u %s %s not answer, and the group cannot vote with fewer than %u. Next: find them with 'redlock status', and %s\x00URL of node %zu: %s\x00URL of node %u: %s\x00%s: the server at %s belongs to another group, which could grant the same locks. Next: %s\x00attempt %u lost: %s\x00node %u: has no queue for this client: %s\x00 %s%.*s%s: %s\x00line %u: %s: %s\x00credentials_file: %s: %s\x00node %u: down: %s\x00cannot resolve the name: %s\x00the %s begins or ends with whitespace: %s\x00not renewed: %s\x00certificate refused: %s\x00the TLS files cannot be reloaded, so the previous ones are still used: %s\x00login to the Sentinel failed: %s\x00node %u: its %s may go unnoticed: %s\x00REDLOCK_NODES: %s\x00new master, votes in %llu s\x00hour\x00allocator\x00syntax error\x00Protocol error\x00__redisSetError\x00certificate is for\x00rlk_node_answer\x00local answer, fault = 1, nil\nfor _, key in ipairs(KEYS) do\n  local owner = redis.pcall('GET', key)\n  if type(owner) == 'table' and not string.find(owner.err, 'WRONGTYPE', 1, true) then\n    fault = owner\n  end\n  local n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\n  if not n and answer ~= 0 then answer = owner and 0 or -1 end\n  if n and n ~= 1 then\n    local line, done = key .. ':line', 0\nif n == 2 then\n  done = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', key, tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\n    if done == 2 and answer == 1 then answer = 2 end\n  end\nend\nreturn fault or answer\x00use a longer TTL, which gives the servers more time to answer\x00no answer\x00no common protocol version: perhaps the server has no TLS 1.2 or newer\x00does not answer as a Cluster server\x00node_may_change: INFO in scripts is about another server\x00the Sentinels report another run_id for the master: it has just restarted, or its address leads to another server\x00node_may_change: %s, so it cannot be distinguished from another server\x00%s, so the master cannot be distinguished from another server\x00correct its URL: redis+sentinel://HOST,HOST,HOST/NAME lists Sentinels, redis+cluster://HOST servers of a Cluster, and redis://HOST any other server\x00host: is only a number: write HOST:PORT for each server\x00a single remote server\x00same server\x00stop the running script with SCRIPT KILL, or restart the server\x00correct the host name in its URL, or check that this machine reaches its DNS server\x00use a server that allows it, or turn off node-may-change in all clients and accept that two may hold one lock after a failover\x00cluster\x00its master\x00No such master\x00has a new or restarted master\x00is not a master\x00is a replica, not a master\x00one voter\x00counter\x00query: expected ?db=n, and no other parameter\x00path: contains a control character\x00host: contains a space or a control character\x00name: contains a space or a control character\x00a string without a NUL character\x00does not answer as a Sentinel of Redis 6.2 or later\x00grant +info to its ACL user\x00put the Sentinels' password at the end of its URL: ?sentinel_password=PASSWORD, and &sentinel_username=USER for an ACL user\x00held by another owner\x00token: \"redlock:shared\" is reserved for readers, choose another\x00token, per_thread: not both, since two threads with the same owner token would not exclude each other\x00one needs the other\x00shared, fence: not both, since a fencing token identifies a single holder\x00a smaller number\x00expected a whole number\x00db: expected a number\x00noaddr\x00correct the URL in all clients, so that it leads only to servers of one group; see docs/sentinel-and-cluster.md#a-server-of-another-group\x00list each server once, either by itself or through its group\x00the server at %.120s belongs to another group\x00URL of node %u: a group and its own member are both listed (see node %u), so it would vote twice: keep only the group\x00node_up\x00expected a pointer that receives the client, and a loop\x00needs tls-key, too\x00needs tls-cert, too\x00query: sentinel_username needs sentinel_password, too\x00expected yes or no\x00+info\x00resource: its key may not end in \"%s\", as helper keys of other locks do\x00unknown\x00s_down\x00cluster is down\x00fence: only with one resource, since each has a fencing token of its own\x00reason\x00the lease expires soon\x00option tls: no node has a rediss:// URL, so the password would be sent in clear text: write rediss:// in the URLs, or remove the option\x00a function\x00%s may evict locks when its memory is full (maxmemory-policy %s), and then two clients may hold one lock. Next: set its maxmemory-policy to noeviction\x00fix the source of the credentials, which is read again for each connection\x00not a regular file, so it cannot be read again for each connection\x00Server closed the connection\x00redlock:incarnation\x00replication\x00garnet_version\x00redis_version\x00:line:on\x00unpin\x00min\x00node %u: answers again\x00retryMin\x00reconnectMin\x00server, votes in\x00master, votes in\x00restarted node, votes in\x00rlk_subscriber_open\x00rlk_round_open\x00+strlen\x00no random bytes for an owner token\x00refused the fencing token\x00-nan\x00+scan\x00\\n\x00raise this program's limit on open files: ulimit -n\x00URL of node %zu:%n\x00redlock_node_rtt_seconds_sum\x00no_quorum\x00onQuorum\x00%s:term\x00give your user write access to the socket: see the server's unixsocketperm\x00drift_ppm\x00driftPpm\x00processItem\x00+zrem\x00credentials_file: the URL of node %u names a user or a password, too: keep one of them\x00histogram\x00Permission denied: make it readable by the user that runs this program\x00+get or +pttl\x00longer than max-ttl\x00maxTtl\x00ssl\x00tell\x00 channel\x00sentinel\x00is a Sentinel\x00does not answer as a Sentinel\x00+del\x00too few nodes answered its renewal\x00the lease of '%s' expires soon, because max_hold_ms allows no further renewal\x00node_timeouts_total\x00node_requests_total\x00attempts_total\x00grants_total\x00waits_total\x00node_disconnects_total\x00node_connects_total\x00node_errors_total\x00renewals_total\x00refusals_total\x00losses_total\x00releases_total\x00node_late_replies_total\x00node_replies_total\x00handed_on_total\x00called_total\x00id != RLK_SCRIPTS || !command->several\x00normal\x00redlock:trial\x00atRisk\x00moveToNextTask\x00ok\x00+zrank\x00libredlock\x00in use, as the lock\x00use another name or key format if the key holds other data, or delete it if it is an abandoned lock\x00__redisGetSubscribeCallback\x00give_back\x00rlk_cluster_fini\x00auth\x00Bad multi-bulk length\x00Bad bulk string length\x00not read on Windows, where any user can create it: delete it, or move it to a protected folder and set REDLOCK_CONFIG to its path\x00expected an absolute path\x00enough\x00mismatch\x00config-epoch\x00; %u %s another master or epoch\x00announces the master at a loopback address, which other machines cannot reach\x00URL of node %u: same master name as node %u: list all Sentinels of a group in one URL; separate groups need different names, or three addresses each\x00lib/core/round.h\x00it cannot write to its disk: free some space, or see its log\x00unexpected reply: a reply that is too long\x00locks_waiting\x00onWaiting\x00no answer while connecting\x00host: missing\x00cannot send: out of memory, or closing\x00is not a string\x00is busy running\x00too few nodes have a queue: polling\x00+config\x00a cluster needs a hash tag\x00/etc/redlock.conf\x00-inf\x00+Inf\x00myself\x00the master is confirmed by %u of %u %s, but reports a later epoch itself\x00off\x00f8d63fd448258a7eb3616747aa952cc5effae87f\x00cannot resolve\x00must not be negative\x00slave\x00tls=true\x00ssl=true\x00Bad integer value\x00has no value\x00Bad bignum value\x00Bad bool value\x00Bad nil value\x00Bad simple string value\x00Bad double value\x00the key redlock:incarnation has an invalid value\x00expected a REDLOCK_MISMATCH_ value\x00expected a REDLOCK_GUARD_ value\x00its renewal was not yet due\x00Protocol error, got %s as reply type byte\x00minute\x00node_can_vote\x00too few nodes can vote\x00missing closing quote\x00unexpected text after the closing quote\x00no-appendfsync-on-rewrite\x00redisAsyncHandleWrite\x00late\x00the server does not accept the client certificate\x00the server asks for a client certificate\x00renew the server's certificate\x00expected accept or refuse\x00use a TTL that is well above the longest pause\x00some nodes have not answered, and may already be in use\x00purpose\x00redlock_client_close\x00true or false\x00a majority of the nodes no longer has this lease\x00expected tell, refuse or ignore\x00no mismatch any more\x00 and %u more\x00+zadd or +zscore\x00+zremrangebyscore\x00+pttl or +pexpire\x00check that a Redis or Valkey server is there\x00they are\x00name: longer than 127 bytes, or a bad %-escape\x00host: too long, or a bad %-escape\x00path: too long, or a bad %-escape\x00no credentials: the program supplied none\x00%s lacks %s of nodes, and other clients may too. Next: give all clients both lists before any gets the new list alone\x00local key = KEYS[1]\nlocal owner = redis.call('GET', key)\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return 1 end\nif not n and not ARGV[2] then return owner and 0 or -1 end\nlocal line, done = key .. ':line', 0\nif ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\nif n == 2 then\n  done = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn done\x00URL of node %u: this client was created for nodes without TLS: create a new one\x00a second list of nodes begins here: keep one\x00given twice: keep one\x00a whole number, and not a negative one\x00:line\x00check that the host is up and reachable from this machine\x00check the clocks of the server and of this machine\x00ERR Could not find scripting engine\x00outcome\x00+time\x00no answer in time\x00the lock was refused, but no holder was confirmed in time\x00SENTINEL RESET on the others, one at a time\x00client_name\x00get-master-addr-by-name\x00does not answer as a Sentinel for a master of that name\x00user name\x00clientName\x00role\x00tls_cert_file, tls_key_file\x00tls_cert_file\x00credentials_file\x00tls_ca_file\x00expected an absolute path, such as C:\\redlock\\file\x00credentials-file\x00preload-file\x00correct the user or password in its URL or credentials file\x00correct the password in its URL or credentials file\x00%s: its %s may go unnoticed: %s. After one, two clients may hold one lock. Next: %s, or accept the risk with 'unseen-failovers = accept' in the settings file\x00%s: set REDLOCK_NODES=URL,URL,..., or REDLOCK_CONFIG to the path of a settings file\x00REDLOCK_CONFIG: is set, but names no file\x00o such file\x00; a Cluster has one file\x00tlsKeyFile\x00tlsCertFile\x00credentialsFile\x00tlsCaFile\x00expected on, off or durable\x00the slot of the locks is unavailable\x00, or once all nodes are available\x00unreachable\x00SET in the handshake\x00the\x00gauge\x00the number is too large\x00Double value is too large\x00+zrange\x00DB index is out of range\x00Multi-bulk length out of range\x00Bulk string length out of range\x00%s: not supported by a client with node_may_change\x00node-may-change\x00%s has %s of nodes, and other clients may too. Next: give all clients the same list before the next step of the change\x00nodeMayChange\x00message\x00; voters=3 counts as three\x00rlk_names_free\x00rlk_lock_free\x00redlock_lock_free\x00cluster node\x00names no node\x00redis_mode\x00server_mode\x00not allowed in cluster mode\x00DENIED the server is in protected mode\x00rlk_encode\x00shared: only with one resource\x00persistence\x00:fence\x00query: voters is given twice\x00query: sentinel_username or sentinel_password is given twice\x00URL of node %u: same %s as node %u (%s); it would vote twice\x00resources: one of them is listed twice\x00trace\x00unsubscribe\x00252c90c30a9d74543e91a27d5ea561887425920e\x00/etc/passwd\x00without any password\x00invalid password\x00NOAUTH the server requires a password\x00more than two lines: expected a password, or a user and, on the next line, a password\x00restart guard\x00in this cluster, the key format belongs to another shard\x00second\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nfor _, key in ipairs(KEYS) do\n  local _, kind = owner_of(key)\n  if kind then return {string.sub(key, 1, 256), kind} end\nend\x00Unknown sentinel subcommand\x00ERR unknown command\x00check the Cluster with 'redis-cli --cluster check', and give all clients one redis+cluster:// URL in place of the Cluster's servers; see docs/sentinel-and-cluster.md\x00if a failover is under way, wait for it; otherwise run 'redlock status', which shows what each Sentinel or Cluster server answers, and what to do; see docs/sentinel-and-cluster.md\x00%s: the group counts %u Sentinels, and the URL lists fewer, so a minority that has forgotten the others could confirm a former master. Next: list all of them, or remove those that are gone; see docs/sentinel-and-cluster.md\x00list the Sentinels and the name of their master in one redis+sentinel:// URL; see docs/sentinel-and-cluster.md\x00maxHold\x00withheld\x00permits: for one name, without token, shared and unless_held\x00locks_held\x00the lease ran out, or the lock is not held\x00unlessHeld\x00%ld\x00myid\x00pid\x00runid\x00master_replid\x00certificate is not yet valid\x00use a server whose INFO has a run_id\x00!claim->owed\x00it was not renewed\x00%s: no node has a rediss:// URL, so the TLS settings are ignored and connections are not encrypted\x00granted\x00connection refused\x00Connection refused\x00the nodes answered too slowly or this process was paused\x00was restarted since it was first used\x00TLS files have changed: %s; the previous ones are still used\x00the client is closed\x00a held lock has not been renewed since the last change of nodes: the new list takes effect when it is renewed or released\x00certificate has expired\x00%s, and may have forgotten locks: it will vote once they have expired\x00redlock:shared\x00the client is closed to new locks, because it is draining or drained\x00certificate is self-signed\x00aof_rewrite_scheduled\x00cancelled\x00!subscriber->failed\x00login to the Sentinel failed\x00cluster support disabled\x00query: not supported: remove the '?' and the parameters after it; family is not needed, since both IPv4 and IPv6 are tried\x00ermission denied\x00!lock->freed\x00calloc and free are both needed\x00TLS files have changed: they were reloaded\x00go unnoticed\x00+zadd\x00list a master that shares no data with other servers instead\x00ignored, since only REDLOCK_NODES and REDLOCK_CONFIG are read from the environment: use the settings file or an option instead\x00per_thread: only for redlock_mutex_new(), since the locks of a loop belong to its thread\x00redisAsyncHandleRead\x00b1abe10a364192f22a3eb5c12013dd865638422d\x00%s:%llu:%d\x00 %llu %d\x00there are %u %s, and the largest supported group has %d\x00resources: expected 1 to %d\x00appendfsync\x00is Garnet, whose scripts may not be atomic\x00aof_last_rewrite_time_sec\x006c61cbe60f71adfcdd14a79528c78cdda60dedec\x002a96d8550c04bdab9bcbf086da6b34def39de8dc\x0025e207d4cfa55dcd6ed163570493aed643ca5e4c\x00lib/core/attempt.c\x00hiredis/hiredis.c\x00lib/core/names.c\x00lib/core/cluster.c\x00lib/core/lock.c\x00lib/client/close.c\x00lib/lock/handle.c\x00lib/core/node.c\x00lib/redis/encode.c\x00lib/redis/subscribe.c\x00hiredis/read.c\x00hiredis/async.c\x0018a22ce4c92520ec6dfedcdac3edb0026e46122b\x00rwa\x00wait until the server has loaded its data\x00node %u: has passed to a server with other data\x001e9e6250232712474f00abb19aff84cf17f172fa\x00is a replica\x00tls-ca\x0040ea62c78c33094a1addbcbb0623542e03dbee8a\x00c1f785ac11503baaf934751717b75e6cca6a1d8a\x0058bd858d9fe70e8a22787c92cdf96a4d1025851a\x00f40d659e54ced0d250d763c08b52900fe85b020a\x00```\x00?sentinel_\x00redlock_\x00ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ+-_\x00query: unknown parameter: expected rediss+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00query: unknown parameter: expected redis+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00,;|\\\x00\\\\\x00:\\\x00[\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ\x00REDLOCK_EBUSY\x00REDLOCK_EENTROPY\x00READONLY\x00XX\x00PX\x00NX\x00%%%02X\x00REDLOCK_ETIMEDOUT\x00REDLOCK_ELOST\x00query: not supported: remove the '?' and the parameters after it, and write the password as redis://:PASSWORD@HOST\x00put its password into its URL: redis://:PASSWORD@HOST\x00host: contains '@', ':' or '='; write a password as :PASSWORD@HOST\x00LIST\x00names no node: expected URLs such as redis://HOST:PORT\x00'%s' is not a URL: expected redis://HOST:PORT\x00expected a URL: redis://HOST:PORT\x00expected rediss:// in front of each node; for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write rediss+cluster://HOST:PORT\x00query: for a Cluster, write rediss+cluster://HOST:PORT\x00scheme: for a Cluster, write rediss+cluster://HOST:PORT\x00expected redis:// in front of each node; for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write redis+cluster://HOST:PORT\x00query: for a Cluster, write redis+cluster://HOST:PORT\x00scheme: for a Cluster, write redis+cluster://HOST:PORT\x00host: separate the hosts with commas only, as in rediss+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in rediss+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected rediss+cluster://HOST:PORT,HOST:PORT\x00host: separate the hosts with commas only, as in redis+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in redis+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected redis+cluster://HOST:PORT,HOST:PORT\x00NOSCRIPT\x00CROSSSLOT\x00CLIENT\x00SET\x00CONFIG GET\x00SELECT\x00PXAT\x00WRONGPASS\x00DNS\x00REDLOCK_TTL_MS\x00TLS\x00%s: set REDLOCK_NODES=URL,URL,..., or write nodes = URL, URL, ... into %s. To try it: eval \"$(redlock cluster start)\"; export REDLOCK_NODES\x00more than one '|': expected OLD NODES | NEW NODES\x00NOREPLICAS\x00ret == REDIS_ERR\x00CLUSTER\x00grant this permission to the user with ACL SETUSER\x00reply->element[2]->type == REDIS_REPLY_INTEGER\x00query: not supported: remove the '?' and the parameters after it, and write the database as redis://HOST/NUMBER\x00IFEQ\x00IP\x00NOPROTO\x00unexpected reply to HELLO\x00type == REDIS_ERR_IO\x00no run_id in its INFO\x00no permission for INFO\x00it has no INFO\x00CLUSTERDOWN\x00MASTERDOWN\x00TRYAGAIN\x00NAN\x00REDLOCK_ENOQUORUM\x00task->type == REDIS_REPLY_ERROR || task->type == REDIS_REPLY_STATUS || task->type == REDIS_REPLY_STRING || task->type == REDIS_REPLY_VERB || task->type == REDIS_REPLY_BIGNUM\x00errorstat_NOPERM\x00OOM\x00REDLOCK_ENOMEM\x00PTTL\x00turn on automatic renewal, extend the lease in time, or use a longer TTL\x00other clients use a different node list, key format or maximum TTL\x00%s uses a maximum TTL of %s, and this client %s: a restarted server may vote too early. Next: give all clients the same maximum TTL\x00%s uses %s in this Cluster, and this client %s: two clients may hold one lock. Next: give all clients the same URL, with or without voters=3, and wait for the maximum TTL\x00set at_risk_ms to less than half of the TTL\x00set a password on the server, and put it into its URL\x00the server does not recognize the host name (SNI); check the host in its URL\x00start the server there, or correct host and port in its URL\x00start the server there, or correct the path in its URL\x00leave the database number out of its URL\x00leave the password out of its URL\x00correct the database number at the end of its URL\x00a URL\x00a URL without a name: expected nodes = URL\x00it is a replica: list its master instead, or use a redis+sentinel:// or redis+cluster:// URL\x00cluster->locks == NULL\x00subscriber->io == NULL\x00cb != NULL\x00settings: NULL\x00%s: NULL\x00lock: NULL\x00resource: NULL\x00ACL\x00REDLOCK_EINVAL\x00EVAL\x00ASK\x00REDLOCK_OK\x00NOAUTH\x00unexpected reply to AUTH\x00prv->type == REDIS_REPLY_ARRAY || prv->type == REDIS_REPLY_MAP || prv->type == REDIS_REPLY_SET || prv->type == REDIS_REPLY_PUSH\x00parent->type == REDIS_REPLY_ARRAY || parent->type == REDIS_REPLY_MAP || parent->type == REDIS_REPLY_SET || parent->type == REDIS_REPLY_PUSH\x00REDLOCK_EMISMATCH\x00reply->element[0]->type == REDIS_REPLY_STRING\x00PING\x00LOADING\x00REDLOCK_CONFIG\x00tTfF\x00MISCONF\x00INF\x00WRONGTYPE\x00TIME\x00SETNAME\x00is a Sentinel, which keeps no locks; use %s+sentinel://%s,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected rediss+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, in one URL without spaces: rediss+sentinel://HOST,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in redis+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in redis+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected redis+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, in one URL without spaces: redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported: remove the '#' and what follows it; for Sentinel, write redis[s]+sentinel://HOST,HOST,HOST/NAME\x00unexpected reply to SUBSCRIBE\x00query: unknown parameter (in a password, write & as %26): expected rediss+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00query: unknown parameter (in a password, write & as %26): expected redis+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00REDLOCK_EHELD\x00MOVED\x00REDLOCK_EUNSUPPORTED\x00REDLOCK_ECLOSED\x00REDLOCK_EEXPIRED\x00REDLOCK_EABANDONED\x00REDLOCK_ECANCELED\x00REDLOCK_EFORKED\x00CHANGED\x00c->flags & REDIS_SUBSCRIBED\x00REDLOCK_ETHREAD\x00user: give the credentials once, before the first host, and write a comma in them as %2C\x00too long for a settings file: the limit is 64 KiB\x00host: too long: the limit for all hosts and ports together is 4 KiB\x00EVALSHA\x00set tls-ca to the certificate of its CA\x00unknown CA\x00***@\x00no such setting: did you mean %s?\x00fail?\x00client: NULL, is it closed?\x00/?\x00\"'`<>\x00?family=\x00&family=\x00host=\x00master_set=\x00voters=\x00/%s=\x00for=\x00redis_cluster=\x00master=\x00user=\x00addr=\x00redis_sentinel=\x00sentinel_username=\x00master_name=\x00service_name=\x00certificate needs subjectAltName=\x00masterName=\x00serviceName=\x00sentinelServiceName=\x00node=\x00sentinel_password=\x00?password=\x00&password=\x00pid=\x00sentinelMasterId=\x00?db=\x00&db=\x00@=\x00&=\x00?&,;\x00%32[^:]:%*[^:]:%lu:\x00localhost:\x00sentinels:\x00[::1]:\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:\x00\":\x00expected at most 99\x00abcdefghijklmnopqrstuvwxyz0123456789\x00abcdefABCDEF:.0123456789\x00+-123456789\x00host: too long, or not UTF-8\x00bc88963bf812d275baf652d64d4bc3a7ee83f6a7\x00ae6564a98250a3a7ddeed27be365467cc5c98037\x00121c24906eb22e57e8036258a0d104ceb7fa8436\x00b97f33138464c78e6a1ce8c16f24e789f40a1b26\x00255\x0017760ad9ccc7a2b376134c23528f25fca0a03225\x007de45c6dd70f1b6cf276720a831b393d5d1289b3\x0036d2d65a1d15d3926df1bbe306341359cce5b773\x00ae1b5f421f3af2a5fba9f5489d78f549810d0453\x00password: write / as %2F, ? as %3F and # as %23\x00cluster-3\x00query: voters must be 1 or 3\x00db: expected a number, as in rediss+sentinel://HOST,HOST,HOST/NAME/2\x00db: expected a number, as in redis+sentinel://HOST,HOST,HOST/NAME/2\x00no TLS 1.2\x00cluster-2\x00::1\x00-1\x00expected at least 1\x00if ARGV[4] then\nlocal run, since, id = string.match(ARGV[4], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[#KEYS]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nlocal owner = redis.call('GET', KEYS[1])\nif not owner then return -1 end\nif owner ~= ARGV[1] then return 0 end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nif ARGV[3] and ARGV[3] ~= '0' then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end\nreturn 1\x00local all = true\nfor _, key in ipairs(KEYS) do\n  local owner = redis.call('GET', key)\n  if owner and owner ~= ARGV[1] then return 0 end\n  all = all and owner\nend\nif not all then return -1 end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('PEXPIRE', key, ARGV[2]) end\nend\nreturn 1\x00local key, set = KEYS[1], KEYS[2]\nlocal owner = redis.call('GET', key)\nif owner and owner ~= 'redlock:shared' then redis.pcall('ZREM', set, ARGV[1]) return 0 end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = owner and tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0) or 0\nif ends <= now then redis.pcall('ZREM', set, ARGV[1]) return -1 end\nif ends < now + ARGV[2] then\n  redis.call('ZREMRANGEBYSCORE', set, 0, now)\n  redis.call('ZADD', set, now + ARGV[2], ARGV[1])\nend\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn 1\x004f43ce7f1d3723ac9a78fa95152129b3fed0ece0\x00password: write / as %2F, ? as %3F and # as %23; after the hosts, write @ as %40\x00expected at most 500000\x00expected 1 to 86400000\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nif ARGV[2] and redis.pcall('ZREM', line, ARGV[2]) == 1 and redis.pcall('PTTL', line) == -2 then\n  redis.pcall('DEL', line .. ':on')\nend\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nlocal was = redis.call('ZREM', set, ARGV[1])\nlocal owner = redis.call('GET', key)\nif owner == 'redlock:shared' then\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\n  if last then return was end\nelseif not ARGV[2] or owner ~= ARGV[1] then\n  return owner and 0 or -1\nend\nlocal n = redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return was end\nlocal done = 0\nif n == 2 then\n  done = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn was == 1 and done or 0\x00must be more than 0\x00a whole number above 0\x00it refuses writes without its replicas: bring them back or, if it never fails over to one, run CONFIG SET min-replicas-to-write 0\x00link->connecting.address > 0\x00cluster->names.count == 0\x00seed != 0\x00lists->nodes[0] != 0\x00,|/\x00:\\/\\/\x00:/\x00%cvoter3/\x00valkey://\x00unix://\x00valkeys://\x00; if that port uses TLS, write rediss://\x00name: contains ',', ';' or '|': list all Sentinels before the name, and begin any other node with redis://\x00expected NAME = VALUE, or else a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00URL of node %u: a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00valkey+cluster://\x00valkeys+cluster://\x00rediss+cluster://\x00scheme: expected redis://, rediss://, valkey://, valkeys:// or unix://, or else redis+sentinel:// or redis+cluster://\x00valkey+sentinel://\x00valkeys+sentinel://\x00rediss+sentinel://\x00redis+sentinel://\x00-*=+_~.\x00Acquires under way.\x00Connections that were closed or lost.\x001 if the node is connected and answering, and its votes count.\x00Commands sent.\x00Leases handed over within the client.\x00Commands not answered yet.\x00Lock objects.\x00Answers that were errors.\x001 if the node is believed to be able to grant locks.\x00Time from sending a command to receiving its answer.\x00Attempts that failed, by reason.\x00Answers that came too late.\x00Leases that ended without a release.\x00Attempts to acquire a lease.\x00Lease extensions, by outcome.\x00Commands not answered in time.\x00Connections that became usable.\x00Leases acquired after a notification from a node.\x00Acquires that had to wait, by waiting method.\x00Leases that are valid.\x00Leases released.\x00Leases acquired.\x00Releases that the node has not confirmed.\x00Releases that a node has not confirmed.\x00Answers, errors included.\x00Verbatim string 4 bytes of content type are missing or incorrectly encoded.\x000123456789abcdefABCDEF:.\x00127.\x00is set, but names no node: expected URL,URL,...\x00allkeys-\x00redlock-\x00volatile-\x00--\x00 \t{,\x00?&;,\x00-_.:@+,\x00*append*\x00&redlock:wake:*\x00%.*s://***\x00 (old list: %zu of %zu, needs %zu; new list: %zu of %zu, needs %zu)\x00password: missing (user:password@host, or :password@host)\x00port: expected a number from 1 to 65535 (an IPv6 address goes in brackets)\x00 (if the old nodes are gone for good, restart this process with only the new ones)\x00certificate is from an unknown CA (%s)\x00%s (%s, process %s of %s)\x00 (a single remote server)\x00 (all nodes are needed until the restart guard is over)\x00 (to see its type, grant +type to the ACL user)\x00expected exactly one %s (and %% for a percent sign)\x00(null)\x00token: not for readers (shared)\x00 (%zu of %zu needed)\x00replaced node, votes in %llu s (its address has passed to a server with other data)\x00!(c->flags & REDIS_IN_CALLBACK)\x00query: sentinel_username or sentinel_password is too long, or has a bad %-escape (write % as %25)\x00user: too long, or a bad %-escape (write % as %25)\x00password: too long, or a bad %-escape (write % as %25)\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function read_login()\n  local login = {run_id = ARGV[1], synced = ARGV[2], loaded = ARGV[3], promotion = ARGV[4]}\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then lives.first, lives.recent = login.life, {} end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function has_lost_data(old, lives, verdict)\n  local reset_now = old.born and not verdict.kept\n  local reset_before = lives.count > #lives.recent\n  local deleted = not old.born and lives.usable and lives.text\n  return reset_now or reset_before or deleted\nend\nlocal longest_lease, backdate_by = ARGV[6], ARGV[7]\nlocal login, old = read_login(), read_incarnation()\nif old.born and login.run_id == '' then return {old.born, shown, ''} end\nlocal lives = read_lives(old)\nlocal verdict = judge(login, old, lives)\nlocal promoted = promotion_differs(login, lives)\nadd_life(login, old, lives, verdict)\nif old.born and verdict.born + longest_lease <= now then return {'votes', shown, ''} end\nif promoted or has_lost_data(old, lives, verdict) then return {'used', shown, ''} end\nif backdate_by == '' then return {'new', shown, ''} end\nreturn store(login, old, lives, string.format('%.0f', now - backdate_by))\x00%s, %s:%d, %s()\x00created by the parent process: create a client after fork() or daemon()\x00its thread exited without calling redlock_mutex_unlock()\x00; %u not shown (see 'redlock status')\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal out, queue, readers = {}, {}, 0\nlocal function tell(kind, number, ms, token)\n  local ours = #token == 32 and not string.find(token, '[^g-v]')\n  local head = string.sub(token, 1, ours and 16 or math.min(8, math.floor(#token / 2)))\n  out[#out + 1] = string.format('%s %d %.0f %s %s', kind, number, ms,\n    string.sub(redis.sha1hex(token), 1, 8), (string.gsub(head, '[^!-~]', '?')))\nend\nlocal function look(kind, number, key)\n  local owner = owner_of(key)\n  if type(owner) ~= 'string' then return owner end\n  local line = redis.pcall('ZRANGE', key .. ':line', 0, 999, 'WITHSCORES')\n  if not line.err and #line > #queue then queue = line end\n  if owner ~= 'redlock:shared' then tell(kind, number, redis.call('PTTL', key), owner) end\n  return owner\nend\nlocal key = KEYS[1]\nlocal owner = look('h', 0, key)\nif type(owner) == 'table' then return owner end\nif owner == 'redlock:shared' then\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\n  local set = redis.call('ZRANGE', key .. ':readers', 0, 999, 'WITHSCORES')\n  for i = 1, #set, 2 do\n    if set[i + 1] - now > 0 then\n      readers = readers + 1\n      if readers <= 100 then tell('r', 0, set[i + 1] - now, set[i]) end\n    end\n  end\nend\nlocal at = #key - ARGV[1]\nfor i = 0, 63 do look('p', i, string.sub(key, 1, at) .. '#' .. i .. string.sub(key, at + 1)) end\nfor i = 1, math.min(#queue, 200), 2 do tell('w', 0, queue[i + 1], string.sub(queue[i], 1, 32)) end\nout[#out + 1] = string.format('n %d %d', readers, #queue / 2)\nreturn table.concat(out, '\\n')\x00expected nodes on both sides of '|'\x00all locks must be in one slot of the Cluster: remove the braces from the key format, or put a fixed hash tag before the name, as in '{locks}%s'\x00grant its ACL user access to the key, or give all clients a key format with a prefix that the user may access, such as 'app:%s'\x00is not a master: its role is '%s'\x00NOPERM this user has no permissions to run the 'hello'\x00'eval'\x00wait for the failover or the migration to finish; if none is under way, run 'redis-cli --cluster check'\x00'accept' or 'refuse'\x00'tell', 'refuse' or 'ignore'\x00'on', 'off' or 'durable'\x00'evalsha'\x00host: '[' without ']'\x00host: text after ']'\x00user: missing before '@'\x00name: contains '&' or '=': begin the parameters with '?'\x00 \t\r\n;|&+\\\"'\x00 \t\"'\x00lock '\x00the '\x00-_.:/[]@%\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:%\x00:@/?#\x00:/?#\x00,/?#\x00&#\x00\"\\x%02x\"\x00\"\\t\"\x00!rlk_is_elsewhere(lock->client) && \"from a thread other than the event loop's\"\x00\"\\r\"\x00\"\\n\"\x00!client->closing.gone && \"this client was already closed\"\x00!(lock->is_permit ? rlk_permit_of(lock)->freed : lock->core.freed) && \"this lock was already freed\"\x00\"\\%c\"\x00\"%c\"\x00\"\\b\"\x00\"\\a\"\x00\\\"\x00=\"\x00} \x00,;| \x00%s %u \x00export \x00at the announced address \x00 has no \x00lacks the permission \x00 of \x00has the type \x00 and \x00or restarted \x00does not answer as a \x00ERR \x00-----BEGIN \x00MOVED \x00; \x00line %u: \x00. Next: \x00no credentials: \x00CLUSTER FORGET on all the others, for each of these IDs: \x00lacks the permission %s: \x00warning: \x00, cannot vote: \x00the slot of the locks is unavailable: \x00...': \x00: unreachable, \x00%llu.%06llu\n\x00%llu\n\x00# HELP redlock_%s %s\n# TYPE redlock_%s %s\n\x00Support for formatting long double values is currently disabled.\nTo enable it, add -lc-printscan-long-double to the link command.\n\x00,;| \n\x00+OK\r\n\x00 \t\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x05\x00\x00\x00\t\x00\x00\x00\x11\x00\x00\x00\xff\xff\xff\xff\xfd\xff\xff\xff\xfb\xff\xff\xff\xf7\xff\xff\xff\xef\xff\xff\xff\xb6\xa5\x00\x00\x01\x00\x00\x00iy\x00\x00?\x00\x00\x00\xad\x9c\x00\x00@\x00\x00\x00\x18h\x00\x009\x00\x00\x00\xa9\x85\x00\x00:\x00\x00\x00\xd5#\x01\x00;\x00\x00\x00\x90\xc6\x00\x00<\x00\x00\x005\xb9\x00\x00=\x00\x00\x00#\xa1\x00\x00>\x00\x00\x00/v\x00\x001\x00\x00\x00\x80\xa9\x00\x002\x00\x00\x00\x9e\xa3\x00\x00!\x00\x00\x00\xf1}\x00\x00\x12\x00\x00\x001\x04\x00\x00\x1a\x00\x00\x00\x98#\x01\x00\x19\x00\x00\x00\x01\xd7\x00\x00\x1b\x00\x00\x00\xaa\xc7\x00\x00$\x00\x00\x006\x96\x00\x00%\x00\x00\x00\x18w\x00\x00&\x00\x00\x00$\x97\x00\x006\x00\x00\x00_\xb9\x00\x007\x00\x00\x004\xa1\x00\x004\x00\x00\x00>\xa1\x00\x003\x00\x00\x00\x12\xa1\x00\x005\x00\x00\x00\xca\xcb\x00\x00\x1e\x00\x00\x00\x9a\x98\x00\x00 \x00\x00\x00\x10t\x00\x00\"\x00\x00\x00;\x97\x00\x00#\x00\x00\x00\xe7f\x00\x00\n\x00\x00\x004\xaa\x00\x00\a\x00\x00\x00\x01n\x00\x00\v\x00\x00\x00\x1e\xeb\x00\x00\f\x00\x00\x00|\xac\x00\x00\r\x00\x00\x00J\xac\x00\x00\r\x00\x00\x00U\xe7\x00\x00\x0e\x00\x00\x00\xaa\x8e\x00\x00\x0e\x00\x00\x00a\xe6\x00\x00\x0f\x00\x00\x00P\xc6\x00\x00\x0f\x00\x00\x00\x03g\x00\x008\x00\x00\x00\xb3\x94\x00\x00\t\x00\x00\x00\x9fs\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00Q\xc4\x00\x00\x02\x00\x00\x00>\xc4\x00\x00\x02\x00\x00\x00ø\x00\x00\x03\x00\x00\x00A\xc7\x00\x00\x04\x00\x00\x00|\xb9\x00\x00\x05\x00\x00\x00\xb6l\x00\x00\x05\x00\x00\x00\xe0\x81\x00\x00\x06\x00\x00\x00\x9b\xc5\x00\x00\x10\x00\x00\x00\x80\xc3\x00\x00\x11\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00Xn\x00\x00\x01\x00\x00\x00\x1a\xa4\x00\x00zq\x00\x00\x00\x00\x00\x00\xaar\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00ϣ\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\xb6q\x00\x00Ӭ\x00\x00\x00\x00\x00\x00\xc0\xc3\x00\x004\xd8\x00\x00\x00\x00\x00\x00Z\xab\x00\x00\xef\xd9\x00\x00\x00\x00\x00\x00d\xc4\x00\x00l\xd8\x00\x00\x01\x00\x00\x00!\x00\x00\x00\"\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00/\x00\x00\x00ghijklmnopqrstuv\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\xb1\xb5\x00\x00\v\x00\x00\x00\xd8m\x00\x00?\x00\x00\x00\xb3m\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00T\xa4\x00\x00Ϙ\x00\x00\x8e\xfe\x00\x00\b\x00\x00\x00\x1f\xa5\x00\x00Ϙ\x00\x007\x01\x01\x00\x10\x00\x00\x00\xbb\xa4\x00\x00Ϙ\x00\x00\xec\xfe\x00\x00\x18\x00\x00\x00@\xa4\x00\x00Ϙ\x00\x00\r\x00\x01\x00 \x00\x00\x00\a\xa5\x00\x00Ϙ\x00\x00\x91\xff\x00\x00(\x00\x00\x00\xa7\xa4\x00\x00Ϙ\x00\x00,\x00\x01\x000\x00\x00\x00\x90\xa4\x00\x00Ϙ\x00\x00)\xfe\x00\x008\x00\x00\x00Hs\x00\x00\xa1\xb9\x00\x00\xc3\xfe\x00\x00@\x00\x00\x00\xe3w\x00\x00\xa1\xb9\x00\x00\xe5\x00\x01\x00H\x00\x00\x00no such setting: the settings are \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x003\x00\x00\x004\x00\x00\x00\x01\x00\x00\x00a server with another ID answers at this address\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00out of memory\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the master has changed since the login\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the group has a new master\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer in time\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00its group has not confirmed this master lately\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\xb0.\x01\x00.\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer; connecting again\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x01\x00\x00\x00C\x00\x00\x00D\x00\x00\x00WRONGTYPE\x00\x00\x00X\x00\x00\x00Y\x00\x00\x00a\x00\x00\x00b\x00\x00\x00c\x00\x00\x00d\x00\x00\x00e\x00\x00\x00\xfa\xff\xff\xff\xfb\xff\xff\xff\xfa\xff\xff\xffl\x00\x00\x00m\x00\x00\x00n\x00\x00\x00\x00\x00\x00\x00o\x00\x00\x00\x01\x00\x00\x00connection lost: the server answers only on other connections\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too long for a user and a password: each must be shorter than 64 KiB\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00start time unknown: it cannot vote for a fencing token\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x05\xc0\x00\x00\xb4\xd6\x00\x00\xbbi\x00\x00\xc6i\x00\x00G \x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbc\xd4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\n\x00\x00\x00\v\x00\x00\x00\n\x00\x00\x00\x15\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0f\x00\x00\x00\r\x00\x00\x00\x15\x00\x00\x00\x10\x00\x00\x00\x0e\x00\x00\x00` \x00\x00p\x00\x00\x00q\x00\x00\x00r\x00\x00\x00s\x00\x00\x00t\x00\x00\x00u\x00\x00\x00\xce\x1e\x00\x00e)\x00\x00Z)\x00\x00Z\x98\x00\x00)\xeb\x00\x00n\xea\x00\x00}\x00\x00\x00~\x00\x00\x00\x7f\x00\x00\x00\x00\x00\x00\x00{\x00\x00\x00\x01\x00\x00\x00cannot send: out of memory, or closing\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00e\xa6\x00\x00\xa5%\x01\x00\x00\x00\x00\x00\x95\xa3\x00\x00T\xc3\x00\x00\x00\x00\x00\x00\x95\xa3\x00\x00\xbe\x98\x00\x00\x01\x00\x00\x00\x95\xa3\x00\x005\xb6\x00\x00\x01\x00\x00\x00\x95\xa3\x00\x00\xdd}\x00\x00\x01\x00\x00\x00Z\x98\x00\x00A\x85\x00\x00\x00\x00\x00\x00\a\x00\x00\x00cannot resolve the name: no answer from DNS yet\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too many connections to list\x00\x00\x00\x00\n\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00l\x00\x00\x00\x95\x00\x00\x00\x96\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*1\r\n$4\r\nPING\r\n\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd7\xd4\x00\x00\x15\x00\x00\x00\xae\xdc\x00\x00\x17\x00\x00\x00\x15\xd8\x00\x00\x19\x00\x00\x00\x87\xdc\x00\x00\x19\x00\x00\x00\xa5\xce\x00\x00\x1f\x00\x00\x003\xd7\x00\x00\x1f\x00\x00\x00\x1f\xde\x00\x00'\x00\x00\x00;\xde\x00\x00)\x00\x00\x00\x1c\xd8\x00\x00*\x00\x00\x00\xb6\xd5\x00\x00+\x00\x00\x00\xab\xd4\x00\x00/\x00\x00\x00\xbd\xe4\x00\x000\x00\x00\x00\x9f\xdc\x00\x00-\x00\x00\x00>\xd7\x00\x00-\x00\x00\x00'\xd7\x00\x00-\x00\x00\x00G\xde\x00\x00,\x00\x00\x00\t\xc0\x00\x00\x1c\x00\x00\x00\xb9\xbb\x00\x00\x13\x00\x00\x00\xc5w\x00\x00\x14\x00\x00\x00\x1f\xbd\x00\x00\x16\x00\x00\x00\xfds\x00\x00\x18\x00\x00\x00\n\xbd\x00\x00\x18\x00\x00\x00D\xa9\x00\x00(\x00\x00\x00\x85\xbb\x00\x00.\x00\x00\x00\xe1\xb9\x00\x00\x1d\x00\x00\x00\xf9g\x00\x000\x00\x00\x00I\x9e\x00\x00-\x00\x00\x00\x94\xbb\x00\x00-\x00\x00\x00S\xbb\x00\x00-\x00\x00\x00\x8b\x8e\x00\x00\n\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00vt\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ʣ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00vt\x00\x00\xec\x9d\x00\x00\xec\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00vt\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfb\xad\x00\x00\x04\xae\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00vt\x00\x00\xec\x9d\x00\x00\xec\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xab\xb5\x00\x00\x00\x00\x00\x00vt\x00\x00b\xa3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00vt\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf8s\x00\x00b\xa3\x00\x00\x04\xae\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf8s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00vt\x00\x00\xec\x9d\x00\x00\xec\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf8s\x00\x00Z\xa3\x00\x00\xfb\xad\x00\x00\x00\x00\x00\x00\xab\xb5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00vt\x00\x00\x00\x00\x00\x00\xab\xb5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00b\xa3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00vt\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00b\xa3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00b\xa3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00b\xa3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xab\xb5\x00\x00\x00\x00\x00\x00ٹ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00b\xa3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00b\xa3\x00\x00\xb3i\x00\x00\xb7\xc7\x00\x00\x04\xae\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xac\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa4\xa5\x00\x00\x00\x00\x00\x00vt\x00\x00b\xa3\x00\x00\x00\x00\x00\x00\xb3i\x00\x00\x00\x00\x00\x00b\xa3\x00\x00\x04\xae\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00b\xa3\x00\x00vt\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xefs\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00vt\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfb\xad\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ʣ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00vt\x00\x00b\xa3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xab\xb5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xac\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ح\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe1\xad\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb7\xc7\x00\x00\xe9\xad\x00\x00\x00\x00\x00\x00\xf8s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ٹ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Yv\x00\x00Yv\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00b\xa3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00b\xa3\x00\x00\xb3i\x00\x00\xb7\xc7\x00\x00\x04\xae\x00\x00\x00\x00\x00\x00\xab\xb5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xac\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ح\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb3i\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ٹ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Yv\x00\x00Yv\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe1\xad\x00\x00\xac\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa4\xa5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xac\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa4\xa5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00vt\x00\x00\x00\x00\x00\x00\xab\xb5\x00\x00\x00\x00\x00\x00\xe1\xad\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe9\xad\x00\x00\xb7\xc7\x00\x00\x00\x00\x00\x00ٹ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Yv\x00\x00Yv\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xab\xb5\x00\x00\x00\x00\x00\x00\xe9\xad\x00\x00\xac\xa2\x00\x00vt\x00\x00\x00\x00\x00\x00ٹ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Yv\x00\x00Yv\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ʣ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00b\xa3\x00\x00\x00\x00\x00\x00\xab\xb5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00vt\x00\x00\x00\x00\x00\x00p\xa1\x00\x00\xba\xa1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00vt\x00\x00\x00\x00\x00\x00\xab\xb5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00vt\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf8s\x00\x00\x00\x00\x00\x00V\xaf\x00\x00\x1b\xca\x00\x00\xf06\x01\x00\x1b\x00\x00\x00N\xeb\x00\x00ռ\x00\x00\\7\x01\x00\x0e\x00\x00\x00\x05<\x00\x00\xec\xe9\x00\x00\x947\x01\x00!\x00\x00\x00p)\x00\x00\xe7\xc8\x00\x00\x188\x01\x00\n\x00\x00\x00\x1dD\x00\x00\a\xcc\x00\x00@8\x01\x00\x0e\x00\x00\x00Z\x04\x00\x00\xde\xcb\x00\x00x8\x01\x00\x02\x00\x00\x00\xd8\x1e\x00\x00\x1b\xe9\x00\x00\x808\x01\x00\r\x00\x00\x00\x81\x17\x01\x00\xc3\xe9\x00\x00\xb48\x01\x00\x1e\x00\x00\x00\xb1\x18\x00\x00D\xe9\x00\x00,9\x01\x00%\x00\x00\x00\x9e:\x00\x00\xf2\xc9\x00\x00\xc09\x01\x00\b\x00\x00\x00\t,\x00\x00\v\xaa\x00\x00\xe09\x01\x00\v\x00\x00\x00\xff\xed\x00\x00m\xe9\x00\x00\f:\x01\x00\n\x00\x00\x00͎\x00\x00Y\xcc\x00\x004:\x01\x00\x1e\x00\x00\x00\xc7-\x00\x000\xcc\x00\x00\xac:\x01\x00O\x00\x00\x00G\n\x00\x00\x15\xea\x00\x00\xe8;\x01\x00X\x00\x00\x00H\xef\x00\x00\x9a\xe9\x00\x00H=\x01\x00\x11\x00\x00\x00\xc2\xf2\x00\x00\xa1\xcb\x00\x00\x8c=\x01\x00+\x00\x00\x00\xfa\xbd\x00\x00\x19\xf2\x00\x008>\x01\x00\x05\x00\x00\x00\xcf\x05\x01\x00\x1a\xcb\x00\x00L>\x01\x00\x0e\x00\x00\x00\xb5&\x00\x00\xf2\xe8\x00\x00\x84>\x01\x00\v\x00\x00\x00\xac!\x00\x00\xc9\xc9\x00\x00\xb0>\x01\x00\x1b\x00\x00\x00an error without a message\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00, with args beginning with\x00run the '\x00user_script:\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xab\x00\x00\x00\xac\x00\x00\x00\xad\x00\x00\x00\xae\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\v\xfd\x00\x00\x00\x00\x00\x00\x00\x00\x00\x002\xfb\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\xf6\xfa\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\b\xfb\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\xfb\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xfb\xfd\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\xe8\xfd\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\xb0\xfd\x00\x00\x00\x00\x00\x00\x02\x00\x00\x009\xfd\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\xc1\xfd\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\xd4\xfd\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x14\xfd\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00&\xfd\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00password=\x00\x00\x00\xa5%\x01\x00\x00\x00\x00\x00\x10\x00\x00\x00@\x00\x00\x00 \x00\x00\x00@\x00\x00\x00@\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00expected a duration: 500ms, 10s, 1m30s, 2h, 1d or plain seconds\x00the duration is too long\x00\x00\x00\x00\x00\x00\x00\x00\x8f}\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00m\x8e\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\xc5\xc9\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\xf3\xbd\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00X\xa3\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\xe1\xa0\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\xa0\xab\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00b\xa8\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00o\x8e\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00v\xc9\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\xa7i\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00:... (a URL, not a path)\x00\x00\x00\x00\x00\x00\x00\x00\x90C\x01\x00\x04\x00\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x95C\x01\x00\x04\x00\x00\x00\x00\x00\x00\x00\x04\x00\x00\x00\x06\x04\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x03\x04\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x00\x04\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\xff\xfe\x00\x00\x00\x00\x00\xfe\xff\x00\x00\xc0\xe0\xf0password=\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\b\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9e\xda\x00\x00\xda\xda\x00\x00B\xa2\x00\x00\x12\xb5\x00\x00á\x00\x00\x87\x97\x00\x00\xe6q\x00\x00\x1fr\x00\x00\r\xae\x00\x00\x15n\x00\x00\x9d}\x00\x00\x9dg\x00\x00fl\x00\x009\xe6\x00\x00\x9a\xac\x00\x00L\xb5\x00\x00\xea\x9f\x00\x00\x1b\xda\x00\x00w{\x00\x007\xb7\x00\x00s\xb7\x00\x00Q\xcf\x00\x00:\xdb\x00\x00\xda\xd5\x00\x00\xa5\x1f\x01\x00ٙ\x00\x00\xc3r\x00\x00\\\xdb\x00\x00\xd0\xdb\x00\x00\xbf\xdb\x00\x00\xbd\xc7\x00\x00R\xc2\x00\x00Ig\x00\x00[\x9c\x00\x00\x95z\x00\x00\xc8C\x00\x00ۗ\x00\x00G\xcb\x00\x00G\x97\x00\x00d\xa8\x00\x00\xd6B\x00\x00\a\xfa\x00\x00\x00\x00\x00\x00\x19\xc0\x00\x00\x11\xdb\x00\x00Q\xc0\x00\x00Q\xc0\x00\x00Q\xc0\x00\x00Q\xc0\x00\x00\xfc\x81\x00\x00\xfc\x81\x00\x00\x82h\x00\x00\xfc\x81\x00\x00eh\x00\x00u\x94\x00\x00\xbf\xc0\x00\x00${\x00\x00X\x96\x00\x00\xf5\x99\x00\x00\x85 \x01\x00\xfc\x81\x00\x00\b\x7f\x00\x00ћ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00;u\x00\x00Fu\x00\x00\x05\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ڶ\x00\x00\xd7\xcb\x00\x00\x06\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbb\xb6\x00\x00On\x00\x00\x06\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xae\xb6\x00\x00\x95g\x00\x00\x06\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ɶ\x00\x00\x19\xb7\x00\x00\a\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00b|\x00\x00t\xa3\x00\x00\x01\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\xab\xf2\x00\x00\x01\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00f|\x00\x00x\xa3\x00\x00\x02\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00Q|\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00#|\x00\x00ok\x00\x00\x02\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00)\xb6\x00\x00\x00\x00\x00\x00\x05\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00:\xad\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8d\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\x93\xf2\x00\x00\x00\x00\x00\x00 \xa1\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0fq\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00w\xe8\x00\x00\x00\x00\x00\x00c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x003|\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00\xd0{\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe1{\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00@|\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00\xee{\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff{\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10|\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00:\xeb\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00:s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00:\xeb\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd1i\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb4\xbd\x00\x00\x00\x00\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00:\xab\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00ؠ\x00\x00\a\xaa\x00\x00-\xb9\x00\x00\x00\x00\x00\x00\x19\xb9\x00\x00\x1f!\x01\x00\\\xba\x00\x00l\xba\x00\x00\x03\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xec~\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00lz\x00\x00\x84z\x00\x00\x03\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd1n\x00\x00̬\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb9\xac\x00\x00\xed \x01\x00:\xa7\x00\x00:\xa7\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00\x17\xab\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x87\xa3\x00\x00̬\x00\x00\xaf\xad\x00\x00\x00\x00\x00\x00\x96\xad\x00\x00\x02!\x01\x00\x00\x00\x00\x00\x10'\x00\x00`\xea\x00\x00\x10'\x00\x00\x00\x00\x00\x00\xd0\a\x00\x00\x14\x00\x00\x00\x05\x00\x00\x00\xfa\x00\x00\x002\x00\x00\x00\x88\x13\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00P\x8e\x00\x00\xab\xa5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe9\x9d\x00\x00.~\x00\x00_\xad\x00\x00k\xaa\x00\x00\a\xaa\x00\x00ؠ\x00\x00\xdd\xfa\x00\x00\x17\xf2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789ABCDEF\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ۮ\x00\x006\xc4\x00\x00@\xc3\x00\x00\x05\xa9\x00\x00\x94\x8e\x00\x00\xd3k\x00\x00|\xb9\x00\x00\xc9\xc2\x00\x00\xda\xdd\x00\x00\xf9\xe4\x00\x00R\xe5\x00\x00\x1e\xe5\x00\x00\x94\xce\x00\x00\xc3\xe4\x00\x00\xd8\xe4\x00\x00\f\xe5\x00\x00\xd0\xce\x00\x00\xe8\xe4\x00\x00\xbe\xce\x00\x00K\xd7\x00\x00\xaf\xe4\x00\x00\x86\xce\x00\x00 \xd8\x00\x00\x8b\xdc\x00\x00\xa3\xdc\x00\x00}\xd8\x00\x00\"\x17\x01\x00u\x86\x00\x00\xda\x16\x01\x00x\xa1\x00\x00\x03z\x00\x00\x00\xc5\x00\x00r\xc6\x00\x00e\xad\x00\x00\x1a\xc3\x00\x00\xa9k\x00\x00\xb5\xab\x00\x00q\x9a\x00\x00(h\x00\x00\x1bC\x00\x007o\x00\x00\xa1\xa5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Ov\x00\x00\x03\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x0f\xb9\x00\x00\x03\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\xf3\xb8\x00\x00\x03\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\xe8\xb8\x00\x00\x03\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\xff\xb8\x00\x00\x03\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00|\xa3\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00x\xa3\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\x8bk\x00\x00\x01\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\x8f\xb6\x00\x00\x03\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00:\xad\x00\x00\x03\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\x97\xa2\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00$q\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00\xfc\xa0\x00\x00\x00\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00\xdai\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\x05\xa1\x00\x00\x00\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00\xe3i\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00|k\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00Ws\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00\xf0i\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00\xb4\xbd\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\xf3\xba\x00\x00\x02\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00\xfb~\x00\x00\x02\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\x0e{\x00\x00\x02\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00:\xa7\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00\x99}\x00\x00\x02\x00\x00\x00\x8b\x00\x00\x00\x01\x00\x00\x00\xf4}\x00\x00\x05\x00\x00\x00\x88\x00\x00\x00\x01\x00\x00\x00ü\x00\x00\x05\x00\x00\x00\x89\x00\x00\x00\x01\x00\x00\x001\xa2\x00\x00\x05\x00\x00\x00\x8a\x00\x00\x00\x01\x00\x00\x00\xa6q\x00\x00\x00\x00\x00\x00\xe0\x00\x00\x00\b\x00\x00\x00x\xa3\x00\x00\x01\x00\x00\x00\x94\x00\x00\x00\x04\x00\x00\x00\x8b\xa5\x00\x00\x01\x00\x00\x00\x98\x00\x00\x00\x04\x00\x00\x00\xc1\xc2\x00\x00\x01\x00\x00\x00\xa0\x00\x00\x00\b\x00\x00\x00&j\x00\x00\x02\x00\x00\x00\xa8\x00\x00\x00\x01\x00\x00\x00\xff\xbb\x00\x00\x02\x00\x00\x00\xa9\x00\x00\x00\x01\x00\x00\x00\xaf\xa1\x00\x00\x03\x00\x00\x00\xac\x00\x00\x00\x04\x00\x00\x00\xf5\xc5\x00\x00\x02\x00\x00\x00\xc0\x00\x00\x00\x01\x00\x00\x00E\xc3\x00\x00\x02\x00\x00\x00\xcd\x00\x00\x00\x01\x00\x00\x00\xabq\x00\x00\x01\x00\x00\x00\xd0\x00\x00\x00\b\x00\x00\x00\xdbw\x00\x00\x01\x00\x00\x00\xd8\x00\x00\x00\x04\x00\x00\x00ڨ\x00\x00\x05\x00\x00\x00\xe8\x00\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00`\x00\x00\x00 \x00\x00\x00@\x00\x00\x00\x80\x00\x00\x00\xc0\x00\x00\x00\xc0\x00\x00\x00\xa0\x00\x00Success\x00Illegal byte sequence\x00Domain error\x00Result not representable\x00Not a tty\x00Permission denied\x00Operation not permitted\x00No such file or directory\x00No such process\x00File exists\x00Value too large for data type\x00No space left on device\x00Out of memory\x00Resource busy\x00Interrupted system call\x00Resource temporarily unavailable\x00Invalid seek\x00Cross-device link\x00Read-only file system\x00Directory not empty\x00Connection reset by peer\x00Operation timed out\x00Connection refused\x00Host is unreachable\x00Address in use\x00Broken pipe\x00I/O error\x00No such device or address\x00No such device\x00Not a directory\x00Is a directory\x00Text file busy\x00Exec format error\x00Invalid argument\x00Argument list too long\x00Symbolic link loop\x00Filename too long\x00Too many open files in system\x00No file descriptors available\x00Bad file descriptor\x00No child process\x00Bad address\x00File too large\x00Too many links\x00No locks available\x00Resource deadlock would occur\x00State not recoverable\x00Previous owner died\x00Operation canceled\x00Function not implemented\x00No message of desired type\x00Identifier removed\x00Link has been severed\x00Protocol error\x00Bad message\x00Not a socket\x00Destination address required\x00Message too large\x00Protocol wrong type for socket\x00Protocol not available\x00Protocol not supported\x00Not supported\x00Address family not supported by protocol\x00Address not available\x00Network is down\x00Network unreachable\x00Connection reset by network\x00Connection aborted\x00No buffer space available\x00Socket is connected\x00Socket not connected\x00Operation already in progress\x00Operation in progress\x00Stale file handle\x00Quota exceeded\x00Multihop attempted\x00Capabilities insufficient\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\x02N\x00\xd6\x01\xe2\x04\xb9\x04\x18\x01\x8e\x05\xed\x02\x16\x04\xf2\x00\x97\x03\x01\x038\x05\xaf\x01\x82\x01O\x03/\x04\x1e\x00\xd4\x05\xa2\x00\x12\x03\x1e\x03\xc2\x01\xde\x03\b\x00\xac\x05\x00\x01d\x02\xf1\x01e\x054\x02\x8c\x02\xcf\x02-\x03L\x04\xe3\x05\x9f\x02\xf8\x04\x1c\x05\b\x05\xb1\x02K\x05\x15\x02x\x00R\x02<\x03\xf1\x03\xe4\x00\xc3\x03}\x04\xcc\x00\xaa\x03y\x05$\x02n\x01m\x03\"\x04\xab\x04D\x00\xfb\x01\xae\x00\x83\x03`\x00\xe5\x01\a\x04\x94\x04^\x04+\x00X\x019\x01\x92\x00\xc2\x05\x9b\x01C\x02F\x01\xf6\x05\x00\x00\x00\x00\x00\x00\x19\x00\n\x00\x19\x19\x19\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\v\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\x11\n\x19\x19\x19\x03\n\a\x00\x01\x1b\t\v\x18\x00\x00\t\x06\v\x00\x00\v\x00\x06\x19\x00\x00\x00\x19\x19\x19\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\n\r\x19\x19\x19\x00\r\x00\x00\x02\x00\t\x0e\x00\x00\x00\t\x00\x0e\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x13\x00\x00\x00\x00\x13\x00\x00\x00\x00\t\f\x00\x00\x00\x00\x00\f\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0f\x00\x00\x00\x04\x0f\x00\x00\x00\x00\t\x10\x00\x00\x00\x00\x00\x10\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11\x00\x00\x00\x00\x11\x00\x00\x00\x00\t\x12\x00\x00\x00\x00\x00\x12\x00\x00\x12\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\x00\x00\x00\x00\x17\x00\x00\x00\x00\t\x14\x00\x00\x00\x00\x00\x14\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15\x00\x00\x00\x00\x15\x00\x00\x00\x00\t\x16\x00\x00\x00\x00\x00\x16\x00\x00\x16\x00\x000123456789ABCDEF\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x03\x04\x05\x06\a\b\t\xff\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x04\a\x03\x06\x05\x00\x00\x00\x00\x00\x00\x00\n\x00\x00\x00d\x00\x00\x00\xe8\x03\x00\x00\x10'\x00\x00\xa0\x86\x01\x00@B\x0f\x00\x80\x96\x98\x00\x00\xe1\xf5\x05\x02\x00\x00\xc0\x03\x00\x00\xc0\x04\x00\x00\xc0\x05\x00\x00\xc0\x06\x00\x00\xc0\a\x00\x00\xc0\b\x00\x00\xc0\t\x00\x00\xc0\n\x00\x00\xc0\v\x00\x00\xc0\f\x00\x00\xc0\r\x00\x00\xc0\x0e\x00\x00\xc0\x0f\x00\x00\xc0\x10\x00\x00\xc0\x11\x00\x00\xc0\x12\x00\x00\xc0\x13\x00\x00\xc0\x14\x00\x00\xc0\x15\x00\x00\xc0\x16\x00\x00\xc0\x17\x00\x00\xc0\x18\x00\x00\xc0\x19\x00\x00\xc0\x1a\x00\x00\xc0\x1b\x00\x00\xc0\x1c\x00\x00\xc0\x1d\x00\x00\xc0\x1e\x00\x00\xc0\x1f\x00\x00\xc0\x00\x00\x00\xb3\x01\x00\x00\xc3\x02\x00\x00\xc3\x03\x00\x00\xc3\x04\x00\x00\xc3\x05\x00\x00\xc3\x06\x00\x00\xc3\a\x00\x00\xc3\b\x00\x00\xc3\t\x00\x00\xc3\n\x00\x00\xc3\v\x00\x00\xc3\f\x00\x00\xc3\r\x00\x00\xd3\x0e\x00\x00\xc3\x0f\x00\x00\xc3\x00\x00\f\xbb\x01\x00\f\xc3\x02\x00\f\xc3\x03\x00\f\xc3\x04\x00\f\xdb\x00\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x03\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\b\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\x0f\x00\x00\x00\x10\x00\x00\x00\x11\x00\x00\x00\x12\x00\x00\x00\x13\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x15\x00\x00\x00\x16\x00\x00\x00\x17\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbf\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc1\x00\x00\x00\xc0\x00\x00\x00\xa0e\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd0Y\x01\x00"
+const data0 = "\xfe\xff\x00\xff\xfe\x00\ufeff\x00»\x00\u202f\x00\u00ad\x00«\x00\u2029\x00\u2028\x00•\x00\u00a0\x00\u2060\x00\xe2\x80\x00\u3000\x00lacks the permission ~\x00,;\\()[]{}\x00-_.:/{}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nif ARGV[1] then\n  local key, may = ARGV[3], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '')\n    or not may and string.find((redis.pcall('GET', key) or {}).err or '', 'access') then\n    key = KEYS[1] .. ':clients'\n  end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[1] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[1] ~= '' then\n    local ttl = string.match(ARGV[1], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[1], ARGV[2]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nreturn {shown, came, others}\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nlocal due = tonumber(redis.pcall('GET', line .. ':on'))\nlocal owner = redis.pcall('GET', KEYS[1])\nlocal left = redis.call('PTTL', KEYS[1])\nif type(owner) == 'table' then\n  if not string.find(owner.err, 'WRONGTYPE', 1, true) then return owner end\n  if left == -1 then return {0, '-1 0 1'} end\n  return {0, '-2 0 1'}\nend\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nlocal function wait_beside_readers()\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal function is_reader(s) return s and string.sub(s, 57, 57) == 'r' end\nlocal function notify(s, letter, ms)\n  return redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n    letter .. string.sub(s, 49) .. ms)\nend\nlocal function first_ticket(verify)\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s or not verify or is_reader(s) then return s end\n    local n = notify(s, 'n', math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return s end\n    redis.call('ZREM', line, s)\n  end\nend\nlocal function call_readers(own)\n  local longest = 0\n  for _, s in ipairs(redis.pcall('ZRANGE', line, 0, 999)) do\n    if is_reader(s) then\n      local token, ms = string.sub(s, 1, 32), string.sub(s, 45, 48) + 0\n      redis.call('ZADD', set, math.max(redis.call('ZSCORE', set, token) or 0, now + ms), token)\n      redis.pcall('ZREM', line, s)\n      if s ~= own then notify(s, 'y', '') end\n      longest = math.max(longest, ms)\n    end\n  end\n  if longest == 0 then return end\n  for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do notify(s, 'n', i * longest) end\nend\n  local overdue = due and due < now\n  local notified = overdue and due % 1 ~= 0 and first_ticket()\n  local first = first_ticket(overdue)\n  if overdue or not due then due = now + left + 1000 end\n  if first == notified and not is_reader(first) then\n    redis.call('ZREM', line, first)\n    first = first_ticket()\n  elseif overdue then\n    due = due + 0.5\n  end\n  redis.call('PSETEX', line .. ':on', life, string.format('%.15g', due))\n  if is_reader(first) then\n    call_readers(ARGV[1])\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\n  end\n  if tonumber(redis.call('ZSCORE', set, string.sub(ARGV[1], 1, 32)) or 0) > now then\n    redis.call('ZREM', line, ARGV[1])\n    return {1, ''}\n  end\n  return {0, string.format('%.0f %d 1', left, redis.call('ZRANK', line, ARGV[1]) or 0)}\nend\nif owner == 'redlock:shared' then return wait_beside_readers() end\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared'\n  and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0)\n  .. ' ' .. foreign}\x00local line = KEYS[2]\nlocal owner = redis.pcall('GET', KEYS[1])\nlocal left = redis.call('PTTL', KEYS[1])\nif type(owner) == 'table' then\n  if not string.find(owner.err, 'WRONGTYPE', 1, true) then return owner end\n  if left == -1 then return {0, '-1 0 1'} end\n  return {0, '-2 0 1'}\nend\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared'\n  and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0)\n  .. ' ' .. foreign}\x00{redlock}\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal owner, kind = owner_of(KEYS[1])\nif type(owner) == 'table' then owner = redis.call('GET', KEYS[1]) end\nlocal line = redis.pcall('ZRANGE', KEYS[2], 0, 999)\nlocal call = redis.pcall('PUBLISH', 'redlock:wake:', '')\nreturn {owner and string.sub(owner, 1, 256), redis.call('PTTL', KEYS[1]),\n  (line.err or type(call) ~= 'number') and -1 or #line, kind}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal text, old = redis.call('GET', KEYS[1]) or '', {}\nold.run_id, old.born, old.epoch, old.since, old.admitted =\n  string.match(text, '^(%S-):(%d+):(%d+) (%d+) ([01])$')\nlocal is_of_this_data = old.run_id == ARGV[1] and old.born == ARGV[2] and tonumber(old.since) <= now\nlocal function is_stale()\n  return is_of_this_data and tonumber(old.epoch) > tonumber(ARGV[3])\n    and tonumber(old.since) >= tonumber(ARGV[5])\nend\nlocal function judge(admits)\n  if not old.since then return shown, admits end\n  if old.run_id ~= ARGV[1] or old.epoch ~= ARGV[3] or tonumber(old.since) < tonumber(ARGV[6]) then\n    return shown, '0'\n  end\n  if not is_of_this_data then return shown, admits end\n  return old.since, admits == '1' and admits or old.admitted\nend\nif is_stale() then return redis.error_reply('CHANGED the master is already in a later epoch') end\nlocal since, admitted = judge(ARGV[4])\nif is_of_this_data and ARGV[7] ~= '0' and tonumber(ARGV[7]) < tonumber(since) then\n  since, admitted = ARGV[7], ARGV[8]\nend\nlocal new = ARGV[1] .. ':' .. ARGV[2] .. ':' .. ARGV[3] .. ' ' .. since .. ' ' .. admitted\nif new ~= text then redis.call('SET', KEYS[1], new) end\nreturn {since, shown, admitted}\x00redis.call('STRLEN', ARGV[2] .. 'redlock:incarnation' .. ARGV[3])\nlocal found = redis.call('SCAN', ARGV[1], 'COUNT', 1000)\nfor _, key in ipairs(found[2]) do\n  local fenced = string.match(key, '^(.*):fence$')\n  local lock = fenced or key\n  local len = redis.pcall('STRLEN', key)\n  if string.sub(lock, 1, #ARGV[2]) == ARGV[2] and\n     string.sub(lock, #lock - #ARGV[3] + 1) == ARGV[3] and\n     (len == 14 or len == 16 or len == 32) then\n    local v = redis.call('GET', key)\n    if fenced and len == 16 and string.match(v, '^%d+$') or\n       len == 32 and string.match(v, '^[g-v]+$') or v == 'redlock:shared' then\n      return {found[1], lock}\n    end\n  end\nend\nreturn {found[1]}\x00{redlock3}\x00{redlock2}\x00local run, since, id = string.match(ARGV[3], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[2]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nif redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return {1, ''} end\nif redis.call('GET', KEYS[1]) ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nreturn {1, ''}\x00local left\nfor _, key in ipairs(KEYS) do\n  local ms = redis.call('PTTL', key)\n  if ms ~= -2 and (ARGV[3] == '0' or redis.call('GET', key) ~= ARGV[1]) then\n    left = (ms < 0 or left == -1) and -1 or math.max(left or 0, ms)\n  end\nend\nif left then return {0, string.format('%.0f', left)} end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('SET', key, ARGV[1], 'PX', ARGV[2])\n  end\nend\nreturn {1, ''}\x00local key, set, line, ticket = KEYS[1], KEYS[2], KEYS[1] .. ':line', ARGV[4]\nlocal owner = redis.call('GET', key)\nlocal left = redis.call('PTTL', key)\nlocal turn = ticket and owner == ARGV[1]\nif owner and owner ~= 'redlock:shared' and not turn then return {0, tostring(left)} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal function is_reader(s) return s and string.sub(s, 57, 57) == 'r' end\nlocal function notify(s, letter, ms)\n  return redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n    letter .. string.sub(s, 49) .. ms)\nend\nlocal function first_ticket(verify)\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s or not verify or is_reader(s) then return s end\n    local n = notify(s, 'n', math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return s end\n    redis.call('ZREM', line, s)\n  end\nend\nlocal function call_readers(own)\n  local longest = 0\n  for _, s in ipairs(redis.pcall('ZRANGE', line, 0, 999)) do\n    if is_reader(s) then\n      local token, ms = string.sub(s, 1, 32), string.sub(s, 45, 48) + 0\n      redis.call('ZADD', set, math.max(redis.call('ZSCORE', set, token) or 0, now + ms), token)\n      redis.pcall('ZREM', line, s)\n      if s ~= own then notify(s, 'y', '') end\n      longest = math.max(longest, ms)\n    end\n  end\n  if longest == 0 then return end\n  for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do notify(s, 'n', i * longest) end\nend\nlocal ends = tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0)\nlocal function check_queue()\n  if not ticket then\n    if ends > now then return {0, tostring(ends - now)} end\n    if not owner and first_ticket() then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    return {0, tostring(string.sub(t, 45, 48) + 0)}\n  end\nend\n    end\n  end\n  local first = first_ticket(not ticket)\n  turn = is_reader(first)\n  if first and not turn\n    and (not ticket or owner and type(redis.pcall('ZRANK', line, ticket)) == 'number') then\n    return {0, tostring(left)}\n  end\nend\nlocal refusal = ARGV[3] == '0' and not turn and check_queue()\nif refusal then return refusal end\nredis.call('ZADD', set, math.max(ends, now + ARGV[2]), ARGV[1])\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nif owner ~= 'redlock:shared' then\n  redis.call('SET', key, 'redlock:shared', 'PX', ARGV[2])\nend\nif ticket then redis.pcall('ZREM', line, ticket) end\nif turn then call_readers() end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn {1, ''}\x00local owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif not owner then\n  redis.call('PSETEX', KEYS[1], ARGV[2], ARGV[1])\n  redis.pcall('ZREM', KEYS[2], ARGV[3])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nreturn {1, ''}\x00if KEYS[3] then\nlocal run, since, id = string.match(ARGV[8], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[3]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nif ARGV[4] == '0' then return {-3, ''} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nlocal T, delta = tonumber(ARGV[3]), tonumber(ARGV[5])\nlocal repair, advance = ARGV[7] == '1', ARGV[7] == '2'\nif advance and not owner then return {-4, ''} end\nlocal known = tonumber(redis.call('GET', KEYS[2]) or '0')\nlocal floor = math.max(known, tonumber(ARGV[4]) + delta)\nif known == 0 then floor = math.max(floor, now + delta - tonumber(ARGV[6]) * 1000) end\nlocal too_high = T > now + delta and T ~= known + 1\nif not repair then\n  floor = math.max(floor, now - delta)\n  if T <= floor then return {-1, string.format('%.0f', math.max(floor, now))} end\n  if too_high then return {-2, string.format('%.0f', now)} end\nend\nif not owner then\n  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nlocal stored = too_high and floor or math.max(T, floor)\nredis.call('SET', KEYS[2], string.format('%.0f', stored), 'PX', ARGV[6])\nreturn {1, ''}\x00,;\\()[]{}|\x00,;|\x00,|\x00 |\x00{\x00abcdefghijklmnopqrstuvwxyz\x00; check whether the server has reached maxclients, or is down behind a proxy\x00query: sentinel_username or sentinel_password is empty\x00its memory is full: raise maxmemory\x00too many unanswered requests, or out of memory\x00Out of memory\x00options: not set up by redlock_options_init(), or for a newer library\x00options: not set up by redlock_lock_options_init(), or for a newer library\x00use a master whose INFO has a run_id, and that clients reach directly\x00, except early\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function read_login()\n  local login = {run_id = ARGV[1], synced = ARGV[2], loaded = ARGV[3], promotion = ARGV[4]}\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then lives.first, lives.recent = login.life, {} end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function is_allowed(...)\n  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true\nend\nlocal function read_info(run_id)\n  if not is_allowed('INFO') then return nil end\n  local info = ''\n  for _, section in ipairs({'server', 'stats', 'cpu', 'commandstats'}) do\n    local text = redis.pcall('INFO', section)\n    if type(text) ~= 'string' then return nil end\n    info = info .. text\n  end\n  for _, field in ipairs({'run_id:' .. run_id, 'hz:', 'evicted_keys:'}) do\n    if not string.find(info, '\\n' .. field, 1, true) then return nil end\n  end\n  return info\nend\nlocal function sum_fields(info, prefix, names, suffix)\n  local total = 0\n  for name in string.gmatch(names, '%S+') do\n    total = total + (string.match(info, '\\n' .. prefix .. name .. suffix .. '(%d+%.?%d*)') or 0)\n  end\n  return total\nend\nlocal function gather_history(login, old, rewound)\n  local info = read_info(login.run_id)\n  if not info then return nil end\n  local function sum(names) return sum_fields(info, '', names, ':') end\n  local function calls(names) return sum_fields(info, 'cmdstat_', names, ':calls=') end\n  local cycles = sum('eventloop_cycles')\n  local idle = math.max(cycles - sum('total_reads_processed total_connections_received'), 0)\n  local numbers = {\n    sum('uptime_in_seconds'),\n    cycles > 0 and idle + 1 or 0,\n    sum('configured_hz'),\n    math.max(sum('hz'), sum('clients_hz')),\n    sum('used_cpu_sys used_cpu_user') * 1e6,\n    sum('used_cpu_sys_main_thread used_cpu_user_main_thread') * 1e6,\n    calls('time'),\n    calls('config|resetstat'),\n    calls('replicaof slaveof') + sum('total_net_repl_input_bytes') + #login.promotion,\n    calls('flushall flushdb swapdb debug trimslots cluster|flushslot'),\n    sum('evicted_keys'),\n    rewound and 1 or 0,\n    old.born or 0,\n  }\n  for i, number in ipairs(numbers) do\n    numbers[i] = string.format('%.0f', math.min(number, 9e15))\n  end\n  return table.concat(numbers, ' ')\nend\nlocal function was_rewound(login, old, lives, verdict, stored)\n  local deleted = not old.born and (old.text ~= '' or lives.text or stored)\n  return deleted or verdict.rolled_back or login.seen.life == login.life\nend\nlocal function parse_history(stored, head)\n  if type(stored) ~= 'string' or #stored >= 400 then return nil end\n  if string.sub(stored, 1, #head) ~= head then return nil end\n  return string.sub(stored, #head + 1)\nend\nlocal function note_other_life(login, history)\n  if not login.seen.life or login.seen.life == login.life then return history end\n  return (string.gsub(history, '%d+$', function(other)\n    return string.format('%.0f', math.max(other, now - login.seen.ago))\n  end))\nend\nlocal function update_history(login, old, lives, verdict)\n  local key, head = KEYS[1] .. ':ran', login.run_id .. ':' .. verdict.born .. ' '\n  if not lives.usable or login.run_id == '' then return nil end\n  if not is_allowed('SET', key, '') or not is_allowed('GET', key) then return nil end\n  local stored = redis.pcall('GET', key)\n  local history\n  if verdict.kept then\n    history = parse_history(stored, head)\n  else\n    history = gather_history(login, old, was_rewound(login, old, lives, verdict, stored))\n  end\n  if not history then return nil end\n  history = note_other_life(login, history)\n  if head .. history == stored then return history end\n  if redis.pcall('SET', key, head .. history, 'PX', 86400000).err then return nil end\n  return history\nend\nlocal function exchange_settings(settings, client_name, common_key)\n  local came, others\nif settings then\n  local key, may = common_key, redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '')\n    or not may and string.find((redis.pcall('GET', key) or {}).err or '', 'access') then\n    key = KEYS[1] .. ':clients'\n  end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == settings then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if settings ~= '' then\n    local ttl = string.match(settings, ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, settings, client_name}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\n  return came, others\nend\nlocal came, others = exchange_settings(ARGV[6], ARGV[7], ARGV[8])\nlocal login, old = read_login(), read_incarnation()\nif old.born and login.run_id == '' then return {old.born, shown, '', came, others} end\nlocal lives = read_lives(old)\nlocal verdict = judge(login, old, lives)\nadd_life(login, old, lives, verdict)\nlocal history = update_history(login, old, lives, verdict)\nlocal reply = store(login, old, lives, verdict.born)\nif reply.err then return reply end\nif came then reply[4], reply[5] = came, others end\nreply[#reply + 1] = history\nreturn reply\x00connection lost: unexpected reply\x00appendonly\x00ms allows only\x00expected one URL, not a list: pass each URL separately\x00use Redis or Valkey\x00; if it requires a client certificate, set tls-cert and tls-key\x00set tls-cert and tls-key to a certificate that the server accepts and its key\x00non-local key\x00non local key\x00maxmemory_policy\x00is confirmed by\x00the lock is already held, or an operation on it is under way\x00make all nodes available, or wait for the startup delay\x00may have forgotten locks, because node %u of the list is not new: it will vote after the startup delay\x00in use, as the lock '%s' shows: it will vote after the startup delay\x00%s, so it cannot be distinguished from a restarted node: it will vote after the startup delay\x00day\x00%012llx\x00+psetex\x00ERR syntax\x00ERR Syntax\x00hand_max\x00retryMax\x00reconnectMax\x00handMax\x00%.*s~%08x\x00\\x%02x\x00-+   0X0x\x00-0X+0X 0X-0x+0x 0x\x00renew\x00expected two lists of nodes at most: old | new\x00ghijklmnopqrstuv\x00resource: expected 1 to %d bytes, got %zu\x00%s %llu\x00node %u: the master is %s:%u, in epoch %llu\x00%lu\x00%u.%06u\x00%s:%u\x00[%s]:%u\x00%.56s/%u\x00#%u\x00permits: expected 1 to %d, got %u\x00the master is confirmed by %u of %u %s, but needs %u\x00not a text file: save it as plain text\x00node-timeout\x00connectTimeout\x00nodeTimeout\x00the lease ran out\x00still held by another owner when the wait timed out\x00granted after a delay in this program: extending first\x00too many nodes: 32 at most\x00too many of them, 32 at most\x00connection lost\x00localhost\x00use one of the certificate's host names in its URL, or reissue it for this host\x00o route to host\x00no host\x00node %u: removed, since it is no longer in any list\x00the new list\x00another list\x00too many connections to list\x00same server as node %u of the list\x00same server group as node %u of the list\x00the old list\x00a reply without a request\x00export\x00its master at the announced address: TLS: no answer to the handshake: perhaps no TLS on that port\x00write redis:// instead of rediss://, or give its TLS port\x00tls-cert\x00check whether its keys were deleted, evicted or lost in a restart\x00the term script\x00the handshake script\x00the extend script\x00accept\x00hash to the same slot\x00node_rtt_seconds_count\x00request->sent\x00a reply before its request was sent\x00invalid argument\x00credentials_file: each node has its own file, so add the new nodes and their files to the settings file, or create a new client\x00%u new nodes, and this client has room for %u more: create a new client\x00handshake failure; check that the server has a cipher in common with this client\x00handed over to the next lock of this client\x00another client\x00query: not supported: remove the '?' and the parameters after it; timeouts and TLS files are options of the client\x00min_validity_percent\x00minValidityPercent\x00longer than max-ttl, which is a minute by default\x00rlk_cluster_init\x00finish the work sooner, or raise that limit\x00wait\x00quorumWait\x00this process was paused or too busy to renew it\x00check that the host is up and that no firewall blocks it\x00check that the server is not stuck and that no firewall blocks it\x00another owner may have held the lock, but too few nodes could confirm it\x00too few nodes renewed it\x00enable this command on the server: rename-command or your provider may have disabled it\x00another client may have had it\x00max_in_flight\x00node_in_flight\x00maxInFlight\x00no answer yet\x00the Cluster does not agree on this master yet\x00not connected yet\x00no answer from DNS yet\x00second_repl_offset\x00+time, +get or +set\x00+pttl or +set\x00no password is set\x00is Garnet\x00node_rtt_seconds_bucket\x00path: expected unix:///path/to/socket\x00+config|get\x00+scan, +strlen or +get\x00__redisAsyncDisconnect\x00createArrayObject\x00createIntegerObject\x00createBoolObject\x00createNilObject\x00createStringObject\x00createDoubleObject\x00another list of servers was set before this one took effect\x00key_format\x00key-format\x00%s uses the key format '%s', and this client '%s': their locks do not exclude each other. Next: give all clients the same key format\x00with voters=3, each voter gets its own hash tag: remove the hash tag from the key format\x00in this cluster, the key format\x00keyFormat\x00+pexpireat\x00executing the script can't\x00valkeys\x00always\x00unknown status\x00db: locks in a Cluster use database 0: remove the path after the hosts\x00two lists\x00both lists\x00no scripts\x00node_may_change: no INFO in scripts\x00Sentinel and Cluster need scripts\x00its contents\x00wrong number of arguments\x00cur->idx < prv->elements\x00a reply with too many elements\x00redlock:incarnation:clients\x00max number of clients\x00permits\x00node_debts\x00errorstats\x00rediss\x00aof_rewrite_in_progress\x00the group names a server that has another role: a failover may be in progress\x00node %u: cannot resolve the name: %s; trying its previous address\x00cannot resolve the name, and a different server is at the node's previous address\x00a server with another ID answers at this address\x00host: listed twice: list each server once, by its own address\x00at the announced address\x00URL of node %u: a URL with voters=3 must stand alone in its list, because its shards are not independent servers\x00Cluster servers\x00not supported by this build or by the servers\x00host: too many: the largest supported group has 64 servers\x00refuse_unseen_failovers\x00unseen-failovers\x00use a master whose INFO has a run_id, and that clients reach directly, or accept unseen failovers\x00restarts and failovers\x00refuseUnseenFailovers\x00keep the locks on a smaller group, or on independent masters\x00three voters\x00:readers\x00raise maxclients on the server, or close other connections\x00attempt->pins >= pins\x00%.20sms\x00expected 1 ms to retry_max_ms\x00expected 1 ms to reconnect_max_ms\x00connect_timeout_ms\x00node_timeout_ms\x00retry_min_ms\x00reconnect_min_ms\x00expected 1 ms to max_ttl_ms\x00held for %llu ms\x00no answer in time: %s TTL of %u ms allows only %u ms\x00node %u: no answer for %u ms\x00ttl_ms: too short: drift and min_validity_percent leave nothing of %u ms\x00; an answer took %u ms, which is too long for a TTL of %u ms\x00max_hold_ms: too short: a lease must last longer than %d ms\x00option tls\x00enable TLS 1.2 or newer in the server's tls-protocols\x00num-other-sentinels\x00Sentinels\x00no credentials\x00locks\x00redisProcessCallbacks\x00redis\x00it is\x00flags\x00yes\x00:lives\x00connected_slaves\x00no random bytes\x00token: expected 1 to 64 bytes\x00too long: the limit is 1024 bytes\x00, and votes\x00scheme: there is a quote in front of it; write the URL without quotes\x00wait_in_pauses\x00waitInPauses\x00if that server has failed, restart it or wait for the failover; otherwise make the group announce an address that this client can reach and, with TLS, a TLS port whose certificate covers the announced host (at an IP address, a host of the URL is enough); see docs/sentinel-and-cluster.md#announced-addresses\x00remove-dead-witnesses\x00; its key never expires\x00does\x00these nodes share no majority with the current ones, so two clients could hold one lock: give both lists first, 'old | new'; if the old nodes are gone for good, restart this process with only the new ones\x00the change of nodes cannot finish, because too few of the old nodes can vote: if the old nodes are gone for good, restart this process with only the new ones\x00names\x00oo many open files\x00no nodes\x00%s uses %u of the %u nodes of this client: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s has %s in its list in place of %s: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u of them: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u, and not enough of them are the same: two clients may hold one lock. Next: give all clients the same list of nodes\x00ttl_ms: %u ms is above max-ttl, %u ms, of %s: line %u: ask for less, or raise max-ttl for all clients of the nodes\x00ttl_ms: %u is above the client's max_ttl_ms, %u ms: ask for less, or raise max_ttl_ms in all clients of the nodes\x00several resources\x00expected printable characters without spaces\x00node_rtt_seconds\x00uptime_in_seconds\x00the largest supported group has\x00expected only URLs\x00URL of node %u: %s is in both lists, but with different URLs\x00expected 1 to %d node URLs\x00+%.8s\x00%s%.*s\x00/id=%.*s\x00lacks the permission %s: %.*s\x00the client's\x00called from a thread other than the event loop's\x00lacks the permission +%s|%s\x00%s (%u%s), not %u%s\x00node %u: does not vote for %llu ms%s\x00too few of these nodes can vote yet, so the client keeps using the previous ones%s\x00credentials_file: %zu files for %u nodes: give one for all, or one for each, in the order of the nodes%s\x00the key '%s' %s%s and expires, so it is treated as a lock that another library holds%s\x00expected 1 to %d node URLs%s\x00%.*s%s%.*s%s\x00%s%.*s%s%s\x00%s%s%s%s\x00line %u: %s%s%s\x00node %u: up%s%s\x00restart the %zu that the group reports as down or, if %s gone for good and not merely cut off, run %s%s\x00%s: %s%s\x00new %s%s %llu s%s\x00check that this client can connect and log in to the %zu that the group does not report as down%s\x00node %u: was admitted%s\x00REDLOCK_%s\x00localhost%s@%s\x00%s:%llu:%s\x00certificate needs subjectAltName=%s:%s\x00expected NAME = VALUE, such as key-format = lock:%s\x00redlock:wake:%s\x00%s%s%sURL of node %zu (%s):%s\x00%.*s/%s\x00; use %s+cluster://%s\x00; see docs/sentinel-and-cluster.md#%s\x00the slot of the locks is unavailable: slot %u has no owner according to %u of %u %s\x00certificate is for %s, not %s\x00%s: expected the path of a file, not %s\x00cannot ask %s %s\x00unexpected reply to %s\x00%s, because %s\x00%s: in this cluster, the key format '%s' belongs to the shard %s\x00%s: a cluster needs a hash tag, and the key format '%s%%s' belongs to the shard %s\x00%s: %u of %u %s %s not answer, and the group cannot vote with fewer than %u. Next: find them with 'redlock status', and %s\x00URL of node %zu: %s\x00URL of node %u: %s\x00%s: the server at %s belongs to another group, which could grant the same locks. Next: %s\x00attempt %u lost: %s\x00node %u: has no queue for this client: %s\x00 %s%.*s%s: %s\x00line %u: %s: %s\x00credentials_file: %s: %s\x00node %u: down: %s\x00cannot resolve the name: %s\x00the %s begins or ends with whitespace: %s\x00not renewed: %s\x00certificate refused: %s\x00the TLS files cannot be reloaded, so the previous ones are still used: %s\x00login to the Sentinel failed: %s\x00node %u: its %s may go unnoticed: %s\x00REDLOCK_NODES: %s\x00new master, votes in %llu s\x00hour\x00allocator\x00syntax error\x00Protocol error\x00__redisSetError\x00certificate is for\x00rlk_node_answer\x00local answer, fault = 1, nil\nfor _, key in ipairs(KEYS) do\n  local owner = redis.pcall('GET', key)\n  if type(owner) == 'table' and not string.find(owner.err, 'WRONGTYPE', 1, true) then\n    fault = owner\n  end\n  local n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\n  if not n and answer ~= 0 then answer = owner and 0 or -1 end\n  if n and n ~= 1 then\n    local line, done = key .. ':line', 0\nif n == 2 then\n  done = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', key, tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\n    if done == 2 and answer == 1 then answer = 2 end\n  end\nend\nreturn fault or answer\x00use a longer TTL, which gives the servers more time to answer\x00no answer\x00no common protocol version: perhaps the server has no TLS 1.2 or newer\x00does not answer as a Cluster server\x00node_may_change: INFO in scripts is about another server\x00the Sentinels report another run_id for the master: it has just restarted, or its address leads to another server\x00node_may_change: %s, so it cannot be distinguished from another server\x00%s, so the master cannot be distinguished from another server\x00correct its URL: redis+sentinel://HOST,HOST,HOST/NAME lists Sentinels, redis+cluster://HOST servers of a Cluster, and redis://HOST any other server\x00host: is only a number: write HOST:PORT for each server\x00a single remote server\x00same server\x00stop the running script with SCRIPT KILL, or restart the server\x00correct the host name in its URL, or check that this machine reaches its DNS server\x00use a server that allows it, or turn off node-may-change in all clients and accept that two may hold one lock after a failover\x00cluster\x00its master\x00No such master\x00has a new or restarted master\x00is not a master\x00is a replica, not a master\x00one voter\x00counter\x00query: expected ?db=n, and no other parameter\x00path: contains a control character\x00host: contains a space or a control character\x00name: contains a space or a control character\x00a string without a NUL character\x00does not answer as a Sentinel of Redis 6.2 or later\x00grant +info to its ACL user\x00put the Sentinels' password at the end of its URL: ?sentinel_password=PASSWORD, and &sentinel_username=USER for an ACL user\x00held by another owner\x00token: \"redlock:shared\" is reserved for readers, choose another\x00token, per_thread: not both, since two threads with the same owner token would not exclude each other\x00one needs the other\x00shared, fence: not both, since a fencing token identifies a single holder\x00a smaller number\x00expected a whole number\x00db: expected a number\x00noaddr\x00correct the URL in all clients, so that it leads only to servers of one group or, if it already does, restart this client; see docs/sentinel-and-cluster.md#a-server-of-another-group\x00list each server once, either by itself or through its group\x00the server at %.120s belongs to another group\x00URL of node %u: a group and its own member are both listed (see node %u), so it would vote twice: keep only the group\x00node_up\x00expected a pointer that receives the client, and a loop\x00needs tls-key, too\x00needs tls-cert, too\x00query: sentinel_username needs sentinel_password, too\x00expected yes or no\x00+info\x00resource: its key may not end in \"%s\", as helper keys of other locks do\x00unknown\x00s_down\x00cluster is down\x00fence: only with one resource, since each has a fencing token of its own\x00reason\x00the lease expires soon\x00option tls: no node has a rediss:// URL, so the password would be sent in clear text: write rediss:// in the URLs, or remove the option\x00a function\x00%s may evict locks when its memory is full (maxmemory-policy %s), and then two clients may hold one lock. Next: set its maxmemory-policy to noeviction\x00fix the source of the credentials, which is read again for each connection\x00not a regular file, so it cannot be read again for each connection\x00Server closed the connection\x00redlock:incarnation\x00replication\x00garnet_version\x00redis_version\x00:line:on\x00unpin\x00min\x00node %u: answers again\x00retryMin\x00reconnectMin\x00server, votes in\x00master, votes in\x00restarted node, votes in\x00rlk_subscriber_open\x00rlk_round_open\x00+strlen\x00no random bytes for an owner token\x00refused the fencing token\x00-nan\x00+scan\x00\\n\x00raise this program's limit on open files: ulimit -n\x00URL of node %zu:%n\x00redlock_node_rtt_seconds_sum\x00no_quorum\x00onQuorum\x00%s:term\x00give your user write access to the socket: see the server's unixsocketperm\x00drift_ppm\x00driftPpm\x00processItem\x00+zrem\x00credentials_file: the URL of node %u names a user or a password, too: keep one of them\x00histogram\x00Permission denied: make it readable by the user that runs this program\x00+get or +pttl\x00longer than max-ttl\x00maxTtl\x00ssl\x00tell\x00 channel\x00sentinel\x00is a Sentinel\x00does not answer as a Sentinel\x00+del\x00too few nodes answered its renewal\x00the lease of '%s' expires soon, because max_hold_ms allows no further renewal\x00node_timeouts_total\x00node_requests_total\x00attempts_total\x00grants_total\x00waits_total\x00node_disconnects_total\x00node_connects_total\x00node_errors_total\x00renewals_total\x00refusals_total\x00losses_total\x00releases_total\x00node_late_replies_total\x00node_replies_total\x00handed_on_total\x00called_total\x00id != RLK_SCRIPTS || !command->several\x00normal\x00redlock:trial\x00atRisk\x00moveToNextTask\x00ok\x00+zrank\x00libredlock\x00in use, as the lock\x00use another name or key format if the key holds other data, or delete it if it is an abandoned lock\x00__redisGetSubscribeCallback\x00give_back\x00rlk_cluster_fini\x00auth\x00Bad multi-bulk length\x00Bad bulk string length\x00not read on Windows, where any user can create it: delete it, or move it to a protected folder and set REDLOCK_CONFIG to its path\x00expected an absolute path\x00enough\x00mismatch\x00config-epoch\x00; %u %s another master or epoch\x00announces the master at a loopback address, which other machines cannot reach\x00URL of node %u: same master name as node %u: list all Sentinels of a group in one URL; separate groups need different names, or three addresses each\x00lib/core/round.h\x00it cannot write to its disk: free some space, or see its log\x00unexpected reply: a reply that is too long\x00locks_waiting\x00onWaiting\x00no answer while connecting\x00host: missing\x00cannot send: out of memory, or closing\x00is not a string\x00is busy running\x00too few nodes have a queue: polling\x00+config\x00a cluster needs a hash tag\x00/etc/redlock.conf\x00-inf\x00+Inf\x00myself\x00the master is confirmed by %u of %u %s, but reports a later epoch itself\x00off\x00f8d63fd448258a7eb3616747aa952cc5effae87f\x00cannot resolve\x00must not be negative\x00slave\x00tls=true\x00ssl=true\x00Bad integer value\x00has no value\x00Bad bignum value\x00Bad bool value\x00Bad nil value\x00Bad simple string value\x00Bad double value\x00the key redlock:incarnation has an invalid value\x00expected a REDLOCK_MISMATCH_ value\x00expected a REDLOCK_GUARD_ value\x00its renewal was not yet due\x00Protocol error, got %s as reply type byte\x00minute\x00node_can_vote\x00too few nodes can vote\x00missing closing quote\x00unexpected text after the closing quote\x00no-appendfsync-on-rewrite\x00redisAsyncHandleWrite\x00late\x00the server does not accept the client certificate\x00the server asks for a client certificate\x00renew the server's certificate\x00expected accept or refuse\x00use a TTL that is well above the longest pause\x00some nodes have not answered, and may already be in use\x00purpose\x00redlock_client_close\x00true or false\x00a majority of the nodes no longer has this lease\x00expected tell, refuse or ignore\x00no mismatch any more\x00 and %u more\x00+zadd or +zscore\x00+zremrangebyscore\x00+pttl or +pexpire\x00check that a Redis or Valkey server is there\x00they are\x00name: longer than 127 bytes, or a bad %-escape\x00host: too long, or a bad %-escape\x00path: too long, or a bad %-escape\x00no credentials: the program supplied none\x00%s lacks %s of nodes, and other clients may too. Next: give all clients both lists before any gets the new list alone\x00local key = KEYS[1]\nlocal owner = redis.call('GET', key)\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return 1 end\nif not n and not ARGV[2] then return owner and 0 or -1 end\nlocal line, done = key .. ':line', 0\nif ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\nif n == 2 then\n  done = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn done\x00URL of node %u: this client was created for nodes without TLS: create a new one\x00a second list of nodes begins here: keep one\x00given twice: keep one\x00a whole number, and not a negative one\x00:line\x00check that the host is up and reachable from this machine\x00check the clocks of the server and of this machine\x00ERR Could not find scripting engine\x00outcome\x00+time\x00no answer in time\x00the lock was refused, but no holder was confirmed in time\x00SENTINEL RESET on the others, one at a time\x00client_name\x00get-master-addr-by-name\x00does not answer as a Sentinel for a master of that name\x00user name\x00clientName\x00role\x00tls_cert_file, tls_key_file\x00tls_cert_file\x00credentials_file\x00tls_ca_file\x00expected an absolute path, such as C:\\redlock\\file\x00credentials-file\x00preload-file\x00correct the user or password in its URL or credentials file\x00correct the password in its URL or credentials file\x00%s: its %s may go unnoticed: %s. After one, two clients may hold one lock. Next: %s, or accept the risk with 'unseen-failovers = accept' in the settings file\x00%s: set REDLOCK_NODES=URL,URL,..., or REDLOCK_CONFIG to the path of a settings file\x00REDLOCK_CONFIG: is set, but names no file\x00o such file\x00; a Cluster has one file\x00tlsKeyFile\x00tlsCertFile\x00credentialsFile\x00tlsCaFile\x00expected on, off or durable\x00the slot of the locks is unavailable\x00, or once all nodes are available\x00unreachable\x00SET in the handshake\x00the\x00gauge\x00the number is too large\x00Double value is too large\x00+zrange\x00DB index is out of range\x00Multi-bulk length out of range\x00Bulk string length out of range\x00%s: not supported by a client with node_may_change\x00node-may-change\x00%s has %s of nodes, and other clients may too. Next: give all clients the same list before the next step of the change\x00nodeMayChange\x00message\x00; voters=3 counts as three\x00rlk_names_free\x00rlk_lock_free\x00redlock_lock_free\x00cluster node\x00names no node\x00redis_mode\x00server_mode\x00not allowed in cluster mode\x00DENIED the server is in protected mode\x00rlk_encode\x00shared: only with one resource\x00persistence\x00:fence\x00query: voters is given twice\x00query: sentinel_username or sentinel_password is given twice\x00URL of node %u: same %s as node %u (%s); it would vote twice\x00resources: one of them is listed twice\x00trace\x00unsubscribe\x00252c90c30a9d74543e91a27d5ea561887425920e\x00/etc/passwd\x00without any password\x00invalid password\x00NOAUTH the server requires a password\x00more than two lines: expected a password, or a user and, on the next line, a password\x00restart guard\x00in this cluster, the key format belongs to another shard\x00second\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nfor _, key in ipairs(KEYS) do\n  local _, kind = owner_of(key)\n  if kind then return {string.sub(key, 1, 256), kind} end\nend\x00Unknown sentinel subcommand\x00ERR unknown command\x00check the Cluster with 'redis-cli --cluster check', and give all clients one redis+cluster:// URL in place of the Cluster's servers; see docs/sentinel-and-cluster.md\x00if a failover is under way, wait for it; otherwise run 'redlock status', which shows what each Sentinel or Cluster server answers, and what to do; see docs/sentinel-and-cluster.md\x00%s: the group counts %u Sentinels, and the URL lists fewer, so a minority that has forgotten the others could confirm a former master. Next: list all of them, or remove those that are gone; see docs/sentinel-and-cluster.md\x00list the Sentinels and the name of their master in one redis+sentinel:// URL; see docs/sentinel-and-cluster.md\x00maxHold\x00withheld\x00permits: for one name, without token, shared and unless_held\x00locks_held\x00the lease ran out, or the lock is not held\x00unlessHeld\x00%ld\x00myid\x00pid\x00runid\x00master_replid\x00certificate is not yet valid\x00use a server whose INFO has a run_id\x00!claim->owed\x00it was not renewed\x00%s: no node has a rediss:// URL, so the TLS settings are ignored and connections are not encrypted\x00granted\x00connection refused\x00Connection refused\x00the nodes answered too slowly or this process was paused\x00was restarted since it was first used\x00TLS files have changed: %s; the previous ones are still used\x00the client is closed\x00a held lock has not been renewed since the last change of nodes: the new list takes effect when it is renewed or released\x00certificate has expired\x00%s, and may have forgotten locks: it will vote once they have expired\x00redlock:shared\x00the client is closed to new locks, because it is draining or drained\x00certificate is self-signed\x00aof_rewrite_scheduled\x00cancelled\x00!subscriber->failed\x00login to the Sentinel failed\x00cluster support disabled\x00query: not supported: remove the '?' and the parameters after it; family is not needed, since both IPv4 and IPv6 are tried\x00ermission denied\x00!lock->freed\x00calloc and free are both needed\x00TLS files have changed: they were reloaded\x00go unnoticed\x00+zadd\x00list a master that shares no data with other servers instead\x00ignored, since only REDLOCK_NODES and REDLOCK_CONFIG are read from the environment: use the settings file or an option instead\x00per_thread: only for redlock_mutex_new(), since the locks of a loop belong to its thread\x00redisAsyncHandleRead\x00b1abe10a364192f22a3eb5c12013dd865638422d\x00%s:%llu:%d\x00 %llu %d\x00there are %u %s, and the largest supported group has %d\x00resources: expected 1 to %d\x00appendfsync\x00is Garnet, whose scripts may not be atomic\x00aof_last_rewrite_time_sec\x006c61cbe60f71adfcdd14a79528c78cdda60dedec\x002a96d8550c04bdab9bcbf086da6b34def39de8dc\x0025e207d4cfa55dcd6ed163570493aed643ca5e4c\x00lib/core/attempt.c\x00hiredis/hiredis.c\x00lib/core/names.c\x00lib/core/cluster.c\x00lib/core/lock.c\x00lib/client/close.c\x00lib/lock/handle.c\x00lib/core/node.c\x00lib/redis/encode.c\x00lib/redis/subscribe.c\x00hiredis/read.c\x00hiredis/async.c\x0018a22ce4c92520ec6dfedcdac3edb0026e46122b\x00rwa\x00wait until the server has loaded its data\x00node %u: has passed to a server with other data\x001e9e6250232712474f00abb19aff84cf17f172fa\x00is a replica\x00tls-ca\x0040ea62c78c33094a1addbcbb0623542e03dbee8a\x00c1f785ac11503baaf934751717b75e6cca6a1d8a\x0058bd858d9fe70e8a22787c92cdf96a4d1025851a\x00f40d659e54ced0d250d763c08b52900fe85b020a\x00```\x00?sentinel_\x00redlock_\x00ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ+-_\x00query: unknown parameter: expected rediss+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00query: unknown parameter: expected redis+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00,;|\\\x00\\\\\x00:\\\x00[\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ\x00REDLOCK_EBUSY\x00REDLOCK_EENTROPY\x00READONLY\x00XX\x00PX\x00NX\x00%%%02X\x00REDLOCK_ETIMEDOUT\x00REDLOCK_ELOST\x00query: not supported: remove the '?' and the parameters after it, and write the password as redis://:PASSWORD@HOST\x00put its password into its URL: redis://:PASSWORD@HOST\x00host: contains '@', ':' or '='; write a password as :PASSWORD@HOST\x00LIST\x00names no node: expected URLs such as redis://HOST:PORT\x00'%s' is not a URL: expected redis://HOST:PORT\x00expected a URL: redis://HOST:PORT\x00expected rediss:// in front of each node; for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write rediss+cluster://HOST:PORT\x00query: for a Cluster, write rediss+cluster://HOST:PORT\x00scheme: for a Cluster, write rediss+cluster://HOST:PORT\x00expected redis:// in front of each node; for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write redis+cluster://HOST:PORT\x00query: for a Cluster, write redis+cluster://HOST:PORT\x00scheme: for a Cluster, write redis+cluster://HOST:PORT\x00host: separate the hosts with commas only, as in rediss+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in rediss+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected rediss+cluster://HOST:PORT,HOST:PORT\x00host: separate the hosts with commas only, as in redis+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in redis+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected redis+cluster://HOST:PORT,HOST:PORT\x00NOSCRIPT\x00CROSSSLOT\x00CLIENT\x00SET\x00CONFIG GET\x00SELECT\x00PXAT\x00WRONGPASS\x00DNS\x00REDLOCK_TTL_MS\x00TLS\x00%s: set REDLOCK_NODES=URL,URL,..., or write nodes = URL, URL, ... into %s. To try it: eval \"$(redlock cluster start)\"; export REDLOCK_NODES\x00more than one '|': expected OLD NODES | NEW NODES\x00NOREPLICAS\x00ret == REDIS_ERR\x00CLUSTER\x00grant this permission to the user with ACL SETUSER\x00reply->element[2]->type == REDIS_REPLY_INTEGER\x00query: not supported: remove the '?' and the parameters after it, and write the database as redis://HOST/NUMBER\x00IFEQ\x00IP\x00NOPROTO\x00unexpected reply to HELLO\x00type == REDIS_ERR_IO\x00no run_id in its INFO\x00no permission for INFO\x00it has no INFO\x00CLUSTERDOWN\x00MASTERDOWN\x00TRYAGAIN\x00NAN\x00REDLOCK_ENOQUORUM\x00task->type == REDIS_REPLY_ERROR || task->type == REDIS_REPLY_STATUS || task->type == REDIS_REPLY_STRING || task->type == REDIS_REPLY_VERB || task->type == REDIS_REPLY_BIGNUM\x00errorstat_NOPERM\x00OOM\x00REDLOCK_ENOMEM\x00PTTL\x00turn on automatic renewal, extend the lease in time, or use a longer TTL\x00other clients use a different node list, key format or maximum TTL\x00%s uses a maximum TTL of %s, and this client %s: a restarted server may vote too early. Next: give all clients the same maximum TTL\x00%s uses %s in this Cluster, and this client %s: two clients may hold one lock. Next: give all clients the same URL, with or without voters=3, and wait for the maximum TTL\x00set at_risk_ms to less than half of the TTL\x00set a password on the server, and put it into its URL\x00the server does not recognize the host name (SNI); check the host in its URL\x00start the server there, or correct host and port in its URL\x00start the server there, or correct the path in its URL\x00leave the database number out of its URL\x00leave the password out of its URL\x00correct the database number at the end of its URL\x00a URL\x00a URL without a name: expected nodes = URL\x00it is a replica: list its master instead, or use a redis+sentinel:// or redis+cluster:// URL\x00cluster->locks == NULL\x00subscriber->io == NULL\x00cb != NULL\x00settings: NULL\x00%s: NULL\x00lock: NULL\x00resource: NULL\x00ACL\x00REDLOCK_EINVAL\x00EVAL\x00ASK\x00REDLOCK_OK\x00NOAUTH\x00unexpected reply to AUTH\x00prv->type == REDIS_REPLY_ARRAY || prv->type == REDIS_REPLY_MAP || prv->type == REDIS_REPLY_SET || prv->type == REDIS_REPLY_PUSH\x00parent->type == REDIS_REPLY_ARRAY || parent->type == REDIS_REPLY_MAP || parent->type == REDIS_REPLY_SET || parent->type == REDIS_REPLY_PUSH\x00REDLOCK_EMISMATCH\x00reply->element[0]->type == REDIS_REPLY_STRING\x00PING\x00LOADING\x00REDLOCK_CONFIG\x00tTfF\x00MISCONF\x00INF\x00WRONGTYPE\x00TIME\x00SETNAME\x00is a Sentinel, which keeps no locks; use %s+sentinel://%s,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected rediss+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, in one URL without spaces: rediss+sentinel://HOST,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in redis+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in redis+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected redis+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, in one URL without spaces: redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported: remove the '#' and what follows it; for Sentinel, write redis[s]+sentinel://HOST,HOST,HOST/NAME\x00unexpected reply to SUBSCRIBE\x00query: unknown parameter (in a password, write & as %26): expected rediss+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00query: unknown parameter (in a password, write & as %26): expected redis+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00REDLOCK_EHELD\x00MOVED\x00REDLOCK_EUNSUPPORTED\x00REDLOCK_ECLOSED\x00REDLOCK_EEXPIRED\x00REDLOCK_EABANDONED\x00REDLOCK_ECANCELED\x00REDLOCK_EFORKED\x00CHANGED\x00c->flags & REDIS_SUBSCRIBED\x00REDLOCK_ETHREAD\x00user: give the credentials once, before the first host, and write a comma in them as %2C\x00too long for a settings file: the limit is 64 KiB\x00host: too long: the limit for all hosts and ports together is 4 KiB\x00EVALSHA\x00set tls-ca to the certificate of its CA\x00unknown CA\x00***@\x00no such setting: did you mean %s?\x00fail?\x00client: NULL, is it closed?\x00/?\x00\"'`<>\x00?family=\x00&family=\x00host=\x00master_set=\x00voters=\x00/%s=\x00for=\x00redis_cluster=\x00master=\x00user=\x00addr=\x00redis_sentinel=\x00sentinel_username=\x00master_name=\x00service_name=\x00certificate needs subjectAltName=\x00masterName=\x00serviceName=\x00sentinelServiceName=\x00node=\x00sentinel_password=\x00?password=\x00&password=\x00pid=\x00sentinelMasterId=\x00?db=\x00&db=\x00@=\x00&=\x00?&,;\x00%32[^:]:%*[^:]:%lu:\x00localhost:\x00sentinels:\x00[::1]:\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:\x00\":\x00expected at most 99\x00abcdefghijklmnopqrstuvwxyz0123456789\x00abcdefABCDEF:.0123456789\x00+-123456789\x00d64242f79bbd09ca87e154eaf770ab166d812149\x00host: too long, or not UTF-8\x00bc88963bf812d275baf652d64d4bc3a7ee83f6a7\x00ae6564a98250a3a7ddeed27be365467cc5c98037\x00121c24906eb22e57e8036258a0d104ceb7fa8436\x00b97f33138464c78e6a1ce8c16f24e789f40a1b26\x00255\x0017760ad9ccc7a2b376134c23528f25fca0a03225\x007de45c6dd70f1b6cf276720a831b393d5d1289b3\x0036d2d65a1d15d3926df1bbe306341359cce5b773\x00password: write / as %2F, ? as %3F and # as %23\x00cluster-3\x00query: voters must be 1 or 3\x00db: expected a number, as in rediss+sentinel://HOST,HOST,HOST/NAME/2\x00db: expected a number, as in redis+sentinel://HOST,HOST,HOST/NAME/2\x00no TLS 1.2\x00cluster-2\x00::1\x00-1\x00expected at least 1\x00if ARGV[4] then\nlocal run, since, id = string.match(ARGV[4], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[#KEYS]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nlocal owner = redis.call('GET', KEYS[1])\nif not owner then return -1 end\nif owner ~= ARGV[1] then return 0 end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nif ARGV[3] and ARGV[3] ~= '0' then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end\nreturn 1\x00local all = true\nfor _, key in ipairs(KEYS) do\n  local owner = redis.call('GET', key)\n  if owner and owner ~= ARGV[1] then return 0 end\n  all = all and owner\nend\nif not all then return -1 end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('PEXPIRE', key, ARGV[2]) end\nend\nreturn 1\x00local key, set = KEYS[1], KEYS[2]\nlocal owner = redis.call('GET', key)\nif owner and owner ~= 'redlock:shared' then redis.pcall('ZREM', set, ARGV[1]) return 0 end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = owner and tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0) or 0\nif ends <= now then redis.pcall('ZREM', set, ARGV[1]) return -1 end\nif ends < now + ARGV[2] then\n  redis.call('ZREMRANGEBYSCORE', set, 0, now)\n  redis.call('ZADD', set, now + ARGV[2], ARGV[1])\nend\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn 1\x004f43ce7f1d3723ac9a78fa95152129b3fed0ece0\x00password: write / as %2F, ? as %3F and # as %23; after the hosts, write @ as %40\x00expected at most 500000\x00expected 1 to 86400000\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nif ARGV[2] and redis.pcall('ZREM', line, ARGV[2]) == 1 and redis.pcall('PTTL', line) == -2 then\n  redis.pcall('DEL', line .. ':on')\nend\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nlocal was = redis.call('ZREM', set, ARGV[1])\nlocal owner = redis.call('GET', key)\nif owner == 'redlock:shared' then\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\n  if last then return was end\nelseif not ARGV[2] or owner ~= ARGV[1] then\n  return owner and 0 or -1\nend\nlocal n = redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return was end\nlocal done = 0\nif n == 2 then\n  done = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn was == 1 and done or 0\x00must be more than 0\x00a whole number above 0\x00it refuses writes without its replicas: bring them back or, if it never fails over to one, run CONFIG SET min-replicas-to-write 0\x00link->connecting.address > 0\x00cluster->names.count == 0\x00seed != 0\x00lists->nodes[0] != 0\x00,|/\x00:\\/\\/\x00:/\x00%cvoter3/\x00valkey://\x00unix://\x00valkeys://\x00; if that port uses TLS, write rediss://\x00name: contains ',', ';' or '|': list all Sentinels before the name, and begin any other node with redis://\x00expected NAME = VALUE, or else a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00URL of node %u: a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00valkey+cluster://\x00valkeys+cluster://\x00rediss+cluster://\x00scheme: expected redis://, rediss://, valkey://, valkeys:// or unix://, or else redis+sentinel:// or redis+cluster://\x00valkey+sentinel://\x00valkeys+sentinel://\x00rediss+sentinel://\x00redis+sentinel://\x00-*=+_~.\x00Acquires under way.\x00Connections that were closed or lost.\x001 if the node is connected and answering, and its votes count.\x00Commands sent.\x00Leases handed over within the client.\x00Commands not answered yet.\x00Lock objects.\x00Answers that were errors.\x001 if the node is believed to be able to grant locks.\x00Time from sending a command to receiving its answer.\x00Attempts that failed, by reason.\x00Answers that came too late.\x00Leases that ended without a release.\x00Attempts to acquire a lease.\x00Lease extensions, by outcome.\x00Commands not answered in time.\x00Connections that became usable.\x00Leases acquired after a notification from a node.\x00Acquires that had to wait, by waiting method.\x00Leases that are valid.\x00Leases released.\x00Leases acquired.\x00Releases that the node has not confirmed.\x00Releases that a node has not confirmed.\x00Answers, errors included.\x00Verbatim string 4 bytes of content type are missing or incorrectly encoded.\x000123456789abcdefABCDEF:.\x00127.\x00is set, but names no node: expected URL,URL,...\x00allkeys-\x00redlock-\x00volatile-\x00--\x00 \t{,\x00?&;,\x00-_.:@+,\x00*append*\x00&redlock:wake:*\x00%.*s://***\x00 (old list: %zu of %zu, needs %zu; new list: %zu of %zu, needs %zu)\x00password: missing (user:password@host, or :password@host)\x00port: expected a number from 1 to 65535 (an IPv6 address goes in brackets)\x00 (if the old nodes are gone for good, restart this process with only the new ones)\x00certificate is from an unknown CA (%s)\x00%s (%s, process %s of %s)\x00 (a single remote server)\x00 (all nodes are needed until the restart guard is over)\x00 (to see its type, grant +type to the ACL user)\x00expected exactly one %s (and %% for a percent sign)\x00(null)\x00token: not for readers (shared)\x00 (%zu of %zu needed)\x00replaced node, votes in %llu s (its address has passed to a server with other data)\x00!(c->flags & REDIS_IN_CALLBACK)\x00query: sentinel_username or sentinel_password is too long, or has a bad %-escape (write % as %25)\x00user: too long, or a bad %-escape (write % as %25)\x00password: too long, or a bad %-escape (write % as %25)\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function read_login()\n  local login = {run_id = ARGV[1], synced = ARGV[2], loaded = ARGV[3], promotion = ARGV[4]}\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then lives.first, lives.recent = login.life, {} end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function has_lost_data(old, lives, verdict)\n  local reset_now = old.born and not verdict.kept\n  local reset_before = lives.count > #lives.recent\n  local deleted = not old.born and lives.usable and lives.text\n  return reset_now or reset_before or deleted\nend\nlocal longest_lease, backdate_by = ARGV[6], ARGV[7]\nlocal login, old = read_login(), read_incarnation()\nif old.born and login.run_id == '' then return {old.born, shown, ''} end\nlocal lives = read_lives(old)\nlocal verdict = judge(login, old, lives)\nlocal promoted = promotion_differs(login, lives)\nadd_life(login, old, lives, verdict)\nif old.born and verdict.born + longest_lease <= now then return {'votes', shown, ''} end\nif promoted or has_lost_data(old, lives, verdict) then return {'used', shown, ''} end\nif backdate_by == '' then return {'new', shown, ''} end\nreturn store(login, old, lives, string.format('%.0f', now - backdate_by))\x00%s, %s:%d, %s()\x00created by the parent process: create a client after fork() or daemon()\x00its thread exited without calling redlock_mutex_unlock()\x00; %u not shown (see 'redlock status')\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal out, queue, readers = {}, {}, 0\nlocal function tell(kind, number, ms, token)\n  local ours = #token == 32 and not string.find(token, '[^g-v]')\n  local head = string.sub(token, 1, ours and 16 or math.min(8, math.floor(#token / 2)))\n  out[#out + 1] = string.format('%s %d %.0f %s %s', kind, number, ms,\n    string.sub(redis.sha1hex(token), 1, 8), (string.gsub(head, '[^!-~]', '?')))\nend\nlocal function look(kind, number, key)\n  local owner = owner_of(key)\n  if type(owner) ~= 'string' then return owner end\n  local line = redis.pcall('ZRANGE', key .. ':line', 0, 999, 'WITHSCORES')\n  if not line.err and #line > #queue then queue = line end\n  if owner ~= 'redlock:shared' then tell(kind, number, redis.call('PTTL', key), owner) end\n  return owner\nend\nlocal key = KEYS[1]\nlocal owner = look('h', 0, key)\nif type(owner) == 'table' then return owner end\nif owner == 'redlock:shared' then\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\n  local set = redis.call('ZRANGE', key .. ':readers', 0, 999, 'WITHSCORES')\n  for i = 1, #set, 2 do\n    if set[i + 1] - now > 0 then\n      readers = readers + 1\n      if readers <= 100 then tell('r', 0, set[i + 1] - now, set[i]) end\n    end\n  end\nend\nlocal at = #key - ARGV[1]\nfor i = 0, 63 do look('p', i, string.sub(key, 1, at) .. '#' .. i .. string.sub(key, at + 1)) end\nfor i = 1, math.min(#queue, 200), 2 do tell('w', 0, queue[i + 1], string.sub(queue[i], 1, 32)) end\nout[#out + 1] = string.format('n %d %d', readers, #queue / 2)\nreturn table.concat(out, '\\n')\x00expected nodes on both sides of '|'\x00all locks must be in one slot of the Cluster: remove the braces from the key format, or put a fixed hash tag before the name, as in '{locks}%s'\x00grant its ACL user access to the key, or give all clients a key format with a prefix that the user may access, such as 'app:%s'\x00is not a master: its role is '%s'\x00NOPERM this user has no permissions to run the 'hello'\x00'eval'\x00wait for the failover or the migration to finish; if none is under way, run 'redis-cli --cluster check'\x00'accept' or 'refuse'\x00'tell', 'refuse' or 'ignore'\x00'on', 'off' or 'durable'\x00'evalsha'\x00host: '[' without ']'\x00host: text after ']'\x00user: missing before '@'\x00name: contains '&' or '=': begin the parameters with '?'\x00 \t\r\n;|&+\\\"'\x00 \t\"'\x00lock '\x00the '\x00-_.:/[]@%\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:%\x00:@/?#\x00:/?#\x00,/?#\x00&#\x00\"\\x%02x\"\x00\"\\t\"\x00!rlk_is_elsewhere(lock->client) && \"from a thread other than the event loop's\"\x00\"\\r\"\x00\"\\n\"\x00!client->closing.gone && \"this client was already closed\"\x00!(lock->is_permit ? rlk_permit_of(lock)->freed : lock->core.freed) && \"this lock was already freed\"\x00\"\\%c\"\x00\"%c\"\x00\"\\b\"\x00\"\\a\"\x00\\\"\x00=\"\x00} \x00,;| \x00%s %u \x00export \x00at the announced address \x00 has no \x00lacks the permission \x00 of \x00has the type \x00 and \x00or restarted \x00does not answer as a \x00ERR \x00-----BEGIN \x00MOVED \x00; \x00line %u: \x00. Next: \x00no credentials: \x00CLUSTER FORGET on all the others, for each of these IDs: \x00lacks the permission %s: \x00warning: \x00, cannot vote: \x00the slot of the locks is unavailable: \x00...': \x00: unreachable, \x00%llu.%06llu\n\x00%llu\n\x00# HELP redlock_%s %s\n# TYPE redlock_%s %s\n\x00Support for formatting long double values is currently disabled.\nTo enable it, add -lc-printscan-long-double to the link command.\n\x00,;| \n\x00+OK\r\n\x00 \t\x00\x01\x00\x00\x00\x03\x00\x00\x00\x05\x00\x00\x00\t\x00\x00\x00\x11\x00\x00\x00\xff\xff\xff\xff\xfd\xff\xff\xff\xfb\xff\xff\xff\xf7\xff\xff\xff\xef\xff\xff\xff\x00\x00\x00\x00t\xa6\x00\x00\x01\x00\x00\x00cz\x00\x00?\x00\x00\x00k\x9d\x00\x00@\x00\x00\x00\x12i\x00\x009\x00\x00\x00;\x86\x00\x00:\x00\x00\x00\x93$\x01\x00;\x00\x00\x00N\xc7\x00\x00<\x00\x00\x00\xf3\xb9\x00\x00=\x00\x00\x00\xe1\xa1\x00\x00>\x00\x00\x00)w\x00\x001\x00\x00\x00>\xaa\x00\x002\x00\x00\x00\\\xa4\x00\x00!\x00\x00\x00\xeb~\x00\x00\x12\x00\x00\x001\x04\x00\x00\x1a\x00\x00\x00V$\x01\x00\x19\x00\x00\x00\xbf\xd7\x00\x00\x1b\x00\x00\x00h\xc8\x00\x00$\x00\x00\x00Ȗ\x00\x00%\x00\x00\x00\x12x\x00\x00&\x00\x00\x00\xb6\x97\x00\x006\x00\x00\x00\x1d\xba\x00\x007\x00\x00\x00\xf2\xa1\x00\x004\x00\x00\x00\xfc\xa1\x00\x003\x00\x00\x00С\x00\x005\x00\x00\x00\x88\xcc\x00\x00\x1e\x00\x00\x00,\x99\x00\x00 \x00\x00\x00\nu\x00\x00\"\x00\x00\x00͗\x00\x00#\x00\x00\x00\xe1g\x00\x00\n\x00\x00\x00\xf2\xaa\x00\x00\a\x00\x00\x00\xfbn\x00\x00\v\x00\x00\x00\xdc\xeb\x00\x00\f\x00\x00\x00:\xad\x00\x00\r\x00\x00\x00\b\xad\x00\x00\r\x00\x00\x00\x13\xe8\x00\x00\x0e\x00\x00\x00<\x8f\x00\x00\x0e\x00\x00\x00\x1f\xe7\x00\x00\x0f\x00\x00\x00\x0e\xc7\x00\x00\x0f\x00\x00\x00\xfdg\x00\x008\x00\x00\x00E\x95\x00\x00\t\x00\x00\x00\x99t\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x0f\xc5\x00\x00\x02\x00\x00\x00\xfc\xc4\x00\x00\x02\x00\x00\x00\x81\xb9\x00\x00\x03\x00\x00\x00\xff\xc7\x00\x00\x04\x00\x00\x00:\xba\x00\x00\x05\x00\x00\x00\xb0m\x00\x00\x05\x00\x00\x00ڂ\x00\x00\x06\x00\x00\x00Y\xc6\x00\x00\x10\x00\x00\x00>\xc4\x00\x00\x11\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00Ro\x00\x00\x01\x00\x00\x00ؤ\x00\x00tr\x00\x00\x00\x00\x00\x00\xa4s\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x8d\xa4\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\xb0r\x00\x00\x91\xad\x00\x00\x00\x00\x00\x00~\xc4\x00\x00\xf2\xd8\x00\x00\x00\x00\x00\x00\x18\xac\x00\x00\xad\xda\x00\x00\x00\x00\x00\x00\"\xc5\x00\x00*\xd9\x00\x00\x01\x00\x00\x00!\x00\x00\x00\"\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00/\x00\x00\x00ghijklmnopqrstuv\x00\x00\x00\x00\b\x00\x00\x00\x99t\x00\x00\t\x00\x00\x00o\xb6\x00\x00\x00\x00\x00\x00\v\x00\x00\x00\xd2n\x00\x00\v\x00\x00\x00\xadn\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00\x12\xa5\x00\x00a\x99\x00\x00L\xff\x00\x00\b\x00\x00\x00ݥ\x00\x00a\x99\x00\x00\xf5\x01\x01\x00\x10\x00\x00\x00y\xa5\x00\x00a\x99\x00\x00\xaa\xff\x00\x00\x18\x00\x00\x00\xfe\xa4\x00\x00a\x99\x00\x00\xcb\x00\x01\x00 \x00\x00\x00ť\x00\x00a\x99\x00\x00O\x00\x01\x00(\x00\x00\x00e\xa5\x00\x00a\x99\x00\x00\xea\x00\x01\x000\x00\x00\x00N\xa5\x00\x00a\x99\x00\x00\xe7\xfe\x00\x008\x00\x00\x00Bt\x00\x00_\xba\x00\x00\x81\xff\x00\x00@\x00\x00\x00\xddx\x00\x00_\xba\x00\x00\xa3\x01\x01\x00H\x00\x00\x00no such setting: the settings are \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x003\x00\x00\x004\x00\x00\x00\x01\x00\x00\x00a server with another ID answers at this address\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00out of memory\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the master has changed since the login\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the group has a new master\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer in time\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00its group has not confirmed this master lately\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x80/\x01\x00.\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer; connecting again\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x01\x00\x00\x00C\x00\x00\x00D\x00\x00\x00WRONGTYPE\x00\x00\x00X\x00\x00\x00Y\x00\x00\x00a\x00\x00\x00b\x00\x00\x00c\x00\x00\x00d\x00\x00\x00e\x00\x00\x00\xfa\xff\xff\xff\xfb\xff\xff\xff\xfa\xff\xff\xffl\x00\x00\x00m\x00\x00\x00n\x00\x00\x00\x00\x00\x00\x00o\x00\x00\x00\x01\x00\x00\x00connection lost: the server answers only on other connections\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too long for a user and a password: each must be shorter than 64 KiB\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00start time unknown: it cannot vote for a fencing token\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc3\xc0\x00\x00r\xd7\x00\x00\xb5j\x00\x00\xc0j\x00\x00\x05!\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00z\xd5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\n\x00\x00\x00\v\x00\x00\x00\n\x00\x00\x00\x15\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0f\x00\x00\x00\r\x00\x00\x00\x15\x00\x00\x00\x10\x00\x00\x00\x0e\x00\x00\x00` \x00\x00p\x00\x00\x00q\x00\x00\x00r\x00\x00\x00s\x00\x00\x00t\x00\x00\x00u\x00\x00\x00\xc8\x1f\x00\x00_*\x00\x00T*\x00\x00\xec\x98\x00\x00\xe7\xeb\x00\x00,\xeb\x00\x00}\x00\x00\x00~\x00\x00\x00\x7f\x00\x00\x00\x00\x00\x00\x00{\x00\x00\x00\x01\x00\x00\x00cannot send: out of memory, or closing\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00#\xa7\x00\x00c&\x01\x00\x00\x00\x00\x00S\xa4\x00\x00\x12\xc4\x00\x00\x00\x00\x00\x00S\xa4\x00\x00P\x99\x00\x00\x01\x00\x00\x00S\xa4\x00\x00\xf3\xb6\x00\x00\x01\x00\x00\x00S\xa4\x00\x00\xd7~\x00\x00\x01\x00\x00\x00\xec\x98\x00\x00Ӆ\x00\x00\x00\x00\x00\x00\a\x00\x00\x00cannot resolve the name: no answer from DNS yet\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too many connections to list\x00\x00\x00\x00\n\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00l\x00\x00\x00\x95\x00\x00\x00\x96\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*1\r\n$4\r\nPING\r\n\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\xd5\x00\x00\x15\x00\x00\x00l\xdd\x00\x00\x17\x00\x00\x00\xd3\xd8\x00\x00\x19\x00\x00\x00E\xdd\x00\x00\x19\x00\x00\x00c\xcf\x00\x00\x1f\x00\x00\x00\xf1\xd7\x00\x00\x1f\x00\x00\x00\xdd\xde\x00\x00'\x00\x00\x00\xf9\xde\x00\x00)\x00\x00\x00\xda\xd8\x00\x00*\x00\x00\x00t\xd6\x00\x00+\x00\x00\x00i\xd5\x00\x00/\x00\x00\x00{\xe5\x00\x000\x00\x00\x00]\xdd\x00\x00-\x00\x00\x00\xfc\xd7\x00\x00-\x00\x00\x00\xe5\xd7\x00\x00-\x00\x00\x00\x05\xdf\x00\x00,\x00\x00\x00\xc7\xc0\x00\x00\x1c\x00\x00\x00w\xbc\x00\x00\x13\x00\x00\x00\xbfx\x00\x00\x14\x00\x00\x00ݽ\x00\x00\x16\x00\x00\x00\xf7t\x00\x00\x18\x00\x00\x00Ƚ\x00\x00\x18\x00\x00\x00\x02\xaa\x00\x00(\x00\x00\x00C\xbc\x00\x00.\x00\x00\x00\x9f\xba\x00\x00\x1d\x00\x00\x00\xf3h\x00\x000\x00\x00\x00\a\x9f\x00\x00-\x00\x00\x00R\xbc\x00\x00-\x00\x00\x00\x11\xbc\x00\x00-\x00\x00\x00\x1d\x8f\x00\x00\n\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00pu\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x88\xa4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00pu\x00\x00\xaa\x9e\x00\x00\xaa\x9e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00pu\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb9\xae\x00\x00®\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00pu\x00\x00\xaa\x9e\x00\x00\xaa\x9e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00i\xb6\x00\x00\x00\x00\x00\x00pu\x00\x00 \xa4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00pu\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf2t\x00\x00 \xa4\x00\x00®\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf2t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00pu\x00\x00\xaa\x9e\x00\x00\xaa\x9e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf2t\x00\x00\x18\xa4\x00\x00\xb9\xae\x00\x00\x00\x00\x00\x00i\xb6\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00pu\x00\x00\x00\x00\x00\x00i\xb6\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00 \xa4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00pu\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00 \xa4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00 \xa4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00 \xa4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00i\xb6\x00\x00\x00\x00\x00\x00\x97\xba\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00 \xa4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00 \xa4\x00\x00\xadj\x00\x00u\xc8\x00\x00®\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00j\xa3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00b\xa6\x00\x00\x00\x00\x00\x00pu\x00\x00 \xa4\x00\x00\x00\x00\x00\x00\xadj\x00\x00\x00\x00\x00\x00 \xa4\x00\x00®\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00 \xa4\x00\x00pu\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe9t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00pu\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb9\xae\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x88\xa4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00pu\x00\x00 \xa4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00i\xb6\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00j\xa3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x96\xae\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9f\xae\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\xc8\x00\x00\xa7\xae\x00\x00\x00\x00\x00\x00\xf2t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x97\xba\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Sw\x00\x00Sw\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00 \xa4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00 \xa4\x00\x00\xadj\x00\x00u\xc8\x00\x00®\x00\x00\x00\x00\x00\x00i\xb6\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00j\xa3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x96\xae\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00j\xa3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xadj\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x97\xba\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Sw\x00\x00Sw\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9f\xae\x00\x00j\xa3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00b\xa6\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00j\xa3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00b\xa6\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00pu\x00\x00\x00\x00\x00\x00i\xb6\x00\x00\x00\x00\x00\x00\x9f\xae\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa7\xae\x00\x00u\xc8\x00\x00\x00\x00\x00\x00\x97\xba\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Sw\x00\x00Sw\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00i\xb6\x00\x00\x00\x00\x00\x00\xa7\xae\x00\x00j\xa3\x00\x00pu\x00\x00\x00\x00\x00\x00\x97\xba\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Sw\x00\x00Sw\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x88\xa4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00 \xa4\x00\x00\x00\x00\x00\x00i\xb6\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00pu\x00\x00\x00\x00\x00\x00.\xa2\x00\x00x\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00pu\x00\x00\x00\x00\x00\x00i\xb6\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00pu\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf2t\x00\x00\x00\x00\x00\x00\x14\xb0\x00\x00\xd9\xca\x00\x00\xc07\x01\x00\x1b\x00\x00\x00\f\xec\x00\x00\x93\xbd\x00\x00,8\x01\x00\x0e\x00\x00\x00\xff<\x00\x00\xd3\xea\x00\x00d8\x01\x00!\x00\x00\x00j*\x00\x00\xa5\xc9\x00\x00\xe88\x01\x00\n\x00\x00\x00\x17E\x00\x00\xc5\xcc\x00\x00\x109\x01\x00\x0e\x00\x00\x00Z\x04\x00\x00\x9c\xcc\x00\x00H9\x01\x00\x02\x00\x00\x00\xd2\x1f\x00\x00\x02\xea\x00\x00P9\x01\x00\r\x00\x00\x00?\x18\x01\x00\xaa\xea\x00\x00\x849\x01\x00\x1e\x00\x00\x00\xab\x19\x00\x00+\xea\x00\x00\xfc9\x01\x00%\x00\x00\x00\x98;\x00\x00\xb0\xca\x00\x00\x90:\x01\x00\b\x00\x00\x00\x03-\x00\x00ɪ\x00\x00\xb0:\x01\x00\v\x00\x00\x00\xbd\xee\x00\x00T\xea\x00\x00\xdc:\x01\x00\n\x00\x00\x00_\x8f\x00\x00\x17\xcd\x00\x00\x04;\x01\x00\x1e\x00\x00\x00\xc1.\x00\x00\xee\xcc\x00\x00|;\x01\x00O\x00\x00\x00G\n\x00\x00\x93\xe9\x00\x00\xb8<\x01\x00`\x00\x00\x00\x06\xf0\x00\x00\x81\xea\x00\x008>\x01\x00\x11\x00\x00\x00\x80\xf3\x00\x00_\xcc\x00\x00|>\x01\x00+\x00\x00\x00\xb8\xbe\x00\x00\xd7\xf2\x00\x00(?\x01\x00\x05\x00\x00\x00\x8d\x06\x01\x00\xd8\xcb\x00\x00<?\x01\x00\x0e\x00\x00\x00\xaf'\x00\x00\xd9\xe9\x00\x00t?\x01\x00\v\x00\x00\x00\xa6\"\x00\x00\x87\xca\x00\x00\xa0?\x01\x00\x1b\x00\x00\x00an error without a message\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00, with args beginning with\x00run the '\x00user_script:\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xab\x00\x00\x00\xac\x00\x00\x00\xad\x00\x00\x00\xae\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xfd\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf0\xfb\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\xb4\xfb\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc6\xfb\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\xbe\xfb\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xb9\xfe\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\xa6\xfe\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00n\xfe\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\xf7\xfd\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x7f\xfe\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x92\xfe\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\xd2\xfd\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\xe4\xfd\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00password=\x00\x00\x00c&\x01\x00\x00\x00\x00\x00\x10\x00\x00\x00@\x00\x00\x00 \x00\x00\x00@\x00\x00\x00@\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00expected a duration: 500ms, 10s, 1m30s, 2h, 1d or plain seconds\x00the duration is too long\x00\x00\x00\x00\x00\x00\x00\x00\x89~\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\xff\x8e\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\x83\xca\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\xb1\xbe\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\x16\xa4\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\x9f\xa1\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00^\xac\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00 \xa9\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00\x01\x8f\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x004\xca\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\xa1j\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00:... (a URL, not a path)\x00\x00\x00\x00\x00\x00\x00\x00\x80D\x01\x00\x04\x00\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x85D\x01\x00\x04\x00\x00\x00\x00\x00\x00\x00\x04\x00\x00\x00\x06\x04\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x03\x04\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x00\x04\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\xff\xfe\x00\x00\x00\x00\x00\xfe\xff\x00\x00\xc0\xe0\xf0password=\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\b\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\\\xdb\x00\x00\x98\xdb\x00\x00\x00\xa3\x00\x00е\x00\x00\x81\xa2\x00\x00\x19\x98\x00\x00\xe0r\x00\x00\x19s\x00\x00ˮ\x00\x00\x0fo\x00\x00\x97~\x00\x00\x97h\x00\x00`m\x00\x00\xf7\xe6\x00\x00X\xad\x00\x00\n\xb6\x00\x00\xa8\xa0\x00\x00\xd9\xda\x00\x00q|\x00\x00\xf5\xb7\x00\x001\xb8\x00\x00\x0f\xd0\x00\x00\xf8\xdb\x00\x00\x98\xd6\x00\x00c \x01\x00k\x9a\x00\x00\xbds\x00\x00\x1a\xdc\x00\x00\x8e\xdc\x00\x00}\xdc\x00\x00{\xc8\x00\x00\x10\xc3\x00\x00Ch\x00\x00\x19\x9d\x00\x00\x8f{\x00\x00\xc2D\x00\x00m\x98\x00\x00\x05\xcc\x00\x00ٗ\x00\x00\"\xa9\x00\x00\xd0C\x00\x00\xc5\xfa\x00\x00\x00\x00\x00\x00\xd7\xc0\x00\x00\xcf\xdb\x00\x00\x0f\xc1\x00\x00\x0f\xc1\x00\x00\x0f\xc1\x00\x00\x0f\xc1\x00\x00|i\x00\x00|i\x00\x00|i\x00\x00|i\x00\x00_i\x00\x00\a\x95\x00\x00}\xc1\x00\x00\x1e|\x00\x00\xea\x96\x00\x00\x87\x9a\x00\x00C!\x01\x00|i\x00\x00\x02\x80\x00\x00c\x9c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x005v\x00\x00@v\x00\x00\x05\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x98\xb7\x00\x00\x95\xcc\x00\x00\x06\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00y\xb7\x00\x00Io\x00\x00\x06\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00l\xb7\x00\x00\x8fh\x00\x00\x06\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x87\xb7\x00\x00\u05f7\x00\x00\a\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\\}\x00\x002\xa4\x00\x00\x01\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00i\xf3\x00\x00\x01\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00`}\x00\x006\xa4\x00\x00\x02\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00K}\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1d}\x00\x00il\x00\x00\x02\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe7\xb6\x00\x00\x00\x00\x00\x00\x05\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf8\xad\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00K\xa3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00Q\xf3\x00\x00\x00\x00\x00\x00 \xa1\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\tr\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x005\xe9\x00\x00\x00\x00\x00\x00c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00-}\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00\xca|\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xdb|\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00:}\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00\xe8|\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf9|\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\n}\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00\xf8\xeb\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x004t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00\xf8\xeb\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xcbj\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00r\xbe\x00\x00\x00\x00\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\xf8\xab\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x96\xa1\x00\x00Ū\x00\x00\xeb\xb9\x00\x00\x00\x00\x00\x00\u05f9\x00\x00\xdd!\x01\x00\x1a\xbb\x00\x00*\xbb\x00\x00\x03\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe6\x7f\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00f{\x00\x00~{\x00\x00\x03\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xcbo\x00\x00\x8a\xad\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00w\xad\x00\x00\xab!\x01\x00\xf8\xa7\x00\x00\xf8\xa7\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00ի\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00E\xa4\x00\x00\x8a\xad\x00\x00m\xae\x00\x00\x00\x00\x00\x00T\xae\x00\x00\xc0!\x01\x00\x00\x00\x00\x00\x10'\x00\x00`\xea\x00\x00\x10'\x00\x00\x00\x00\x00\x00\xd0\a\x00\x00\x14\x00\x00\x00\x05\x00\x00\x00\xfa\x00\x00\x002\x00\x00\x00\x88\x13\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\xe2\x8e\x00\x00i\xa6\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa7\x9e\x00\x00(\x7f\x00\x00\x1d\xae\x00\x00)\xab\x00\x00Ū\x00\x00\x96\xa1\x00\x00\x9b\xfb\x00\x00\xd5\xf2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789ABCDEF\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x99\xaf\x00\x00\xf4\xc4\x00\x00\xfe\xc3\x00\x00é\x00\x00&\x8f\x00\x00\xcdl\x00\x00:\xba\x00\x00\x87\xc3\x00\x00\x98\xde\x00\x00\xb7\xe5\x00\x00\x10\xe6\x00\x00\xdc\xe5\x00\x00R\xcf\x00\x00\x81\xe5\x00\x00\x96\xe5\x00\x00\xca\xe5\x00\x00\x8e\xcf\x00\x00\xa6\xe5\x00\x00|\xcf\x00\x00\t\xd8\x00\x00m\xe5\x00\x00D\xcf\x00\x00\xde\xd8\x00\x00I\xdd\x00\x00a\xdd\x00\x00;\xd9\x00\x00\xe0\x17\x01\x00\a\x87\x00\x00\x98\x17\x01\x006\xa2\x00\x00\xfdz\x00\x00\xbe\xc5\x00\x000\xc7\x00\x00#\xae\x00\x00\xd8\xc3\x00\x00\xa3l\x00\x00s\xac\x00\x00\x03\x9b\x00\x00\"i\x00\x00\x15D\x00\x001p\x00\x00_\xa6\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Iw\x00\x00\x03\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\u0379\x00\x00\x03\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\xb1\xb9\x00\x00\x03\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\xa6\xb9\x00\x00\x03\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\xbd\xb9\x00\x00\x03\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00:\xa4\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x006\xa4\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\x85l\x00\x00\x01\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00M\xb7\x00\x00\x03\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\xf8\xad\x00\x00\x03\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00U\xa3\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\x1er\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00\xba\xa1\x00\x00\x00\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00\xd4j\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00á\x00\x00\x00\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00\xddj\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00vl\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00Qt\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00\xeaj\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00r\xbe\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\xb1\xbb\x00\x00\x02\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00\xf5\x7f\x00\x00\x02\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\b|\x00\x00\x02\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00\xf8\xa7\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00\x93~\x00\x00\x02\x00\x00\x00\x8b\x00\x00\x00\x01\x00\x00\x00\xee~\x00\x00\x05\x00\x00\x00\x88\x00\x00\x00\x01\x00\x00\x00\x81\xbd\x00\x00\x05\x00\x00\x00\x89\x00\x00\x00\x01\x00\x00\x00\xef\xa2\x00\x00\x05\x00\x00\x00\x8a\x00\x00\x00\x01\x00\x00\x00\xa0r\x00\x00\x00\x00\x00\x00\xe0\x00\x00\x00\b\x00\x00\x006\xa4\x00\x00\x01\x00\x00\x00\x94\x00\x00\x00\x04\x00\x00\x00I\xa6\x00\x00\x01\x00\x00\x00\x98\x00\x00\x00\x04\x00\x00\x00\x7f\xc3\x00\x00\x01\x00\x00\x00\xa0\x00\x00\x00\b\x00\x00\x00 k\x00\x00\x02\x00\x00\x00\xa8\x00\x00\x00\x01\x00\x00\x00\xbd\xbc\x00\x00\x02\x00\x00\x00\xa9\x00\x00\x00\x01\x00\x00\x00m\xa2\x00\x00\x03\x00\x00\x00\xac\x00\x00\x00\x04\x00\x00\x00\xb3\xc6\x00\x00\x02\x00\x00\x00\xc0\x00\x00\x00\x01\x00\x00\x00\x03\xc4\x00\x00\x02\x00\x00\x00\xcd\x00\x00\x00\x01\x00\x00\x00\xa5r\x00\x00\x01\x00\x00\x00\xd0\x00\x00\x00\b\x00\x00\x00\xd5x\x00\x00\x01\x00\x00\x00\xd8\x00\x00\x00\x04\x00\x00\x00\x98\xa9\x00\x00\x05\x00\x00\x00\xe8\x00\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00`\x00\x00\x00 \x00\x00\x00@\x00\x00\x00\x80\x00\x00\x00\xc0\x00\x00\x00\xc0\x00\x00\x00\xa0\x00\x00Success\x00Illegal byte sequence\x00Domain error\x00Result not representable\x00Not a tty\x00Permission denied\x00Operation not permitted\x00No such file or directory\x00No such process\x00File exists\x00Value too large for data type\x00No space left on device\x00Out of memory\x00Resource busy\x00Interrupted system call\x00Resource temporarily unavailable\x00Invalid seek\x00Cross-device link\x00Read-only file system\x00Directory not empty\x00Connection reset by peer\x00Operation timed out\x00Connection refused\x00Host is unreachable\x00Address in use\x00Broken pipe\x00I/O error\x00No such device or address\x00No such device\x00Not a directory\x00Is a directory\x00Text file busy\x00Exec format error\x00Invalid argument\x00Argument list too long\x00Symbolic link loop\x00Filename too long\x00Too many open files in system\x00No file descriptors available\x00Bad file descriptor\x00No child process\x00Bad address\x00File too large\x00Too many links\x00No locks available\x00Resource deadlock would occur\x00State not recoverable\x00Previous owner died\x00Operation canceled\x00Function not implemented\x00No message of desired type\x00Identifier removed\x00Link has been severed\x00Protocol error\x00Bad message\x00Not a socket\x00Destination address required\x00Message too large\x00Protocol wrong type for socket\x00Protocol not available\x00Protocol not supported\x00Not supported\x00Address family not supported by protocol\x00Address not available\x00Network is down\x00Network unreachable\x00Connection reset by network\x00Connection aborted\x00No buffer space available\x00Socket is connected\x00Socket not connected\x00Operation already in progress\x00Operation in progress\x00Stale file handle\x00Quota exceeded\x00Multihop attempted\x00Capabilities insufficient\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\x02N\x00\xd6\x01\xe2\x04\xb9\x04\x18\x01\x8e\x05\xed\x02\x16\x04\xf2\x00\x97\x03\x01\x038\x05\xaf\x01\x82\x01O\x03/\x04\x1e\x00\xd4\x05\xa2\x00\x12\x03\x1e\x03\xc2\x01\xde\x03\b\x00\xac\x05\x00\x01d\x02\xf1\x01e\x054\x02\x8c\x02\xcf\x02-\x03L\x04\xe3\x05\x9f\x02\xf8\x04\x1c\x05\b\x05\xb1\x02K\x05\x15\x02x\x00R\x02<\x03\xf1\x03\xe4\x00\xc3\x03}\x04\xcc\x00\xaa\x03y\x05$\x02n\x01m\x03\"\x04\xab\x04D\x00\xfb\x01\xae\x00\x83\x03`\x00\xe5\x01\a\x04\x94\x04^\x04+\x00X\x019\x01\x92\x00\xc2\x05\x9b\x01C\x02F\x01\xf6\x05\x00\x00\x00\x00\x00\x00\x19\x00\n\x00\x19\x19\x19\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\v\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\x11\n\x19\x19\x19\x03\n\a\x00\x01\x1b\t\v\x18\x00\x00\t\x06\v\x00\x00\v\x00\x06\x19\x00\x00\x00\x19\x19\x19\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\n\r\x19\x19\x19\x00\r\x00\x00\x02\x00\t\x0e\x00\x00\x00\t\x00\x0e\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x13\x00\x00\x00\x00\x13\x00\x00\x00\x00\t\f\x00\x00\x00\x00\x00\f\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0f\x00\x00\x00\x04\x0f\x00\x00\x00\x00\t\x10\x00\x00\x00\x00\x00\x10\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11\x00\x00\x00\x00\x11\x00\x00\x00\x00\t\x12\x00\x00\x00\x00\x00\x12\x00\x00\x12\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\x00\x00\x00\x00\x17\x00\x00\x00\x00\t\x14\x00\x00\x00\x00\x00\x14\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15\x00\x00\x00\x00\x15\x00\x00\x00\x00\t\x16\x00\x00\x00\x00\x00\x16\x00\x00\x16\x00\x000123456789ABCDEF\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x03\x04\x05\x06\a\b\t\xff\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x04\a\x03\x06\x05\x00\x00\x00\x00\x00\x00\x00\n\x00\x00\x00d\x00\x00\x00\xe8\x03\x00\x00\x10'\x00\x00\xa0\x86\x01\x00@B\x0f\x00\x80\x96\x98\x00\x00\xe1\xf5\x05\x02\x00\x00\xc0\x03\x00\x00\xc0\x04\x00\x00\xc0\x05\x00\x00\xc0\x06\x00\x00\xc0\a\x00\x00\xc0\b\x00\x00\xc0\t\x00\x00\xc0\n\x00\x00\xc0\v\x00\x00\xc0\f\x00\x00\xc0\r\x00\x00\xc0\x0e\x00\x00\xc0\x0f\x00\x00\xc0\x10\x00\x00\xc0\x11\x00\x00\xc0\x12\x00\x00\xc0\x13\x00\x00\xc0\x14\x00\x00\xc0\x15\x00\x00\xc0\x16\x00\x00\xc0\x17\x00\x00\xc0\x18\x00\x00\xc0\x19\x00\x00\xc0\x1a\x00\x00\xc0\x1b\x00\x00\xc0\x1c\x00\x00\xc0\x1d\x00\x00\xc0\x1e\x00\x00\xc0\x1f\x00\x00\xc0\x00\x00\x00\xb3\x01\x00\x00\xc3\x02\x00\x00\xc3\x03\x00\x00\xc3\x04\x00\x00\xc3\x05\x00\x00\xc3\x06\x00\x00\xc3\a\x00\x00\xc3\b\x00\x00\xc3\t\x00\x00\xc3\n\x00\x00\xc3\v\x00\x00\xc3\f\x00\x00\xc3\r\x00\x00\xd3\x0e\x00\x00\xc3\x0f\x00\x00\xc3\x00\x00\f\xbb\x01\x00\f\xc3\x02\x00\f\xc3\x03\x00\f\xc3\x04\x00\f\xdb\x00\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x03\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\b\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\x0f\x00\x00\x00\x10\x00\x00\x00\x11\x00\x00\x00\x12\x00\x00\x00\x13\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x15\x00\x00\x00\x16\x00\x00\x00\x17\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbf\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc1\x00\x00\x00\xc0\x00\x00\x00\x90f\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc0Z\x01\x00"
