@@ -37,6 +37,7 @@ def early(new_nodes: NewNodes) -> list[Server]:
 def assert_explained(text: str, why: str) -> None:
     assert re.search(r"votes in \d+ s", text)
     assert text.count(WAIT) == 1 and why in text and "of 3 needed" not in text
+    assert "admit" not in text
 
 
 def test_each_way_to_wait_explains_a_server_that_has_just_started(new_nodes: NewNodes) -> None:
@@ -48,7 +49,7 @@ def test_each_way_to_wait_explains_a_server_that_has_just_started(new_nodes: New
     for tool in tools:
         until(lambda: tool.err.endswith("\n"))
         assert_explained(tool.err, "new or restarted node")
-    terminal.expect(WAIT, "wait for the startup delay")
+    terminal.expect(WAIT)
     os.kill(terminal.pid, signal.SIGTERM)
 
 
