@@ -446,8 +446,10 @@ def test_an_overdue_writer_of_a_release_keeps_its_place(
     until(lambda: long.out and short.out)
     writer = Program(*release.command, "run", "job", "sh", "-c", "echo writer >>log")
     wait_for_queue(writer, "job")
-    long.end()  # The writer sleeps for that reader's TTL.
     late = reader("1s", "sh", "-c", "echo reader >>log")
+    until(lambda: all(server.ask("ZCARD", "job:line") == 2 for server in nodes))
+    long.end()  # The writer sleeps for that reader's TTL, and the next one resets the marker.
+    assert Program(*CURRENT.command, "run", "-w", "300ms", "job", "true").wait().code == 75
     until(lambda: any(marker.endswith(".5") for marker in markers()))
     until(lambda: not any(marker.endswith(".5") for marker in markers()))
     short.end()

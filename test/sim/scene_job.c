@@ -175,14 +175,16 @@ TEST(nor_is_it_handed_that_lease_by_a_lock_of_its_own_client)
 {
 	struct sim_lock *first = alice_holds(3, scene_lock), *late = scene_lock_ttl(alice, 2000);
 
+	sim_sync_writes(1);
 	scene_stop(1, 3, SIM_KEEPS_ALL);
 	sim_unless_held(late);
 	ck_assert_int_eq(sim_acquire(late, 60000), 0);
 	sim_run(3 * S);
+	scene_start(1, 2);
+	scene_until(alice->nodes[1].state == RLK_UP);
 	ck_assert_uint_eq(late->pending[RLK_ACQUIRED], 1);
 	scene_let_go(first);
-	sim_run(1 * S);
-	ck_assert(!sim_held(late));
+	ck_assert_int_eq(sim_heard(late, RLK_ACQUIRED), REDLOCK_ENOQUORUM);
 }
 
 /* Two clients with both lists have split the votes, so neither has won. */

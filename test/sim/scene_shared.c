@@ -223,7 +223,8 @@ TEST(nor_does_a_silent_writer_while_a_reader_keeps_the_lock)
 	scene_until_had_us(writer);
 }
 
-/* Bob sleeps for the TTL of a reader that leaves early, so he is overdue. */
+/* Bob sleeps for the TTL of a reader that leaves early. Another writer then resets the marker, so
+ * he is expected within the short TTL of the remaining reader. */
 TEST(a_live_writer_that_is_overdue_keeps_its_place)
 {
 	struct rlk_lock_config renewed = {.ttl_ms = 1000, .shared = true, .auto_renew = true};
@@ -233,8 +234,9 @@ TEST(a_live_writer_that_is_overdue_keeps_its_place)
 	first = scene_holding(reader_with(alice, 40000, ""));
 	second = scene_holding(sim_lock_new(scene_client(), JOB, &renewed));
 	writer = scene_in_line(scene_lock(bob));
+	late = scene_in_line(reader(scene_client()));
 	scene_let_go(first);
-	late = scene_waiting(reader(scene_client()));
+	ck_assert_int_eq(sim_acquired(scene_lock(scene_client()), 100), REDLOCK_ETIMEDOUT);
 	sim_run(10 * S);
 	ck_assert(!sim_held(late));
 	scene_let_go(second);
