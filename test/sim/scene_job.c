@@ -173,13 +173,12 @@ TEST(a_job_that_waited_behind_a_possible_lease_does_not_run)
 
 TEST(nor_is_it_handed_that_lease_by_a_lock_of_its_own_client)
 {
-	struct sim_lock *first = alice_holds(3, scene_lock), *late = scene_lock_ttl(alice, 2000);
+	struct sim_lock *first = alice_holds(3, scene_lock), *late = unless_held(alice);
 
 	sim_sync_writes(1);
 	scene_stop(1, 3, SIM_KEEPS_ALL);
-	sim_unless_held(late);
 	ck_assert_int_eq(sim_acquire(late, 60000), 0);
-	sim_run(3 * S);
+	sim_run(6 * S);
 	scene_start(1, 2);
 	scene_until(alice->nodes[1].state == RLK_UP);
 	ck_assert_uint_eq(late->pending[RLK_ACQUIRED], 1);
