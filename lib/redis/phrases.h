@@ -1,7 +1,8 @@
 /* phrases.h - the phrases by which redlock_next_step() recognizes the library's node errors.
  *
  * That function receives only a message. The messages are built from these macros, so it keeps
- * working when a phrase is reworded. All other code must test an error's code instead. */
+ * working when a phrase is reworded. All other code must test an error's code instead. The one
+ * exception is the phrase for an announced address, in text/unreachable.h. */
 #ifndef RLK_REDIS_PHRASES_H
 #define RLK_REDIS_PHRASES_H
 
