@@ -36,6 +36,7 @@ struct calm_worker {
 	unsigned jobs_left;
 	enum calm_activity activity;
 	uint64_t asked_us, begun_us, done_us;
+	uint64_t wait_until_us; /* By its client's clock. */
 
 	/* The judge's notes. */
 	uint64_t asking_us;	/* How long the round took that won its lease. */

@@ -48,6 +48,7 @@ static void on_job(void *data)
 
 	chaos->acts++;
 	worker->asked_us = sim->now_us;
+	worker->wait_until_us = rlk_later(sim_client_now(worker->client), rlk_us(wait_ms));
 	set_activity(worker, CALM_WAITS);
 	if (calm.permits > 0) {
 		sim_permit_acquire(&worker->permit, wait_ms);
