@@ -44,18 +44,19 @@ static bool may_lack_record(const struct sim_contender *contender)
 	const struct sim_lock *lock = contender->lock;
 	uint64_t since_us = lock->asked_us[RLK_ACQUIRED];
 	bool may = sim->forgot || lock->client->moved_us >= since_us, any_lost = false;
-	uint32_t kept = 0;
+	uint32_t kept = 0, lacking = 0; /* Places. A group's place has several servers. */
 
 	for (uint32_t servers = sim->all_servers; servers != 0; servers &= servers - 1) {
 		const struct sim_server *server = &sim->servers[__builtin_ctz(servers)];
 
 		if (server->lost_us >= since_us || is_deposed(server)) {
 			any_lost = true;
+			lacking |= sim_places_of(server);
 		} else if ((contender->stored_on >> server->index & 1) != 0) {
 			kept |= sim_places_of(server);
 		}
 	}
-	may |= any_lost && !sim_is_quorum(&lock->basis.lists, kept);
+	may |= any_lost && !sim_is_quorum(&lock->basis.lists, kept & ~lacking);
 	for (const struct sim_client *client = sim->clients; client != NULL;
 	     client = client->next) {
 		may |= sim_was_astray(client, since_us) ||
