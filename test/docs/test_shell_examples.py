@@ -24,7 +24,8 @@ EXAMPLES = [
     ("recipes.md", "--shared", ["two read at a time", "now one writes"]),
     ("troubleshooting.md", "", ["report: held by ", "redlock, process ", "jobs:42: free"]),
 ]
-TOO_EARLY = re.compile(r"lock .* restarted node, votes in \d+ s\. Next: wait for the startup delay$")
+TOO_EARLY = re.compile(
+    r"lock .* restarted node, votes in \d+ s\. Next: wait for the startup delay$")
 
 
 def run(*command, **options):
