@@ -2,14 +2,18 @@
 
 import contextlib
 import re
+import signal
 import socket
 import ssl
 import subprocess
 import threading
+import time
 
 import pytest
 
-from connections import PERSISTENT, invalid, refusal, write
+from connections import PERSISTENT, invalid, listening, refusal, write
+from processes import stat, until
+from program import fails
 
 
 @pytest.fixture
@@ -138,6 +142,38 @@ def test_a_pending_handshake_is_reported_before_the_connection_times_out(secure,
     server.freeze()
     client = secure(server.port, connect_timeout=600000, node_timeout=100, ttl=300)
     refusal(client, "no answer to the handshake")
+
+
+@pytest.mark.parametrize("is_stopped", [False, True], ids=["slow server", "stopped client"])
+def test_a_handshake_that_still_has_time_is_not_blamed_when_other_servers_fail(
+    program, certs, is_stopped
+):
+    hellos, answer = [], threading.Event()
+
+    def reject(connection):
+        hellos.append(connection.recv(65536))
+        answer.wait()
+        connection.sendall(bytes([21, 3, 3, 0, 2, 2, 40]))
+
+    def delay(connection):
+        hellos.append(connection.recv(65536))
+        connection.recv(1)
+
+    with listening(reject) as first, listening(reject) as second, listening(delay) as third:
+        client = program.open([f"rediss://127.0.0.1:{port}" for port in (first, second, third)],
+                              tls_ca_file=f"{certs}/ca.crt", **PERSISTENT)
+        attempt = client.start_acquire("job", ttl=30000, wait=0)
+        until(lambda: len(hellos) == 3)
+        time.sleep(0.1)
+        if is_stopped:
+            program.process.send_signal(signal.SIGSTOP)
+            until(lambda: stat(program.process.pid)[0] == "T")
+            time.sleep(PERSISTENT["node_timeout"] / 2000)
+            program.process.send_signal(signal.SIGCONT)
+        answer.set()
+        with fails("ENOQUORUM") as caught:
+            attempt.result()
+    assert f"{third}: unreachable: not connected yet" in caught.value.text
 
 
 def test_an_encrypted_key_and_a_der_file_are_refused_at_once(secure, new_servers, certs):
