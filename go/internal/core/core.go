@@ -13822,88 +13822,109 @@ l2:
 }
 func (m *Module) _why_silent(v0, v1, v2 int32) {
 	var v3 int32
-	var v4, v5 int64
+	var v4, v5, v6 int64
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(v1))+4))
-	v3 = t0
-	t1 := m._rlk_clock_us()
-	mem = m.memory
-	v4 = t1
-	t2 := int64(load64(mem, uint32(v1+i32(9344))))
-	v5 = t2
 	{
-		t3 := int32(load32(mem, uint64(uint32(v3))+688))
-		switch t3 + i32(-2) {
+		t0 := int32(load32(mem, uint64(uint32(v1))+4))
+		v3 = t0
+		t1 := int32(load32(mem, uint64(uint32(v3))+688))
+		switch t1 + i32(-2) {
 		default:
 			goto l1
 		case 0, 3, 5, 7, 12, 29, 55, 57:
-			t4 := m._strstr(v3+i32(692), i32(31331))
+			t2 := m._strstr(v3+i32(692), i32(31331))
 			mem = m.memory
-			if t4 == 0 {
+			if t2 == 0 {
 				goto l1
 			}
 			fallthrough
 		case 9, 61:
-			t5 := int32(load32(mem, uint64(uint32(v1))+4))
-			v1 = t5
-			t6 := int32(mem[uint32(v1+i32(692))])
-			t8 := v1
-			p7 := i32(884)
-			if t6 != 0 {
-				p7 = i32(688)
+			t3 := int32(mem[uint32(v3+i32(692))])
+			t5 := v3
+			p4 := i32(884)
+			if t3 != 0 {
+				p4 = i32(688)
 			}
-			v1 = t8 + p7
-			t9 := int32(mem[uint64(uint32(v1))+4])
-			if t9 == 0 {
-				t11 := int64(load64(mem, uint32(v2)))
-				store64(mem, uint32(v0), uint64(t11))
+			v3 = t5 + p4
+			t6 := int32(mem[uint64(uint32(v3))+4])
+			if t6 == 0 {
+				t8 := int64(load64(mem, uint32(v2)))
+				store64(mem, uint32(v0), uint64(t8))
 				return
 			}
-			store32(mem, uint64(uint32(v0))+4, uint32(v1+i32(4)))
-			t10 := int32(load32(mem, uint32(v1)))
-			store32(mem, uint32(v0), uint32(t10))
+			store32(mem, uint64(uint32(v0))+4, uint32(v3+i32(4)))
+			t7 := int32(load32(mem, uint32(v3)))
+			store32(mem, uint32(v0), uint32(t7))
 			return
 		}
 	}
 l1:
 	{
-		v5 = v4 - v5
-		p12 := v5
-		if uint64(v5) > uint64(v4) {
-			p12 = i64(0)
-		}
-		if uint64(p12) < uint64(i64(50001)) {
+		t9 := int64(load64(mem, uint32(v3+i32(376))))
+		if t9 != i64(0) {
 			goto l4
 		}
-		t13 := int32(load32(mem, uint64(uint32(v1))+4))
-		t14 := int64(load64(mem, uint32(t13+i32(376))))
-		if t14 != i64(0) {
+		t10 := int32(load32(mem, uint64(uint32(v1))+6940))
+		if t10 == 0 {
 			goto l4
 		}
-		t15 := int32(load32(mem, uint64(uint32(v1))+6940))
-		if t15 == 0 {
-			goto l4
-		}
-		t16 := m._rlk_tls_waits(v1 + i32(7232))
+		t11 := m._rlk_tls_waits(v1 + i32(7232))
 		mem = m.memory
-		if t16 == 0 {
+		if t11 == 0 {
+			goto l4
+		}
+		t12 := int32(load32(mem, uint64(uint32(v1))+4))
+		t13 := int32(load32(mem, uint32(t12)))
+		v3 = t13
+		t14 := m._rlk_clock_us()
+		mem = m.memory
+		v4 = t14
+		t15 := int64(load64(mem, uint32(v1+i32(9344))))
+		t16 := v3
+		v5 = t15
+		t17 := m._rlk_nodes_listening_us(t16, v5)
+		mem = m.memory
+		v6 = t17
+		v5 = v4 - v5
+		p18 := v5
+		if uint64(v5) > uint64(v4) {
+			p18 = i64(0)
+		}
+		if uint64(p18) < uint64(i64(50001)) {
 			goto l4
 		}
 		{
-			t17 := int32(load32(mem, uint32(v1+i32(1676))))
-			if t17 != 0 {
-				t19 := int64(load64(mem, uint64(uint32(i32(0)))+76096))
-				store64(mem, uint32(v0), uint64(t19))
+			t19 := int32(load32(mem, uint64(uint32(v1))+4))
+			t20 := int32(mem[uint64(uint32(t19))+12])
+			if t20 == 0 {
+				goto l5
+			}
+			v5 = v4 - v6
+			p21 := v5
+			if uint64(v5) > uint64(v4) {
+				p21 = i64(0)
+			}
+			t22 := int64(load32(mem, uint32(v3+i32(16))))
+			if uint64(p21) <= uint64(int64(uint64(t22*i64(1000))>>1)) {
+				goto l4
+			}
+		}
+	l5:
+		{
+			t23 := int32(load32(mem, uint32(v1+i32(1676))))
+			if t23 != 0 {
+				t25 := int64(load64(mem, uint64(uint32(i32(0)))+76096))
+				store64(mem, uint32(v0), uint64(t25))
 				return
 			}
-			t18 := int64(load64(mem, uint64(uint32(i32(0)))+76088))
-			store64(mem, uint32(v0), uint64(t18))
+			t24 := int64(load64(mem, uint64(uint32(i32(0)))+76088))
+			store64(mem, uint32(v0), uint64(t24))
 			return
 		}
 	}
 l4:
-	t20 := int64(load64(mem, uint32(v2)))
-	store64(mem, uint32(v0), uint64(t20))
+	t26 := int64(load64(mem, uint32(v2)))
+	store64(mem, uint32(v0), uint64(t26))
 }
 func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 	var v5 int32
