@@ -2,7 +2,7 @@
 // The sockets of one client. Provides the library with DNS lookups, connections, TLS and credentials.
 
 const builtins = require('./builtins.js');
-const { setImmediate } = require('./clock.js');
+const { now, setImmediate } = require('./clock.js');
 const { askFor } = require('./credentials.js');
 const { errorText } = require('./errors.js');
 const { outside } = require('./outside.js');
@@ -19,12 +19,20 @@ const ERRNOS = new Map(Object.entries({
 const IN_HANDSHAKE = 0x200, ASKED = 0x400; // These match lib/wasm/host.h.
 const KEEP_ALIVE_MS = 15000;
 const LINGER_MS = 5000; // How long a closed socket waits for a server that does not read.
+const REPLY_MS = 50; // After this time, a missing reply may have arrived while the loop was blocked.
 
 /** Closes a connection without waiting for what Node.js has buffered. `raw` is the socket under TLS, if there is any. */
 function destroy({ socket, raw, to, resets }) {
   if (resets && to.port) raw.resetAndDestroy();
   socket?.destroy();
 }
+
+function markReply(conn, state) {
+  conn.reply = state;
+  conn.markedAt = now();
+}
+
+const isReplyLate = (conn) => now() - conn.markedAt > REPLY_MS;
 
 class Sockets {
   #sockets = [];
@@ -176,15 +184,21 @@ class Sockets {
     const conn = this.#sockets[fd];
     if (conn.fault || conn.ended) return FAILED;
     conn.socket.write(Buffer.from(memory));
-    if (conn.reply === 'read') conn.reply = 'due';
+    if (conn.reply === 'read') markReply(conn, 'due');
     return 0;
   }
 
-  /** Returns whether a reply may be unread. A connection counts only once until it replies, because its server may hang. */
+  /** Starts to expect the replies that may be unread, and returns whether there are any. */
   expectReplies() {
-    const due = this.#sockets.filter((conn) => conn?.reply === 'due');
-    for (const conn of due) conn.reply = 'overdue';
-    return due.length > 0;
+    for (const conn of this.#sockets) if (conn?.reply === 'due' && isReplyLate(conn)) markReply(conn, 'expected');
+    return this.isExpecting;
+  }
+
+  get isExpecting() { return this.#sockets.some((conn) => conn?.reply === 'expected'); }
+
+  /** A reply that has been expected for long is not expected again, because its server may hang. */
+  stopExpecting() {
+    for (const conn of this.#sockets) if (conn?.reply === 'expected') conn.reply = isReplyLate(conn) ? 'overdue' : 'due';
   }
 
   faultOf(fd) { return this.#sockets[fd].fault; }

@@ -131,23 +131,53 @@ describe('a program that is busy', () => {
     });
   }
 
+  /** Freezes all servers but the first, and returns them once the renewal of @name has been sent. */
+  async function holdUpRenewal(own, name) {
+    const [witness, ...majority] = own;
+    await until(async () => await count(own, name) === 3);
+    for (const server of majority) server.freeze();
+    await witness.ask('PERSIST', name);
+    await until(async () => await witness.ask('PTTL', name) > 0);
+    await sleep(20);
+    return majority;
+  }
+
   it('past the at-risk time reads the reply to its renewal before its timers run', async (t) => {
     const own = await serversOf(t, 3);
-    const [witness, ...majority] = own;
     const client = clientOf(t, own, { nodeTimeout: 20000 });
     const lock = await client.acquire('unread', { ttl: 4500, atRisk: 2000, renew: true });
     const { signal } = lock;
-    await until(async () => await count(own, 'unread') === 3);
-    for (const server of majority) server.freeze();
-    await witness.ask('PERSIST', 'unread');
-    await until(async () => await witness.ask('PTTL', 'unread') > 0); // The renewal has been sent.
-    await sleep(20);
+    const majority = await holdUpRenewal(own, 'unread');
     // After this phase of the event loop, Node.js runs its timers before it reads any socket.
     await new Promise(setImmediate);
     for (const server of majority) server.thaw();
     block(lock.validity - 1900);
     await until(() => lock.validity > 2000 || signal.aborted);
     assert.equal(signal.reason, undefined);
+  });
+
+  it('between two replies reads the second, and renews its other lock at once', async (t) => {
+    const own = await serversOf(t, 3);
+    const client = clientOf(t, own, { nodeTimeout: 20000 });
+    const [first, other] = await Promise.all([
+      client.acquire('first', { ttl: 4500, atRisk: 2000, renew: true }),
+      client.acquire('other', { ttl: 6000, atRisk: 2800, renew: true })]);
+    const signals = [first.signal, other.signal];
+    const majority = await holdUpRenewal(own, 'first');
+    // One server's reply makes the client schedule a turn, which comes after the first long block.
+    await new Promise(setImmediate);
+    const third = client.acquire('third');
+    await new Promise(process.nextTick);
+    block(100);
+    await new Promise(setImmediate);
+    for (const server of majority) server.thaw();
+    block(first.validity - 1900); // The other lock's renewal becomes due.
+    const untilAtRisk = other.validity - 2700;
+    await new Promise(setImmediate);
+    block(untilAtRisk);
+    await third;
+    await until(() => other.validity > 2800 || other.signal.aborted);
+    assert.deepEqual(signals.map(({ reason }) => reason?.message), [undefined, undefined]);
   });
 
   it('in slices learns in time that its servers hang', async (t) => {
