@@ -52,6 +52,21 @@ for (const worker of [false, true]) {
   });
 }
 
+it('an exit releases a lock that was granted while the loop was blocked', async () => {
+  const ended = await javascript(`
+    const [tlsCaFile, ...servers] = args;
+    const client = new Redlock(servers, { tlsCaFile });
+    await client.acquire('connected');
+    await new Promise((resolve) => setTimeout(() => setImmediate(resolve), 100));
+    const granted = client.acquire('blocked', { ttl: 60000 });
+    await new Promise(process.nextTick);
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 150);
+    await granted;
+    process.exit();`, args).end();
+  assert.equal(ended.status, 0, ended.stderr);
+  await until(async () => await count(servers, 'blocked') <= 1);
+});
+
 /** A program that holds a lock, and exits after its frozen servers have got several requests. */
 async function exitWhileFrozen(t, name) {
   const program = javascript(`
