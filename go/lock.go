@@ -328,6 +328,10 @@ func (lock *Lock) Extend() error { return lock.act(opExtend) }
 // Leave gives up the lock without releasing it on the servers. No other client can acquire the lock until its lease
 // expires, but another process can take it over with [Client.Adopt]. Call Leave at the end of a job that every machine
 // starts, to keep the other machines from repeating it.
+//
+// To pass the lease on, read [Lock.Token] (and [Lock.Fence]), call Leave, and only if it succeeds, send them to one
+// process, once. Any other way can give the lock two holders: see "Passing a lease to another process" in
+// docs/leases.md.
 func (lock *Lock) Leave() error {
 	defer lock.endPolled()
 	var err error
@@ -383,7 +387,8 @@ func (lock *Lock) leftByEngine() time.Duration {
 }
 
 // Fence returns the fencing token, a number greater than that of every earlier holder. The protected resource can use
-// it to reject a holder whose lease has expired. Fence returns 0 if the lock is not held or Options.Fence was not set.
+// it to reject a holder whose lease has expired. Fence returns 0 if the lock is not held, was adopted, or does not have
+// Options.Fence.
 func (lock *Lock) Fence() uint64 {
 	if !lock.Held() {
 		return 0

@@ -293,9 +293,9 @@ func interrupted(why *Error, work error, byLease bool) error {
 	return both
 }
 
-// Adopt takes over the lease of another process, which has either called [Lock.Leave] or still holds the lock. Set
-// options.Token to the [Lock.Token] of that lock. If Adopt returns an error, it has released nothing, because the other
-// process may still rely on the lock.
+// Adopt takes over a lease that another process has given up with [Lock.Leave]. Set options.Token to the token that it
+// sent afterward. Adoption is not exclusive, so only one call may use that token. If Adopt returns an error, it has
+// released nothing.
 func (client *Client) Adopt(ctx context.Context, resource string, options *Options) (*Lock, error) {
 	defer runtime.KeepAlive(client)
 	lock := newLock(client.engine, []string{resource}, options)

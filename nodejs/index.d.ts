@@ -370,7 +370,7 @@ export class Lock {
   readonly validity: number;
   /**
    * The fencing token, a number greater than that of every earlier holder. It is 0 if the lock is
-   * not held or the `fence` option was not set.
+   * not held, was adopted, or does not have the `fence` option.
    */
   readonly fence: number;
   /**
@@ -398,7 +398,11 @@ export class Lock {
   release(): Promise<void>;
   /**
    * Gives up the lock without releasing it on the servers. It stays locked until its lease expires,
-   * and another process or thread can `adopt()` it. Read `token` before you call this.
+   * and another process or thread can `adopt()` it.
+   *
+   * To pass the lease on, read `token` (and `fence`), await this call, and only if it succeeds,
+   * send them to one process, once. Any other way can give the lock two holders: see "Passing a
+   * lease to another process" in docs/leases.md.
    */
   leave(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
@@ -425,8 +429,7 @@ type Work<T> = (signal: AbortSignal, lock: Lock) => Promise<T> | T;
  * it holds a lock or has a call in progress.
  *
  * With `cluster` or `worker_threads`, create a client in each process and each worker thread,
- * because clients and locks cannot be sent between them. To hand over a lock, send `lock.token` and
- * call `lock.leave()`. The receiver then calls `adopt()`.
+ * because clients and locks cannot be sent between them. To pass a lease on, see `Lock.leave()`.
  */
 export class Redlock {
   /**
@@ -467,9 +470,9 @@ export class Redlock {
   /** Like `using(names, work)`, but with options, such as a limit for the wait. */
   using<T>(names: Names, options: UsingOptions | undefined, work: Work<T>): Promise<T>;
   /**
-   * Takes over the lease of another process, which has either called `leave()` or still holds the
-   * lock. Set `token` to that process's `lock.token`. If the call rejects, it has released nothing,
-   * because the other process may still rely on the lock.
+   * Takes over a lease that another process has given up with `leave()`. Set `token` to the token
+   * that it sent afterward. Adoption is not exclusive, so only one call may use that token. If the
+   * call rejects, it has released nothing.
    */
   adopt(names: Names, options: LockOptions & { token: string | Uint8Array }): Promise<Lock>;
   /**

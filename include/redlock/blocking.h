@@ -298,9 +298,9 @@ REDLOCK_API int redlock_mutex_new_all(struct redlock_mutex **mutex, struct redlo
  * Gives up the mutex without releasing the lease on the nodes, so that another process can take it
  * over. Afterwards the mutex is not held.
  *
- * Call redlock_mutex_token() first, and send the token to the other process. That process creates a
- * mutex with the token option set to it, and calls redlock_mutex_extend() before the lease expires.
- * See redlock_leave() for details.
+ * Copy the result of redlock_mutex_token(), call this function, and only if it succeeds, send the
+ * token to one process, once. That process creates a mutex with the token option set to it, and
+ * calls redlock_mutex_extend() before the lease expires. See redlock_leave() for details.
  *
  * Returns 0 on success, or one of these errors:
  *

@@ -356,8 +356,8 @@ class unique_lock : public lockable
 	}
 	// Gives up the lock without releasing it, so that no other client can acquire it until the
 	// lease expires. Use it after a job that other machines must not repeat right away. Returns
-	// the owner token, with which another process can take over the lease. Readers and permits
-	// do not support this function. See redlock_leave().
+	// the owner token. To pass the lease on, send that to one process, once. Readers and
+	// permits do not support this function. See redlock_leave().
 	std::string leave()
 	{
 		std::string left = token();

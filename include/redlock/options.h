@@ -116,11 +116,11 @@ REDLOCK_API void redlock_lock_options_init_sized(struct redlock_lock_options *op
  *
  * The @token option lets a process take over a lease that another process acquired. With a
  * caller-supplied token, redlock_extend() and redlock_release() work even though the lease was not
- * acquired through this lock object. The first process passes on the result of redlock_lock_token()
- * and then calls redlock_leave(). Parties that must exclude each other must never use the same
- * token. A reader may have a token too, but cannot call redlock_leave(). Give each reader its own,
- * because a second reader with the same token is refused, yet can extend or release the first one's
- * lease.
+ * acquired through this lock object. The first process reads the token, calls redlock_leave(), and
+ * only if that succeeds, sends the token to one process, once. Parties that must exclude each other
+ * must never use the same token. A reader may have a token too, but cannot call redlock_leave().
+ * Give each reader its own, because a second reader with the same token is refused, yet can extend
+ * or release the first one's lease.
  *
  * If you acquire with caller-supplied tokens, use a new one for each acquisition, because a delayed
  * release deletes any later lease that has the same token. Within one client, a reused token

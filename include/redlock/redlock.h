@@ -487,10 +487,13 @@ REDLOCK_API int redlock_lock_new_all(struct redlock_lock **lock, struct redlock_
  * call, redlock_lock_held() returns false, on_at_risk and on_lost are not called, and neither
  * redlock_lock_free() nor redlock_client_close() releases the lease.
  *
- * Before you call this function, get the owner token with redlock_lock_token() and pass it to the
- * other process. That process creates a lock with this token (see redlock_lock_options(3)). It then
- * calls either redlock_extend() to take over the lease before it expires, or redlock_release() to
- * release it.
+ * To pass the lease on, copy the result of redlock_lock_token(), call this function, and only if it
+ * succeeds, send the token to one process, once. Any other way can give the lock two holders; see
+ * "Passing a lease to another process" in docs/leases.md. Do not use @lock again, except to free
+ * it. If the receiver needs the fencing token, read and send that too.
+ *
+ * The receiver creates a lock with the owner token (see redlock_lock_options(3)). It then calls
+ * either redlock_extend() to take over the lease before it expires, or redlock_release().
  *
  * Returns 0 on success, or one of the following errors:
  *

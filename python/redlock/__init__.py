@@ -117,8 +117,8 @@ class Lock(BaseLock):
         Raises the same errors as release(). After any error other than Lost, the existing lease
         remains valid until it expires.
 
-        If the lock has the `token` option, this can take over the lease of another process. If the
-        takeover fails or is interrupted, the other process keeps its lock.
+        If the lock has the `token` option, this can take over a lease that another process has
+        given up with leave(). If the takeover fails or is interrupted, it releases nothing.
         """
         now(self._extend())
 

@@ -524,9 +524,12 @@ class BaseLock(Unpicklable, Viewable):
     def leave(self) -> None:
         """Give up the lock without releasing it, so that it stays taken until its lease expires.
 
-        Use this to prevent other clients from repeating the work, or to hand the lease over to a
-        process that knows its token. If you call it inside a `with` block, leaving the block does
-        not release the lock.
+        Use this to prevent other clients from repeating the work. If you call it inside a `with`
+        block, leaving the block does not release the lock.
+
+        To pass the lease on, read `token` (and `fence`), call this, and only if it succeeds, send
+        them to one process, once. Do not use this object again. Any other way can give the lock
+        two holders: see "Passing a lease to another process" in docs/leases.md.
         """
         if self._is_ambiguous():
             raise self._not_held(_errors.EEXPIRED)
@@ -572,7 +575,7 @@ class BaseLock(Unpicklable, Viewable):
 
     @property
     def fence(self) -> int:
-        """The fencing token, or 0 if the lock is not held or was created without fence=True."""
+        """The fencing token, or 0 if the lock is not held, was adopted, or lacks fence=True."""
         mutex = self._mine()
         return 0 if mutex is None else int(lib.mutex_fence(mutex.handle))
 

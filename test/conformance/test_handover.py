@@ -1,6 +1,7 @@
 """A lease passes to another process by its token. Nothing deletes keys that it does not own."""
 
 import os
+import signal
 import subprocess
 import time
 
@@ -15,6 +16,7 @@ from servers import count, renewed
 
 BY_TOKEN = "a lock with a token of the program extends and releases by that token"
 FREED = "closing frees the client, which the other thread may not have used yet"
+SENDER_TTL_S = 4
 
 
 def acquire_everywhere(client, servers, name="job", **options):
@@ -37,6 +39,44 @@ def test_a_lease_passes_to_another_program_and_back(client, servers, start, urls
     assert not lock.events("alarm")
     lock.release()
     await_release(servers, "job")
+
+
+@pytest.mark.parametrize("supplied", [None, "own"])
+@pytest.mark.parametrize("mishap", ["paused", "closed", "exiting"])
+def test_a_sender_that_leaves_first_cannot_disturb_the_receiver(
+        program, client, servers, start, urls, rival, mishap, supplied):
+    """The rule of docs/leases.md: read the token, leave the lock, and only then send the token."""
+    receiver = start().open(urls, node_timeout=5000)
+    lock = client.acquire("job", ttl=SENDER_TTL_S * 1000, renew=True, fence=True, token=supplied)
+    until(lambda: count(servers, "job") == 3)
+    token, fence = lock.token, lock.fence
+    lock.leave()
+    adopted = receiver.adopt("job", token, ttl=60000, renew=True, fence=True)
+    assert fence > 0 and adopted.fence == 0
+
+    if mishap == "paused":
+        program.process.send_signal(signal.SIGSTOP)
+        time.sleep(SENDER_TTL_S)
+        program.process.send_signal(signal.SIGCONT)
+        client.acquire("other").release()  # Any release of "job" would precede these commands.
+    elif mishap == "closed":
+        client.close()
+    else:
+        program.process.stdin.close()
+        assert program.process.wait(PATIENCE_S) == 0
+
+    with fails("EHELD"):
+        rival.acquire("job", wait=0)
+    assert adopted.held and count(servers, "job") == 3
+    adopted.release()
+    assert rival.acquire("job", fence=True).fence > fence
+
+
+def test_a_lease_that_has_expired_cannot_be_left(client):
+    lock = client.acquire("job", ttl=2000)
+    until(lambda: not lock.held)
+    with fails("EEXPIRED"):
+        lock.leave()
 
 
 def test_a_lease_passes_between_a_program_and_the_command(client, servers, urls):
