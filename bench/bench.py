@@ -153,11 +153,11 @@ def describe(testbed: Testbed, what: str) -> str:
     output.document.update(machine=machine, servers=testbed.nodes)
     products = dict.fromkeys(f"{node['product']} {node['version']}" for node in testbed.available)
     client = (
-        "{processors} processors ({processor}), load {load:.1f}, Linux {kernel}, {compiler}, "
+        "{processors} processors ({processor}), Linux {kernel}, {compiler}, "
         "hiredis {hiredis}, libuv {libuv}, TLS: {tls}".format(**machine)
     )
     servers = ", ".join(products).strip() or "version unknown"
-    print(f"Client: {client}\nNodes:  {what} ({servers})\n", flush=True)
+    print(f"Client: {client}, load {machine['load']:.1f}\nNodes:  {what} ({servers})\n", flush=True)
     return f"{client}; {servers}"
 
 
@@ -460,6 +460,7 @@ def report(args: argparse.Namespace, testbed: Testbed, machine: str) -> None:
     page = manual_path(args, "benchmark-results.md")
     titles = [title for _, title in TABLES.values()]
     options = [word for word in sys.argv[1:] if word not in ("report", *args.tables)]
+    load = output.document["machine"]["load"]
     for name in args.tables or [each for each in TABLES if each != "compose"]:
         print_tables, title = TABLES[name]
         print(f"## {title}\n")
@@ -470,8 +471,8 @@ def report(args: argparse.Namespace, testbed: Testbed, machine: str) -> None:
                 print_tables(args, testbed)
         if printed.getvalue():  # Otherwise, it could not be measured here.
             command = " ".join(["./dev bench report", name, *options])
-            source = f"From `{command}` on {datetime.date.today()}: {machine}."
-            results_page.update(page, titles, title, f"{printed.getvalue()}\n\n{source}")
+            source = f"From `{command}` on {datetime.date.today()}, at load {load:.1f}."
+            results_page.update(page, titles, title, f"{printed.getvalue()}\n\n{source}", machine)
             output.note(f"the tables are also written to {page}")
 
 

@@ -99,7 +99,7 @@ def python(args: argparse.Namespace, testbed: Testbed) -> None:
 
 
 def waiting(args: argparse.Namespace, testbed: Testbed) -> None:
-    length = Length(args, 3, 5)
+    length = Length(args, 5, 5)
     found: Rows = {}
     seconds = str(length.seconds)
     sizes = {name: size for name, (*_, size) in WAITER_SETS.items()}

@@ -155,7 +155,7 @@ def minority(args: argparse.Namespace, _testbed: Testbed) -> None:
     with contextlib.ExitStack() as stack:
         testbeds = [stack.enter_context(local_testbed()) for _ in CONDITIONS]
         for load in WORKLOADS:
-            length = Length(args, 3, load.seconds)
+            length = Length(args, 5, load.seconds)
             found = measure(load, length, kinds, testbeds)
             length.record(f"minority_{load.name}", ("lock", "condition"), found)
             print_results(load, found)

@@ -125,7 +125,7 @@ def saturation(args: argparse.Namespace, testbed: Testbed) -> None:
     if not testbed.servers:
         note("fenced locks and semaphores are measured only on the benchmark's own servers")
         return
-    length = Length(args, 3, 4)
+    length = Length(args, 5, 4)
     semaphores = QUICK_SEMAPHORES if args.quick else SEMAPHORES
     found: Rows = {}
     with delayed_urls(testbed.urls, ROUND_TRIP_MS) as urls:

@@ -18,6 +18,7 @@ Block = TypeVar("Block")
 CLIENTS = {"floor": "baseline", "ours": "libredlock", "extend-floor": "extend-baseline"}
 LEGEND = """±: the spread; every round was this close to the median.
 ~: the difference is within the spread (the rounds of the two overlap), so it may be noise."""
+TURNS = ", in which the clients take turns"
 
 
 def digits(value: float) -> str:
@@ -150,10 +151,10 @@ class Length:
         for warning in self.warnings:
             print(f"Warning: {warning}.")
         if self.rounds > 1:
-            print(f"\nMedians of {self.rounds} rounds, in which the clients take turns.")
+            print(f"\nMedians of {self.rounds} rounds{TURNS}.")
             print(LEGEND, end="\n\n")
         else:
-            print("\nOne round, in which the clients take turns. The spread is unknown.\n")
+            print(f"\nOne round{TURNS}. The spread is unknown.\n")
 
 
 def in_turns(length: Length, groups: list[list[Block]]) -> Iterator[Block]:
