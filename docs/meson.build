@@ -4,7 +4,7 @@ home = get_option('datadir') / 'doc' / 'redlock'
 install_data('../README.md', '../CHANGELOG.md', '../LICENSE', '../SECURITY.md',
   '../docker-compose.yml', install_dir: home)
 
-foreach name : ['README.md', 'async.c', 'billing.service', 'epoll.c', 'handover.sh',
+foreach name : ['README.md', 'async.c', 'billing.service', 'epoll.c',
   'kubernetes/job.yaml', 'kubernetes/nodes.yaml', 'many.c', 'nightly.cpp', 'nodejs/report.mjs',
   'oversell.c', 'python/accounts.py', 'python/nightly.py', 'python/transfer.py', 'redlock.conf',
   'server.c', 'service.c', 'shards.c', 'threads.c']

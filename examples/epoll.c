@@ -70,7 +70,8 @@ static void on_timer(struct program *program)
 		return;
 	}
 	printf("step %d\n", ++program->steps);
-	if (program->steps == WORK_STEPS) {
+	/* If the lease has ended during this step, on_lost() is called next. */
+	if (program->steps == WORK_STEPS && redlock_lock_held(program->lock)) {
 		finish(program, EXIT_SUCCESS);
 	}
 }

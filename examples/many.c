@@ -21,10 +21,33 @@ struct account {
 static int begin(struct redlock_blocking *client, struct account *account, int number,
 		 struct redlock_completions *completions)
 {
+	struct redlock_lock_options options;
+
+	redlock_lock_options_init(&options);
+	options.auto_renew = true; /* A lock may be granted long before its account's turn. */
 	snprintf(account->name, sizeof account->name, "account:%d", number);
-	return redlock_mutex_new(&account->mutex, client, account->name, REDLOCK_TEXT, NULL) == 0 &&
-	       redlock_mutex_start(account->mutex, REDLOCK_LOCK, WAIT_MS, completions, account) ==
-		       0;
+	if (redlock_mutex_new(&account->mutex, client, account->name, REDLOCK_TEXT, &options)) {
+		return false;
+	}
+	return redlock_mutex_start(account->mutex, REDLOCK_LOCK, WAIT_MS, completions, account) ==
+	       0;
+}
+
+/* Returns true if all of the work was done under the account's lock. */
+static bool process(struct account *account, const struct redlock_error *result)
+{
+	if (result->status != 0) {
+		printf("%s: %s\n", account->name, result->text);
+		return false;
+	}
+	if (redlock_mutex_held(account->mutex)) {
+		printf("%s: %s\n", account->name, "ok"); /* Your work goes here. */
+	}
+	if (!redlock_mutex_held(account->mutex)) {
+		fprintf(stderr, "%s: the lock was lost\n", account->name);
+		return false;
+	}
+	return true;
 }
 
 static int work(struct redlock_completions *completions, int accounts)
@@ -37,8 +60,7 @@ static int work(struct redlock_completions *completions, int accounts)
 		poll(&queue, 1, -1); /* Replace this with your event loop. */
 		while (redlock_completions_take(completions, &result)) {
 			struct account *account = result.data;
-			printf("%s: %s\n", account->name, result.error.text);
-			done += result.error.status == 0;
+			done += process(account, &result.error);
 			redlock_mutex_free(account->mutex); /* Releases the lock. */
 			accounts--;
 		}

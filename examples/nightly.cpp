@@ -10,7 +10,6 @@
 #include <cstdlib>
 #include <iostream>
 #include <redlock/redlock.hpp>
-#include <sstream>
 #include <thread>
 
 namespace
@@ -19,19 +18,9 @@ namespace
 const std::chrono::seconds patience(5);
 const std::chrono::milliseconds step_length(50);
 
-std::vector<std::string> split(const char *list)
-{
-	std::vector<std::string> urls;
-	std::istringstream text(list ? list : "");
-
-	for (std::string url; std::getline(text, url, ',');)
-		urls.push_back(url);
-	return urls;
-}
-
 int nightly(int steps)
 {
-	redlock::client nodes(split(std::getenv("REDLOCK_NODES")));
+	redlock::client nodes;
 	redlock::lock_options options;
 
 	options.auto_renew = true;
@@ -41,10 +30,8 @@ int nightly(int steps)
 		std::cerr << "nightly: another machine holds the lock\n";
 		return 75;
 	}
-	for (int step = 1; step <= steps; step++) {
+	for (int step = 1; step <= steps && job.owns_lock(); step++) {
 		std::this_thread::sleep_for(step_length); // Simulates the work.
-		if (!job.owns_lock())
-			break;
 		std::cout << "step " << step << std::endl;
 	}
 	if (!job.unlock()) {

@@ -56,11 +56,15 @@ static long sell_one(redisContext *shop, struct redlock_mutex *mutex)
 		puts("the lease has expired, so the item was not sold");
 		return left;
 	}
-	if (ask(shop, "SET stock %ld", left - 1) != 0) {
+	if (ask(shop, "SET stock %ld", left - 1) != 0 || ask(shop, "SADD items %ld", left) < 0 ||
+	    ask(shop, "INCR sales", 0) < 0) {
+		fputs("oversell: cannot record the sale\n", stderr);
 		return -1;
 	}
-	ask(shop, "SADD items %ld", left);
-	ask(shop, "INCR sales", 0);
+	if (mutex && !redlock_mutex_held(mutex)) {
+		fputs("oversell: the lease expired during the sale\n", stderr);
+		return -1;
+	}
 	return left;
 }
 

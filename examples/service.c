@@ -5,7 +5,7 @@
  *
  * The service prints its health whenever it gains or loses a quorum of servers, and waits only
  * briefly for servers that are down. On SIGTERM, it finishes the current job and exits with status
- * 0, or with 1 if it never completed a job under a lock. */
+ * 0, or with 1 if a job did not get or keep its lock, or none was completed. */
 #include <pthread.h>
 #include <redlock/blocking.h>
 #include <signal.h>
@@ -20,7 +20,7 @@
 
 struct service {
 	struct redlock_blocking *client;
-	unsigned long jobs_done;
+	unsigned long jobs_done, jobs_failed;
 };
 
 /* Reports the service's health. This runs on the client's thread, so it must not block. */
@@ -66,10 +66,11 @@ static void *work(void *data)
 		if (status == 0) {
 			status = redlock_mutex_lock(mutex, WAIT_MS, &error);
 		}
-		if (status == 0) {
-			service->jobs_done += do_job(name, mutex);
+		if (status == 0 && do_job(name, mutex)) {
+			service->jobs_done++;
 		} else if (status != REDLOCK_ECLOSED) {
-			fprintf(stderr, "service: %s\n", error.text);
+			service->jobs_failed++;
+			fprintf(stderr, "service: %s\n", status ? error.text : "a job has failed");
 		}
 		redlock_mutex_free(mutex); /* Also releases the lock. */
 	}
@@ -102,5 +103,5 @@ int main(void)
 	redlock_blocking_drain(service.client, DRAIN_MS); /* Lets the current job finish. */
 	pthread_join(worker, NULL);
 	redlock_blocking_close(service.client);
-	return service.jobs_done > 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+	return service.jobs_done > 0 && service.jobs_failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -46,11 +46,11 @@ static bool step(struct worker *worker)
 {
 	struct pollfd lost = {.fd = worker->lost[0], .events = POLLIN};
 
-	if (poll(&lost, 1, STEP_MS) > 0) {
+	/* on_lost() may be delayed, so also check the lease immediately before each step. */
+	if (!redlock_mutex_held(worker->mutex)) {
 		return false;
 	}
-	/* on_lost() may be delayed, so also check the lease immediately before each step. */
-	return redlock_mutex_held(worker->mutex);
+	return poll(&lost, 1, STEP_MS) <= 0; /* Simulates work that can be interrupted. */
 }
 
 static bool job(struct worker *worker)

@@ -57,23 +57,23 @@ _/etc/redlock.conf_
 
 ; help: examples
 
-Hold a lock from one command to the next:
+Hold a lock from one command to the next. Nothing renews the lease or stops the job, so it must
+finish within the TTL:
 
 ```
 TOKEN=$(redlock lock -n --ttl 60s jobs) || exit
-./job
-redlock unlock jobs "$TOKEN"
+./job; result=$?
+redlock unlock jobs "$TOKEN" && exit $result
 ```
 
-Hold a lock until a *bash*(1) script exits, for whatever reason:
+Run several steps under one lock, and stop them if it is lost:
 
 ```
-coproc LOCK { redlock run -n jobs; }
-read -r held <&"${LOCK[0]}" || exit
-./first-step && ./second-step
+redlock run -n -c './first-step && ./second-step' jobs
 ```
 
-Hold a lock until *systemctl stop maintenance*:
+Hold a lock until *systemctl stop maintenance*. If the lock is lost, the unit fails, but nothing
+stops the work that you do meanwhile:
 
 ```
 systemd-run --unit maintenance -p Type=notify \\

@@ -31,7 +31,9 @@ def one_round(nodes, accounts):
         try:
             with nodes.lock(f"account:{account}", wait=0, renew=True) as lock:
                 work_on(account, lock)
-        except redlock.Held:
+        except redlock.Held as error:
+            if error.name != f"account:{account}":
+                raise  # The work itself was refused another lock.
             left.append(account)
     return left
 

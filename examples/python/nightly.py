@@ -13,16 +13,18 @@ import sys
 import redlock.asyncio
 
 
-async def job(steps):
+async def job(steps, lock):
     for step in range(1, steps + 1):
         await asyncio.sleep(0.1)  # Simulates awaited work, such as a database query.
+        if not lock.held:
+            return  # The `with` block reports the loss.
         print("step", step, flush=True)
 
 
 async def main(steps):
     async with redlock.asyncio.Client() as client:
         async with client.lock("nightly-report", ttl=2, wait=5, renew=True) as lock:
-            await lock.while_held(job(steps))
+            await lock.while_held(job(steps, lock))
 
 
 if __name__ == "__main__":

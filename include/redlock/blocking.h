@@ -58,10 +58,10 @@
  *		status = redlock_mutex_lock(mutex, 5000, &error);
  *		if (status == 0) {
  *			puts("acquired");
- *			redlock_mutex_unlock(mutex, NULL);
- *		} else {
- *			puts(error.text);
+ *			status = redlock_mutex_unlock(mutex, &error);
  *		}
+ *		if (status != 0)
+ *			puts(error.text);
  *		redlock_mutex_free(mutex);
  *		redlock_blocking_close(client);
  *		return status == 0 ? 0 : 1;

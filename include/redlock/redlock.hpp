@@ -23,7 +23,7 @@
 //		if (!job)
 //			return 1;
 //		std::cout << "held for " << job.validity().count() << " ms\n";
-//		return 0; // The destructor releases the lock.
+//		return job.unlock() ? 0 : 1; // Unlike the destructor, it reports a loss.
 //	}
 //
 // Build it with: c++ program.cc $(pkg-config --cflags --libs redlock)

@@ -38,6 +38,7 @@ class Python(Recipe):
     interpreter = [f"PYTHONPATH={ROOT}/python", sys.executable, "-c"]
     job_output, no_quorum = "the job runs here\n", "redlock.NoQuorum"
     guard_options = "max_ttl=60, node_may_change=True"
+    try_report = "client.lock('report', wait=0).acquire()"
 
 
 class Nodejs(Recipe):
@@ -45,6 +46,7 @@ class Nodejs(Recipe):
     interpreter = ["node", "--input-type=module", "-e"]
     job_output, no_quorum = "The job runs.\n", "ENOQUORUM"
     guard_options = "{ maxTtl: 60000, nodeMayChange: true }"
+    try_report = "return redlock.acquire('report', { wait: 0 })"
 
     def __init__(self):
         super().__init__()
@@ -82,6 +84,14 @@ def test_nothing_after_the_job_undoes_the_protection(recipe, urls, rival, statem
     [machine] = recipe.run(urls)
     assert machine.out == recipe.job_output
     assert rival.peek("nightly") is not None
+
+
+def test_a_job_that_is_refused_another_lock_fails(recipe, urls, rival):
+    rival.acquire("report", ttl=60000)
+    recipe.skip_head_start()
+    recipe.edit(r"(print|console.log)\(.*\)", recipe.try_report)
+    [machine] = recipe.run(urls)
+    assert machine.code == 1 and "'report'" in machine.err
 
 
 @pytest.mark.parametrize("fault, count", [("end", 3), ("freeze", 3), ("freeze", 2)])

@@ -98,3 +98,10 @@ def test_a_late_write_is_refused(urls):
         assert run("sh", "-euc", manual.block(PAGE, "sh fence")).splitlines()[-1] == "INSERT 0 1"
     assert sql(write, "-v", f"fence={late}", "-v", "body=late").splitlines()[-1] == "INSERT 0 0"
     assert sql("SELECT body FROM reports") == "done"
+
+
+def test_the_fenced_command_fails_if_the_database_rejects_its_write(urls, monkeypatch):
+    pathlib.Path("write.sql").write_text(manual.block(PAGE, "sql fence"), encoding="utf-8")
+    monkeypatch.setenv("PGOPTIONS", "-c default_transaction_read_only=on")
+    with pytest.raises(subprocess.CalledProcessError, match="status 3"):
+        run("sh", "-c", manual.block(PAGE, "sh fence"))

@@ -3,9 +3,9 @@ foreach name : run_command(list_tests, 'test_', '.py', check: true).stdout().spl
   if (have_cli and have_server) or name == 'kubernetes_types'
     test('examples ' + name, pytest, suite: 'examples', args: files('test_' + name + '.py'),
       env: pytest_env,
-      depends: example_programs + (have_cli ? [redlock_tool] : []),
-      is_parallel: name != 'demo',
-      # Building the types for the first time takes minutes.
-      timeout: name == 'kubernetes_types' ? 90 : 30)
+      depends: example_programs + (have_cli ? [redlock_tool] : []) + nodejs_package,
+      is_parallel: name not in ['demo', 'bad_day'],
+      # Building the types for the first time takes minutes, and so do the samples' own TTLs.
+      timeout: name in ['kubernetes_types', 'bad_day'] ? 90 : 30)
   endif
 endforeach

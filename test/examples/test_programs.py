@@ -1,5 +1,5 @@
-"""The C and C++ examples work under the lock, wait for their turn, stop when the lock is lost, and
-report why they cannot acquire it. test_demo.py covers more of oversell.c."""
+"""The C and C++ examples work under the lock, wait for their turn, and report why they cannot
+acquire it. test_bad_day.py covers refused and lost locks, and test_demo.py more of oversell.c."""
 
 import signal
 
@@ -21,12 +21,6 @@ def urls(nodes):
 def test_epoll_does_its_work(urls):
     epoll = example("epoll", *urls).wait()
     assert epoll.code == 0 and lines(epoll.out, "^step ") == 5
-
-
-def test_epoll_reports_another_holder(urls):
-    hold("nightly-report --")
-    epoll = example("epoll", *urls).wait()
-    assert epoll.code == 1 and lines(epoll.err, "still held by another") == 1
 
 
 def test_epoll_gets_the_lock_when_its_holder_releases_it(urls):
@@ -54,20 +48,6 @@ def test_nightly_does_its_work(urls, node_count, monkeypatch):
     monkeypatch.setenv("REDLOCK_NODES", ",".join(urls[:node_count]))
     nightly = example("nightly", "3").wait()
     assert nightly.code == 0 and lines(nightly.out, "^step ") == 3
-
-
-@needs_cpp
-def test_nightly_reports_another_holder(nodes):
-    hold("nightly-report --")
-    nightly = example("nightly").wait()
-    assert nightly.code == 75 and lines(nightly.err, "another machine") == 1
-
-
-@needs_cpp
-def test_nightly_stops_when_its_lock_is_lost(nodes):
-    nightly = wait_for_output(example("nightly", "1000000"), "^step ")
-    stop(nodes)
-    assert nightly.wait().code == 79 and lines(nightly.err, "was lost") == 1
 
 
 @needs_cpp
@@ -118,3 +98,9 @@ def test_the_service_starts_no_job_and_fails_without_servers(nodes):
     stop(nodes)
     service = wait_for_output(example("service"), "^health: too few").end()
     assert service.code == 1 and lines(service.out, ": started") == 0
+
+
+def test_the_service_skips_a_job_that_is_refused_and_exits_with_an_error(nodes):
+    hold("job:1 --")
+    service = wait_for_output(example("service"), "^job:2: done").end()
+    assert service.code == 1 and lines(service.out, "^job:1:") == 0

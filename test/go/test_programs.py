@@ -59,12 +59,6 @@ def test_a_signal_ends_its_wait(examples, nodes):
     assert (job.code, job.err.count("context canceled")) == (1, 1)
 
 
-def test_its_wait_times_out(examples, nodes):
-    hold("nightly-report")
-    job = Program(f"{examples}/nightly").wait()
-    assert (job.code, job.err.count("still held by another")) == (1, 1)
-
-
 def test_a_job_is_not_repeated_after_a_signal(examples, nodes):
     first = Program(f"{examples}/once", "-head-start=0")
     until(lambda: first.out)

@@ -66,6 +66,11 @@ def block(page, label=None, heading=None, containing=""):
     return blocks(page, label, heading, containing)[0]
 
 
+def without_head_start(code):
+    """The nightly jobs first sleep for restarted servers. The tests of each package cover that."""
+    return re.sub(r"(HEAD_START|headStart) = \d+", r"\1 = 0", code)
+
+
 def console(code):
     """Splits a console block into its commands and the output that it shows."""
     lines = code.splitlines(keepends=True)

@@ -37,7 +37,7 @@ build_suites()
 	install_missing
 	for suite in "${@%% *}"; do
 		case $suite in
-		nodejs | conformance | released | groups)
+		nodejs | conformance | released | groups | examples)
 			nodejs_prepare
 			options=(bindings=enabled)
 			;;

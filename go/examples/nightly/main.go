@@ -17,12 +17,15 @@ import (
 	"redlock"
 )
 
-func job(ctx context.Context) error {
+func job(ctx context.Context, lock *redlock.Lock) error {
 	for step := 1; step <= 5; step++ {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-time.After(50 * time.Millisecond): // Simulates work.
+		}
+		if !lock.Held() { // After a pause, the context may be canceled late.
+			return redlock.ErrExpired
 		}
 		fmt.Println("step", step)
 	}
@@ -43,7 +46,7 @@ func run() error {
 	if err != nil {
 		return err
 	}
-	if err := job(lock.Context(ctx)); err != nil {
+	if err := job(lock.Context(ctx), lock); err != nil {
 		return err // The deferred Close releases the lock.
 	}
 	return lock.Unlock()

@@ -44,7 +44,10 @@ func once(ctx context.Context, servers *redlock.Client, ttl time.Duration) error
 		return err
 	}
 	defer lock.Leave() // Unlike Unlock, this keeps the lock until its lease expires.
-	return job(lock.Context(ctx))
+	if err := job(lock.Context(ctx)); err != nil {
+		return err
+	}
+	return lock.Leave() // Returns an error if the lock was lost.
 }
 
 func run(headStart, ttl time.Duration) error {
