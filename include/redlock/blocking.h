@@ -147,7 +147,7 @@ REDLOCK_API void redlock_mutex_free(struct redlock_mutex *mutex);
  *
  * Returns 0 if the lock was acquired, or one of these errors:
  *
- *   REDLOCK_EHELD      Another owner holds the lock, and @wait_ms was 0 or unless_held is set.
+ *   REDLOCK_EHELD      Another owner holds the lock or competes for it; see redlock_acquire().
  *   REDLOCK_ETIMEDOUT  The wait timed out, and the last attempt found the lock held.
  *   REDLOCK_ENOQUORUM  Too few nodes can vote. @error gives the reason.
  *   REDLOCK_EEXPIRED   A quorum granted the lock, but too little validity was left.

@@ -30,7 +30,8 @@ struct redlock_lock_options {
 	/* Renews the lease automatically, every third of its TTL, until it is released.
 	 * Default: false. */
 	bool auto_renew;
-	/* Obtains a fencing token with each lease; see redlock_lock_fence(). Default: false. */
+	/* Obtains a fencing token with each lease; see redlock_lock_fence(). The nodes then keep a
+	 * key for the resource for 24 hours after its last lease. Default: false. */
 	bool fence;
 	/* A caller-supplied owner token to use instead of random ones. The token is copied.
 	 * Default: NULL. */

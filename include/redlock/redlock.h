@@ -231,8 +231,8 @@ REDLOCK_API void redlock_lock_free(struct redlock_lock *lock);
  * and the report's validity_ms is the time for which the lease is valid. Otherwise the lock is not
  * held, and the client releases it on every node that may have granted it. The possible errors are:
  *
- *   REDLOCK_EHELD      Another owner holds the lock, and either @wait_ms was 0 or unless_held is
- *                      set.
+ *   REDLOCK_EHELD      Another owner holds the lock or competes for it, and @wait_ms was 0. With
+ *                      unless_held, a holder was confirmed, whatever the wait.
  *   REDLOCK_ETIMEDOUT  The wait timed out, and the last attempt found the lock held. With
  *                      unless_held, no holder was confirmed, even if @wait_ms was 0.
  *   REDLOCK_ENOQUORUM  Too few nodes can vote, for the reasons given in the report. Other clients

@@ -21,7 +21,7 @@ ALARMS = re.findall(r"^\| `(.*?)`.* \|", TABLE, re.MULTILINE)
 # The table is for three servers. The tests have five, and do what the page says for that case.
 ALARMS = [alarm.replace("<= 2", "<= 3") for alarm in ALARMS]
 # Each alarm is found by the start of its expression.
-CAN_VOTE, VOTERS, UNWRITTEN, NO_QUORUM, RUN_NO_QUORUM, LOSSES, RUN_LOST, TIMEOUTS, DEBTS, PAUSES = (
+CAN_VOTE, VOTERS, UNWRITTEN, NO_QUORUM, RUN_NO_QUORUM, LOSSES, RUN_LOST, TIMEOUTS, DEBTS = (
     next(alarm for alarm in ALARMS if alarm.startswith(start))
     for start in (
         "sum without (node) (redlock_node_can_vote)",
@@ -33,7 +33,6 @@ CAN_VOTE, VOTERS, UNWRITTEN, NO_QUORUM, RUN_NO_QUORUM, LOSSES, RUN_LOST, TIMEOUT
         "redlock_run_lost",
         "rate(redlock_node_timeouts_total",
         "redlock_node_debts",
-        "rate(redlock_waits_total",
     )
 )
 SAMPLE = re.compile(r'^(\w+(?:\{.*\})?) ([0-9.]+)$', re.MULTILINE)
@@ -261,7 +260,7 @@ def test_a_server_that_does_not_confirm_releases_rings(nodes, client):
         prometheus.expect(DEBTS)
 
 
-def test_clients_that_may_not_queue_ring(nodes, client):
+def test_clients_that_may_not_queue_are_counted_without_an_alarm(nodes, client):
     with without(nodes, "-subscribe"):
         holder, waiter = client(), client(login="few:pw@")
         for server in nodes:
@@ -273,4 +272,5 @@ def test_clients_that_may_not_queue_ring(nodes, client):
             until(lambda: "subscribe" in str(server.ask("ACL", "LOG")))
         holder.do("unlock")
         assert waiter.end() == "REDLOCK_OK"
-        prometheus.scrape().expect(PAUSES)
+        prometheus.scrape().expect()
+        assert re.search(r'^redlock_waits_total.*way="pauses".* 1$', waiter.stats(), re.MULTILINE)
