@@ -12,16 +12,18 @@ import re
 import sys
 import textwrap
 
-from from_headers import TASKS, Entry, Member, Page, blocks, prototype, read
+from from_headers import COMPATIBILITY, TASKS, Entry, Member, Page, blocks, prototype, read
 
 WIDTH = 100
 INTRODUCTION = """# C API reference
 
 <!-- Generated from include/redlock by ./dev docs api. Edit the headers, not this file. -->
 
-This page describes every public function of libredlock, grouped by task. Each group begins with a
-table of its functions, followed by their full descriptions and the types that they use. If you are
-new to the library, read [the tutorial](tutorial.md) first.
+This page describes every public function of libredlock, grouped by task. A program needs only the
+seven core functions, which [the conventions](#conventions) introduce. If you are new to the
+library, read [the tutorial](tutorial.md) first.
+
+{table}
 
 `<redlock/redlock.h>` includes all C headers except `blocking.h`, `completions.h` and `semaphore.h`.
 
@@ -109,10 +111,21 @@ class Writer:
         parts += [self.text(entry.text), "\n".join(map(self.member, entry.members))]
         return "\n\n".join(filter(None, parts))
 
-    def summary(self, entry: Entry) -> str:
-        """A row with the first sentence of the description."""
-        names = ", ".join(f"[`{name}`](#{anchor(title(entry))})" for name in entry.public_names())
-        return f"| {names} | {self.marked(entry.summary())} |"
+    def overview(self, pages: dict[str, Page], core: list[str]) -> str:
+        """A table that lists each function once: in the core, or else under its task."""
+        def row(kind: str, task: str, names: list[str]) -> str:
+            links = ", ".join(f"[`{name}`](#{self.links[f'{name}()']})" for name in names)
+            return f"| {kind} | {task} | {links} |"
+
+        rows = ["| Kind | Task | Functions |", "|---|---|---|"]
+        rows.append(row("**Core**", "[Hold a lock](#create-and-close-a-client)", core))
+        for task in sorted(TASKS, key=lambda task: task == COMPATIBILITY):
+            entries = [entry for page in TASKS[task] for entry in pages[page].function_entries()]
+            names = [name for entry in entries for name in entry.public_names() if name not in core]
+            if names:
+                kind = "Only for compatibility" if task == COMPATIBILITY else "Extension"
+                rows.append(row(kind, f"[{task}](#{anchor(task)})", names))
+        return "\n".join(rows)
 
     def task(self, task: str, pages: list[Page]) -> str:
         entries = [entry for page in pages for entry in page.entries]
@@ -120,7 +133,6 @@ class Writer:
         constants = [entry for entry in entries if not title(entry)]
         headers = dict.fromkeys(f"`<redlock/{page.header}>`" for page in pages)
         parts = [f"## {task}", f"Declared in {', '.join(headers)}."]
-        parts += ["\n".join(["| Function | Summary |", "|---|---|", *map(self.summary, functions)])]
         parts += [self.text(f"{page.opening}\n\n{page.text}") for page in pages]
         parts += map(self.entry, functions)
         parts += [self.entry(entry) for entry in entries if entry.title]
@@ -137,8 +149,8 @@ def reference(headers: pathlib.Path) -> str:
     writer = Writer(pages)
     # The comment that opens redlock.h is about the whole API, so it comes first.
     conventions, pages["libredlock"].opening = pages["libredlock"].opening, ""
-    parts = [INTRODUCTION + "\n- [Conventions](#conventions)"]
-    parts[0] += "".join(f"\n- [{task}](#{anchor(task)})" for task in TASKS)
+    core = [term[:-2] for _, term, _ in blocks(conventions) if term.endswith("()")]
+    parts = [INTRODUCTION.format(table=writer.overview(pages, core)).rstrip()]
     parts += ["## Conventions", writer.text(conventions)]
     parts += [writer.task(task, [pages[name] for name in names]) for task, names in TASKS.items()]
     return "\n\n".join(parts) + "\n"

@@ -31,6 +31,7 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 WIDTH = 76
+COMPATIBILITY = "Duplicate functions"
 # The groups of the function index and of docs/api.md, in reading order, with their manual pages.
 TASKS = {
     "Create and close a client": ["redlock_client_new"],
@@ -48,7 +49,7 @@ TASKS = {
     "Embed the library in a program": ["libredlock"],
     "Lock without an event loop": ["redlock_blocking"],
     "Lock from another event loop": ["redlock_completions"],
-    "Duplicate functions": ["redlock_semaphore", "redlock_mutex_new_permit", "redlock_next_step"],
+    COMPATIBILITY: ["redlock_semaphore", "redlock_mutex_new_permit", "redlock_next_step"],
     "Hooks for garbage collectors": ["redlock_mutex_detach"],
 }
 PAGE = re.compile(r"^(?:/\*|//) -{4} ([\w.]+)\(3\): (.+?) -+(?: \*/)?$", re.MULTILINE)
