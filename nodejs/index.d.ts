@@ -4,7 +4,8 @@
  * that quorum. A lock is a lease, which expires after its TTL unless it is renewed.
  *
  * All durations are in milliseconds, and fractions are rounded up. Passing `undefined` for an
- * option or an optional argument selects its default.
+ * option or an optional argument selects its default. A client option that is passed to a lock, or
+ * the reverse, is rejected with `EINVAL`.
  */
 
 declare global {
@@ -125,6 +126,9 @@ type Pem = string | Uint8Array | readonly (string | Uint8Array)[];
  * Options for `tls.connect()`. Socket options, such as `host`, `port`, `timeout` and `lookup`, are
  * ignored with a `RedlockWarning`. With `worker: true`, the client rejects a `secureContext`, a
  * `signal`, and functions such as `checkServerIdentity`.
+ *
+ * The client also warns if a file such as `tlsCaFile` overrides an option here, or if
+ * `secureContext` overrides a file.
  */
 export interface TlsOptions {
   /** The certificate authorities to trust. Default: those that Node.js trusts. */
@@ -255,7 +259,7 @@ export interface ClientOptions {
   /**
    * Options for connections to rediss:// servers, such as certificates and keys held in memory.
    * This option does not turn TLS on. If no server has a rediss:// URL, the client throws `EINVAL`
-   * if it would send a password, and otherwise prints a `RedlockWarning`.
+   * if it would send a password, also from `setNodes()`, and otherwise prints a `RedlockWarning`.
    *
    * At an IP address that a Sentinel group or Cluster announces, a certificate for a host in its
    * URL is accepted too, unless you set `servername` or `checkServerIdentity`.
@@ -459,7 +463,8 @@ export class Redlock {
    * If `signal` fires before `work` has finished (or has released or left the lock itself), the
    * call rejects with the signal's reason, even if `work` returns normally. It also rejects if the
    * release finds that the lock was lost. In both cases, an error thrown by `work` becomes the
-   * `cause` of the `RedlockError`. Otherwise, the call settles with the result or error of `work`.
+   * `cause` of a copy of the `RedlockError`, unless it is the signal's reason itself. Otherwise,
+   * the call settles with the result or error of `work`.
    *
    * `work` is not called if the signal has already fired. If `work` is a generator function or
    * returns a generator, which would run after the release, the call rejects with `EINVAL`.

@@ -75,10 +75,14 @@ class BaseLock(Unpicklable, Viewable):
 
     `with shared as lock` binds an object that equals `shared` and has the same attributes, but
     refers to that block's lease from any thread or task, even after the block. It sees another
-    lease only if you acquire one through it. On `shared` itself, the lease that `held`, extend(),
-    release() and the other members refer to depends on the caller:
+    lease only if you acquire one through it. A helper can extend the block's lease through it, but
+    not release it. It has the class and hash of `shared`, but `lock is shared` is false, and
+    callbacks receive `shared`.
 
-    - A caller that acquired the lock sees its own lease.
+    On `shared` itself, the lease that `held`, extend(), release() and the other members refer to
+    depends on the caller:
+
+    - A caller that acquired the lock sees its own lease, even if that has expired.
     - A caller that has competed with others for the lock never sees their lease.
     - Any other caller, such as a child task, sees the object's only lease, but cannot release it if
       it belongs to a `with` block. If the object has several leases (readers, permits, or an
@@ -87,7 +91,16 @@ class BaseLock(Unpicklable, Viewable):
 
     Each job in a thread pool counts as a separate caller, except in a ThreadPoolExecutor with a
     single worker, where the thread is the caller. A call that is wrapped in asyncio.wait_for() or
-    shield() belongs to the task that made the call.
+    shield() belongs to the task that made the call. Under ASGI, Django 4.0 and later runs the
+    synchronous middleware and view of each request on a single worker. Older versions use one
+    thread for all requests, so store a separate Lock on each request there.
+
+    Also use separate objects if one caller needs several permits or read locks, or if one job
+    calls acquire() and another release() in a pool that serves several holders. If the lease
+    expires in between, the late release() cannot always be told from that of the next holder.
+
+    If a subclass overrides __enter__() or __exit__(), the rules for callers also determine which
+    lease a block releases. Its __enter__() should return the result of super().__enter__().
 
     Dropping the last reference to this object does not release the lock. It remains held until its
     lease expires or, with renew=True, until the client is closed or the program exits.

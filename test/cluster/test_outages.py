@@ -1,7 +1,10 @@
 """The quorum on five containers, which are stopped, killed, frozen and partitioned. While two are
 unavailable, clients acquire locks. Without a majority they report that there is no quorum, and they
 recover when the nodes return. The soak test's judge then checks the clients' logs for overlapping
-leases, endless waits and leftover keys.
+leases, endless waits and leftover keys. It shares no code with the library.
+
+A stopped node closes its connections cleanly, and a killed one breaks them and restarts from its
+disk. A frozen node keeps them open without answering, and a partitioned one cannot be reached.
 
 The test is skipped, and leaves the containers alone, unless REDLOCK_TEST_CLUSTER is set, as
 ./dev test cluster does. With pytest's -s, it prints each check as it passes. If
