@@ -19,6 +19,7 @@ import instructions
 import manual
 import minority
 import project
+import results_page
 import saturation
 from compare_libraries import play_script, scripts
 from contended_lock import hand_overs_us
@@ -500,6 +501,14 @@ def test_the_report_replaces_only_the_sections_that_it_measures():
     assert list(tables(changed)) == list(tables(said.stdout)) != []
     assert "`./dev bench report rate --quick`" in changed
     assert manual.text("docs/benchmark-results.md") == RESULTS
+
+
+def test_each_section_keeps_its_machine_and_the_usual_one_is_described_once(place):
+    page = place / "results"
+    for title, machine in zip("abcab", ["Old"] * 3 + ["New"] * 2):
+        results_page.update(page, "abc", title, "Figures.", machine)
+    machines = [re.findall("Machine: (.*)", part) for part in page.read_text().split("\n## ")]
+    assert machines == [["New."], [], [], ["Old."]]
 
 
 def test_the_figures_of_the_readme_are_those_of_the_report():

@@ -141,3 +141,10 @@ def test_the_pages_are_made_and_shown_without_complaints(pages):
 def test_the_api_reference_is_up_to_date():
     command = ["tools/generate/api_reference.py", "--check", "include/redlock", "docs/api.md"]
     subprocess.run([sys.executable, *command], cwd=ROOT, check=True)
+
+
+def test_the_api_reference_opens_with_a_table_that_lists_each_function_once():
+    opening = (ROOT / "docs/api.md").read_text(encoding="utf-8").partition("\n## ")[0]
+    declared = {name.removesuffix("_sized") for each in HEADERS for name, _, _ in functions(each)}
+    assert sorted(re.findall(r"\[`(\w+)`\]", opening)) == sorted(declared)
+    assert re.search(r"Core.*", opening)[0].count("[`") == 7

@@ -20,7 +20,7 @@ CALL_STEP = {
     "cpp": '(void)!system("./step"), ',
     "py": '__import__("os").system("./step"); ',
     "mjs": "execFileSync('./step'), ",
-    "go": 'step.Command("./step").Run(); ',
+    "go": 'osexec.Command("./step").Run(); ',
 }
 NODEJS_PRELUDE = "import { execFileSync } from 'node:child_process';\n"
 
@@ -63,7 +63,7 @@ class Sample(NamedTuple):
         source, program = place / f"sample.{self.language}", place / "sample"
         source.write_text(NODEJS_PRELUDE * (self.language == "mjs") + code, encoding="utf-8")
         if self.language == "go":
-            code = go_blocks.program_of(code).replace("import (", 'import (\nstep "os/exec"')
+            code = go_blocks.program_of(code).replace("import (", 'import (\nosexec "os/exec"')
             go_blocks.build({program.name: code}, place)
         elif self.language in ("c", "cpp"):
             subprocess.run(

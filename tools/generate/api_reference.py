@@ -19,9 +19,9 @@ INTRODUCTION = """# C API reference
 
 <!-- Generated from include/redlock by ./dev docs api. Edit the headers, not this file. -->
 
-This page describes every public function of libredlock, grouped by task. A program needs only the
-seven core functions, which [the conventions](#conventions) introduce. If you are new to the
-library, read [the tutorial](tutorial.md) first.
+This page describes every public function of libredlock, grouped by task. A first program needs
+only the seven core functions, which [the conventions](#conventions) introduce. If you are new to
+the library, read [the tutorial](tutorial.md) first.
 
 {table}
 
