@@ -26,11 +26,8 @@ static int begin(struct redlock_blocking *client, struct account *account, int n
 	redlock_lock_options_init(&options);
 	options.auto_renew = true; /* A lock may be granted long before its account's turn. */
 	snprintf(account->name, sizeof account->name, "account:%d", number);
-	if (redlock_mutex_new(&account->mutex, client, account->name, REDLOCK_TEXT, &options)) {
-		return false;
-	}
-	return redlock_mutex_start(account->mutex, REDLOCK_LOCK, WAIT_MS, completions, account) ==
-	       0;
+	return !redlock_mutex_new(&account->mutex, client, account->name, REDLOCK_TEXT, &options) &&
+	       !redlock_mutex_start(account->mutex, REDLOCK_LOCK, WAIT_MS, completions, account);
 }
 
 /* Returns true if all of the work was done under the account's lock. */

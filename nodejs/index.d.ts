@@ -5,7 +5,7 @@
  *
  * All durations are in milliseconds, and fractions are rounded up. Passing `undefined` for an
  * option or an optional argument selects its default. A client option that is passed to a lock, or
- * the reverse, is rejected with `EINVAL`.
+ * the reverse, is rejected with `EINVAL`. Only `ttl` is valid in both places.
  */
 
 declare global {
