@@ -24,7 +24,7 @@ class Recipe:
         assert count, f"the recipe does not contain {pattern}"
 
     def skip_head_start(self):
-        self.edit(r"(HEAD_START|headStart) = \d+", r"\1 = 0")
+        self.edit(manual.HEAD_START, r"\1 = 0")
 
     def run(self, urls, machines=1):
         """Run the program on several machines at once, and return the finished processes."""

@@ -42,10 +42,11 @@ class Trial:
         environment = dict(
             os.environ, REDLOCK_NODES=self.server.url, PYTHONPATH=ROOT / "python",
             PYTHONDONTWRITEBYTECODE="1", PATH=f"{COMMAND.parent}:{os.environ['PATH']}")
-        with open(self.place / "output", "wb") as output:
+        with open(self.place / "errors", "wb") as errors:
             self.process = subprocess.Popen(
                 [*self.command, *arguments], cwd=self.place, env=environment,
-                stdin=subprocess.DEVNULL, stdout=output, stderr=output, start_new_session=True)
+                stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=errors,
+                start_new_session=True)
         self.scope.callback(self.kill)
 
     def kill(self):
@@ -62,8 +63,11 @@ class Trial:
             self.process.wait(within_s)
         return self.process.returncode
 
-    def output(self):
-        return (self.place / "output").read_text(encoding="utf-8")
+    def errors(self):
+        return (self.place / "errors").read_text(encoding="utf-8")
+
+    def assert_reported(self, message):
+        assert not message or self.errors().count(message) == 1, self.errors()
 
     def give_lock_away(self):
         """Returns the seconds until the sample's lease must have expired."""
@@ -77,7 +81,7 @@ class Trial:
 
 def count_steps(trial):
     trial.start()
-    assert trial.status() == 0 and trial.steps(), trial.output()
+    assert trial.status() == 0 and trial.steps(), trial.errors()
     return trial.steps()
 
 
@@ -89,7 +93,8 @@ def refuse_lock(trial):
         status = trial.status(WATCH_S)
     else:
         status = trial.status()
-    assert (status, trial.steps()) == (trial.sample.refused, 0), trial.output()
+    assert (status, trial.steps()) == (trial.sample.refused, 0), trial.errors()
+    trial.assert_reported(trial.sample.refusal)
 
 
 def lose_lock(trial, step):
@@ -101,15 +106,16 @@ def lose_lock(trial, step):
     steps = trial.steps()
     slow.unlink()
     trial.status(WATCH_S)
-    assert trial.steps() == steps, trial.output()
+    assert trial.steps() == steps, trial.errors()
     trial.server.ask("DEL", *trial.keys)  # The sample may have other jobs, which are still waiting.
-    assert trial.status() == trial.sample.lost, trial.output()
+    assert trial.status() == trial.sample.lost, trial.errors()
+    trial.assert_reported(trial.sample.loss)
 
 
 def fail_work(trial):
     (trial.place / "failing").touch()
     trial.start()
-    assert trial.status() and trial.steps(), trial.output()
+    assert trial.status() and trial.steps(), trial.errors()
 
 
 def try_sample(sample, command):

@@ -33,6 +33,8 @@ class Sample(NamedTuple):
     refused: int | None = 1  # The exit status if another owner has the lock,
     lost: int = 1  # and if the lock is lost.
     arguments: str = ""
+    refusal: str = ""  # If set, a message that it prints once on standard error after a refusal,
+    loss: str = ""  # and after a loss.
 
     def __str__(self):
         return f"{self.path}-{self.language}-{self.keys.split()[0]}"
@@ -90,12 +92,14 @@ SAMPLES = [
            arguments="-head-start=0"),
 
     Sample("examples/async.c", "c", r'printf\("step', "report"),
-    Sample("examples/epoll.c", "c", r'printf\("step', "nightly-report", 1, 79),
+    Sample("examples/epoll.c", "c", r'printf\("step', "nightly-report", 1, 79,
+           refusal="still held by another"),
     Sample("examples/many.c", "c", r'printf\("%s: %s.*"ok"', ACCOUNTS),
     Sample("examples/shards.c", "c", r'printf\("working', "{locks8}foobar", WAITS,
            arguments="{url} foobar"),
     Sample("examples/threads.c", "c", r"poll\(&lost", "reports", WAITS),
-    Sample("examples/nightly.cpp", "cpp", "std::this_thread::sleep", "nightly-report", 75, 79),
+    Sample("examples/nightly.cpp", "cpp", "std::this_thread::sleep", "nightly-report", 75, 79,
+           refusal="another machine", loss="was lost"),
     Sample("docs/async-api.md", "c", "uv_sleep", "report"),
     Sample("docs/blocking-api.md", "c", r'printf\("step', "report"),
     Sample("docs/blocking-api.md", "cpp", "std::cout", "report", 75, 79),
@@ -115,7 +119,8 @@ SAMPLES = [
     Sample("docs/nodejs.md", "mjs", r"console.log\('One", "report", WAITS),
     Sample("docs/nodejs.md", "mjs", r"console.log\('held", "report"),
 
-    Sample("go/examples/nightly/main.go", "go", "fmt.Println", "nightly-report"),
+    Sample("go/examples/nightly/main.go", "go", "fmt.Println", "nightly-report",
+           refusal="still held by another"),
     Sample("docs/go.md", "go", r'fmt.Println\("One', "report", WAITS),
     Sample("docs/go.md", "go", r"return lock.Unlock", "report", 2, 2),  # go_blocks.py panics.
 

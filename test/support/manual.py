@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 from project import ROOT
 
+HEAD_START = re.compile(r"(HEAD_START|headStart) = \d+")
 HEADING_OR_BLOCK = re.compile(
     r"^(?P<level>#+) (?P<title>[^\n]*)$|^```(?P<label>[^\n]*)\n(?P<code>.*?)^```$",
     re.MULTILINE | re.DOTALL)
@@ -68,7 +69,7 @@ def block(page, label=None, heading=None, containing=""):
 
 def without_head_start(code):
     """The nightly jobs first sleep for restarted servers. The tests of each package cover that."""
-    return re.sub(r"(HEAD_START|headStart) = \d+", r"\1 = 0", code)
+    return HEAD_START.sub(r"\1 = 0", code)
 
 
 def console(code):
