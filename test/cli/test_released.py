@@ -2,7 +2,7 @@
 
 Its sample programs run unchanged on the current library and packages, and exclude and are excluded
 by the other version. Its `redlock` command also runs beside the current one during the restart
-guard, and with fencing tokens. conftest.py builds the releases.
+guard, with fencing tokens, and across a restart of the servers. conftest.py builds the releases.
 """
 
 import itertools
@@ -11,6 +11,7 @@ import os
 import pathlib
 import shlex
 import shutil
+import signal
 import socket
 import subprocess
 import time
@@ -20,9 +21,9 @@ from typing import NamedTuple
 import pytest
 
 from free_ports import free_ports
-from groups import Cluster
+from groups import Cluster, SentinelGroup
 from processes import PATIENCE_S, Program, read, until
-from servers import INCARNATION, Server, renewed, running
+from servers import DURABLE, INCARNATION, Server, renewed, running
 
 MAX_TTL_S = 4
 # Logs when it begins and ends, with its fencing token.
@@ -154,8 +155,8 @@ def urls(nodes: list[Server]) -> list[str]:
     return [server.url for server in nodes]
 
 
-def hold(command: Command, name: str) -> Program:
-    holder = Program(*command, "run", "-w", "30s", name, "sh", "-c", "echo held; exec sleep 600")
+def hold(command: Command, *words: str) -> Program:
+    holder = Program(*command, "run", "-w", "30s", *words, "sh", "-c", "echo held; exec sleep 600")
     until(lambda: holder.out)
     return holder
 
@@ -604,3 +605,129 @@ def test_a_fenced_holder_repairs_a_server_where_the_other_version_left_a_higher_
     pathlib.Path("stop").touch()
     assert [job.wait().code for job in [holder, *waiters]] == [0] * 5
     assert len(turns()) == 5
+
+
+# ---- Stored data, after a restart of the servers -------------------------------------------------
+
+# The first three releases do not store every kind of data.
+since_records = pytest.mark.parametrize("release", list(RELEASES)[3:], indirect=True)
+
+
+def call(version: Version, line: str, *words: str) -> Program:
+    return Program(*version.command, *line.split(), *words).wait()
+
+
+@pytest.fixture
+def durable(
+    pair: tuple[Version, Version],
+    new_servers: Callable[..., list[Server]],
+    settings: Callable[..., None],
+) -> list[Server]:
+    """Servers that keep their data, admitted by the first version of the pair."""
+    three = new_servers(3, *DURABLE, fresh=True)
+    settings("nodes = " + ",".join(server.url for server in three), "node-timeout = 5s")
+    assert call(pair[0], "admit").code == 0
+    return three
+
+
+def restart(servers: list[Server], *clients: Program) -> None:
+    """The clients stay stopped, so that they cannot restore what a server has lost."""
+    for client in clients:
+        client.process.send_signal(signal.SIGSTOP)
+    for server in servers:
+        server.restart()
+
+
+@since_records
+def test_a_stored_lock_and_its_queue_pass_to_the_other_version(
+    pair: tuple[Version, Version], durable: list[Server]
+) -> None:
+    one, other = pair
+
+    def join(version: Version, place: int) -> Program:
+        waiter = Program(*version.command, "run", "job", "sh", "-c", f"echo {place} >>log")
+        until(lambda: all(server.ask("ZCARD", "job:line") == place for server in durable))
+        return waiter
+
+    token = call(one, "lock -n --ttl 60s job").out.strip()
+    first = join(one, 1)
+    restart(durable, first)
+    assert json.loads(call(other, "status --json job").out)["in_line"] == 1
+    assert call(other, "run -n job true").code == 75
+    second = join(other, 2)
+    first.process.send_signal(signal.SIGCONT)
+    until(lambda: all(len(server.ask("PUBSUB", "CHANNELS")) == 2 for server in durable))
+    assert call(other, "extend job", token).code == 0
+    assert call(other, "unlock job", token).code == 0
+    assert first.wait().code == second.wait().code == 0
+    assert read("log").split() == ["1", "2"]
+
+
+@since_records
+def test_a_stored_reader_outlasts_a_reader_of_the_other_version(
+    pair: tuple[Version, Version], durable: list[Server]
+) -> None:
+    one, other = pair
+    restart(durable, hold(one.command, "--ttl=60s", "--shared", "job"))
+    assert call(other, "run -n --shared job true").code == 0
+    assert call(other, "run -n job true").code == 75
+
+
+@since_records
+def test_a_stored_permit_counts_for_the_other_version(
+    pair: tuple[Version, Version], durable: list[Server]
+) -> None:
+    one, other = pair
+    restart(durable, hold(one.command, "--ttl=60s", "--permits=2", "pool"))
+    hold(other.command, "--permits=2", "pool")
+    assert call(other, "run -n --permits=2 pool true").code == 75
+
+
+@since_records
+def test_a_stored_record_makes_the_other_version_skip_the_job(
+    pair: tuple[Version, Version], durable: list[Server]
+) -> None:
+    one, other = pair
+    first = Program(*one.command, "run", "--once", "1h", "job", "true")
+    until(lambda: all(server.ask("TTL", "job") > 3000 for server in durable))
+    restart(durable, first)
+    skipped = call(other, "run --once 1h job echo ran")
+    assert (skipped.code, skipped.out) == (0, "")
+
+
+@since_records
+def test_the_other_version_exceeds_a_stored_fencing_token(
+    pair: tuple[Version, Version], durable: list[Server]
+) -> None:
+    def fence(version: Version) -> int:
+        return int(call(version, "run --fence job printenv REDLOCK_FENCE").out)
+
+    # The tokens are ahead of the clock, which would otherwise put them in order by itself.
+    ahead = int((time.time() + 50) * 1_000_000)
+    for server in durable:
+        server.ask("SET", "job:fence", ahead)
+    stored = fence(pair[0])
+    restart(durable)
+    assert fence(pair[1]) > stored > ahead
+
+
+@since_records
+@pytest.mark.parametrize("kind", [SentinelGroup, Cluster])
+def test_both_versions_share_a_term_until_the_master_restarts(
+    pair: tuple[Version, Version], settings: Callable[..., None], kind: type
+) -> None:
+    one, other = pair
+    with kind(replicas=0, configuration=DURABLE) as group:
+        settings(f"nodes = {group.url()}", "node-timeout = 1s", f"max-ttl = {MAX_TTL_S}s")
+        master = group.master()
+
+        def term_after_lock(version: Version) -> str:
+            assert call(version, f"run --ttl {MAX_TTL_S}s job true").code == 0
+            return str(master.ask("GET", *master.ask("KEYS", "*:term")))
+
+        first = term_after_lock(one)
+        assert term_after_lock(other) == first
+        master.restart()
+        assert master.ask("KEYS", "*:term")
+        second = term_after_lock(other)
+        assert term_after_lock(one) == second != first
