@@ -313,9 +313,27 @@ TEST(a_client_that_waits_looks_again_when_a_node_that_has_not_answered_may_be_fr
 	}
 }
 
-/* Node 2 has no queue. Node 0 answers too late each time: it is left, and joined again, for ever.
- */
+/* Otherwise, subscriptions that keep breaking could make it join and leave forever. */
 TEST(a_client_that_leaves_the_queues_of_the_nodes_asks_for_votes_before_it_joins_them_again)
+{
+	scene_new(3);
+	sim->config.retry_min_ms = sim->config.retry_max_ms = 2000;
+	scene_enter();
+	scene_holding(scene_renewed(alice));
+	second = scene_waiting(scene_lock(bob));
+	sim_run(3 * S);
+	ck_assert_int_eq(second->core->state, RLK_WAITING);
+	sim_run(second->core->alarm.at_us - sim_client_now(bob) - 2 * MS);
+	sim_deafen(bob, 0);
+	sim_deafen(bob, 1);
+	sim_run(3 * MS);
+	ck_assert_int_eq(second->core->state, RLK_PAUSING);
+	scene_until(second->core->state != RLK_PAUSING);
+	ck_assert(rlk_node_queue_is_open(second->core));
+	ck_assert_int_eq(second->core->state, RLK_ACQUIRING);
+}
+
+TEST(a_client_that_waits_is_served_if_one_node_has_no_queue_and_another_always_answers_late)
 {
 	scene_new(3);
 	sim->servers[2].no_line = true;
@@ -326,7 +344,7 @@ TEST(a_client_that_leaves_the_queues_of_the_nodes_asks_for_votes_before_it_joins
 	first = scene_waiting(scene_lock(alice));
 	scene_until(first->core->state == RLK_WAITING);
 	alice->to_us[0] = 10 * MS;
-	first->core->acquiring.false_notifications = 5; /* So it looks after 320 ms. */
+	first->core->acquiring.false_notifications = 5;
 	ck_assert_uint_le(scene_until_had_us(first), 2 * S);
 }
 
