@@ -66,7 +66,7 @@ servers_program()
 	# shellcheck disable=SC2001 # There are several lines.
 	cat >"$new/bin/redis-$role" <<END
 #!/bin/sh
-export LD_LIBRARY_PATH="$(sed "s|^.|$at|" <<<"$libraries" | paste -sd:)"
+export LD_LIBRARY_PATH="$(sed "s|^.|$at|" <<<"$libraries" | paste -sd:)\${LD_LIBRARY_PATH:+:\$LD_LIBRARY_PATH}"
 exec "$at/$kind-$role" "\$@"
 END
 	chmod 755 "$new/bin/redis-$role"
