@@ -312,6 +312,18 @@ void chaos_admit(struct sim_dice *dice)
 	look_at_all(dice, false);
 }
 
+/* chaos_minority.c plants the tokens of a clock that has since been set back by days. If the node
+ * forgot them, its clock would be no bound on what it has granted. */
+static bool must_keep_fences(const struct sim_server *server)
+{
+	for (unsigned i = 0; chaos->fenced && i < SIM_KEYS_MAX; i++) {
+		if (server->data.keys[i].fence > sim_clock_read(&server->clock) + HOUR_US) {
+			return sim_assumes(SIM_STEADY_CLOCKS);
+		}
+	}
+	return false;
+}
+
 /* With early votes, a node may have granted a lock by now, and forgotten it. */
 static void on_first_visit(void *data)
 {
@@ -320,7 +332,7 @@ static void on_first_visit(void *data)
 
 	(void)data;
 	if ((chaos->replaceable & ~chaos->crossed & 1) != 0 && sim->servers[0].up &&
-	    dice_chance(&chaos->dice, 50)) {
+	    dice_chance(&chaos->dice, 50) && !must_keep_fences(&sim->servers[0])) {
 		sim_replace(0, SIM_FORGETS_ALL, HOUR_US);
 	}
 	for (i = 0; i < sim->node_count; i++) {
