@@ -623,11 +623,12 @@ def durable(
     new_servers: Callable[..., list[Server]],
     settings: Callable[..., None],
 ) -> list[Server]:
-    """Servers that keep their data, admitted by the first version of the pair."""
-    three = new_servers(3, *DURABLE, fresh=True)
-    settings("nodes = " + ",".join(server.url for server in three), "node-timeout = 5s")
+    """Servers that keep their data, admitted by the first version of the pair. A quorum needs both,
+    so each has the key of every lease."""
+    two = new_servers(2, *DURABLE, fresh=True)
+    settings("nodes = " + ",".join(server.url for server in two), "node-timeout = 5s")
     assert call(pair[0], "admit").code == 0
-    return three
+    return two
 
 
 def restart(servers: list[Server], *clients: Program) -> None:
