@@ -413,6 +413,19 @@ static enum step prove(struct sim_ledger *ledger, const struct sim_client *clien
 	return best;
 }
 
+/* An adoption knows nothing of the grants of the lease before. If it is topped up, it knows those
+ * of its own first round. */
+static void forget_earlier_lease(const struct sim_lock *lock, struct grant *grant)
+{
+	const struct rlk_lock *core = lock->core;
+	uint64_t own_us = core->asked_us + sim_validity_us(lock->client, core->config.ttl_ms);
+
+	if (!core->round.tops_up || grant->ordinary_until_us < own_us) {
+		grant->ordinary_until_us = 0;
+	}
+	grant->early_until_us = 0;
+}
+
 void sim_votes_prove(struct sim_lock *lock, uint64_t until_us)
 {
 	const struct rlk_attempt *attempt = lock->core->attempt;
@@ -437,8 +450,7 @@ void sim_votes_prove(struct sim_lock *lock, uint64_t until_us)
 			grant->own = conn->standing; /* It may have been admitted since. */
 		}
 		if (is_new(lock) && lock->core->config.token_len > 0) {
-			/* An adoption knows nothing of the grants of the lease before. */
-			grant->ordinary_until_us = grant->early_until_us = 0;
+			forget_earlier_lease(lock, grant);
 		}
 		if (lasts(lock, grant, until_us)) {
 			add(&count, lock, grant);
