@@ -525,3 +525,25 @@ TEST(a_token_stays_below_the_ceiling_of_a_node_that_was_busy)
 	scene_taken(0, 1, 100);
 	ck_assert_uint_lt(sim_fence(scene_holding(scene_fenced(alice))), SIM_WALL_US + 60 * S);
 }
+
+/* The handover fails, because the floor of node 2 is out of reach. Only nodes 0 and 1 find the
+ * token too high, and they cannot vote. The client's next lease must still get a fencing token. */
+TEST(a_handover_ignores_the_clocks_of_nodes_in_their_guard)
+{
+	struct sim_lock *first, *next;
+
+	scene_new(5);
+	sim->servers[0].clock.base_us -= 61 * S;
+	sim->servers[1].clock.base_us -= 61 * S;
+	scene_enter();
+	scene_restart(0, 2, SIM_FORGETS_ALL);
+	first = scene_holding(scene_fenced(alice));
+	ck_assert_int_eq(sim_extended(first), REDLOCK_OK);
+	ck_assert_uint_eq(scene_keys_after(5 * MS), 5);
+	next = scene_waiting(scene_fenced(alice));
+	sim_key_find_or_make(&sim->servers[2], JOB, strlen(JOB))->fence += 3600 * S;
+	scene_let_go(first);
+	scene_until(next->core->attempts == 2);
+	hold_once(sim_lock_new(alice, "jobs:43",
+			       &(struct rlk_lock_config){.ttl_ms = 10000, .fence = true}));
+}
