@@ -26685,8 +26685,8 @@ l1:
 	return v0
 }
 func (m *Module) _count_fence(v0, v1 int32) {
-	var v2, v3, v4, v5, v6, v7, v8, v9, v10 int32
-	var v11 int64
+	var v2, v3, v4, v5, v6, v7, v8, v9, v10, v11 int32
+	var v12 int64
 	mem := m.memory
 	t0 := int32(load16(mem, uint32(v0+i32(286))))
 	v2 = t0
@@ -26704,15 +26704,15 @@ func (m *Module) _count_fence(v0, v1 int32) {
 		if v7 != 0 {
 			goto l0
 		}
-		v7 = v6
+		v8 = v6
 		goto l1
 	}
 l0:
 	{
 		t6 := v6
-		v8 = v7 ^ i32(-1)
-		v7 = t6 & v8
-		v9 = v7 - int32(uint32(v7)>>1)&i32(0x55555555)
+		v7 = v7 ^ i32(-1)
+		v8 = t6 & v7
+		v9 = v8 - int32(uint32(v8)>>1)&i32(0x55555555)
 		v9 = int32(uint32(v9)>>2)&i32(0x33333333) + v9&i32(0x33333333)
 		if uint32(int32(uint32((int32(uint32(v9)>>4)+v9)&i32(252645135)*i32(16843009))>>24)) >= uint32(v4) {
 			goto l2
@@ -26720,13 +26720,13 @@ l0:
 		v4 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
 		v4 = int32(uint32(v4)>>2)&i32(0x33333333) + v4&i32(0x33333333)
 		v4 = int32(uint32((int32(uint32(v4)>>4)+v4)&i32(252645135)*i32(16843009)) >> 24)
-		v7 = v6
+		v8 = v6
 	}
 l2:
-	v6 = v5 & v8
-	v8 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
-	v8 = int32(uint32(v8)>>2)&i32(0x33333333) + v8&i32(0x33333333)
-	if uint32(int32(uint32((int32(uint32(v8)>>4)+v8)&i32(252645135)*i32(16843009))>>24)) < uint32(v3) {
+	v6 = v5 & v7
+	v7 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
+	v7 = int32(uint32(v7)>>2)&i32(0x33333333) + v7&i32(0x33333333)
+	if uint32(int32(uint32((int32(uint32(v7)>>4)+v7)&i32(252645135)*i32(16843009))>>24)) < uint32(v3) {
 		goto l3
 	}
 	v5 = v6
@@ -26742,86 +26742,90 @@ l1:
 	mem[uint32(v1+i32(9))] = byte(v3)
 	mem[uint64(uint32(v1))+8] = byte(v4)
 	store32(mem, uint64(uint32(v1))+4, uint32(v5))
-	store32(mem, uint32(v1), uint32(v7))
-	v5 = i32(0)
-	v10 = v1 + i32(16)
-	memory_zero(mem, uint32(v10), uint32(i32(272)))
+	store32(mem, uint32(v1), uint32(v8))
+	v3 = i32(0)
+	memory_zero(mem, uint32(v1+i32(16)), uint32(i32(272)))
 	{
 		{
 			t8 := int32(load32(mem, uint64(uint32(v0))+224))
 			t9 := int32(load32(mem, uint64(uint32(t8))+64))
-			v9 = t9
-			if v9 != 0 {
+			v10 = t9
+			if v10 != 0 {
 				goto l4
 			}
-			t10 := int32(load32(mem, uint32(v10)))
-			v6 = t10
+			t10 := int32(load32(mem, uint64(uint32(v1))+24))
+			v7 = t10
+			t11 := int32(load32(mem, uint64(uint32(v1))+16))
+			v9 = t11
 			goto l5
 		}
 	l4:
-		v3 = v0 + i32(304)
-		v4 = v1 + i32(32)
-		t11 := int32(load32(mem, uint64(uint32(v1))+24))
-		v2 = t11
-		t12 := int32(load32(mem, uint64(uint32(v1))+20))
-		v8 = t12
-		t13 := int32(load32(mem, uint64(uint32(v1))+16))
-		v6 = t13
+		v4 = v0 + i32(304)
+		v6 = v1 + i32(32)
+		t12 := int32(load32(mem, uint64(uint32(v1))+24))
+		v7 = t12
+		t13 := int32(load32(mem, uint64(uint32(v1))+20))
+		v11 = t13
+		t14 := int32(load32(mem, uint64(uint32(v1))+16))
+		v9 = t14
 	l8:
 		{
-			t14 := int32(mem[uint32(v3+i32(-8))])
-			t15 := v1
-			var p16 int32
-			if t14 == 0 {
-				p16 = 1
+			t15 := int32(mem[uint32(v4+i32(-8))])
+			t16 := v1
+			var p17 int32
+			if t15 == 0 {
+				p17 = 1
 			}
-			v6 = i32_shl(p16, v5) | v6
-			store32(mem, uint64(uint32(t15))+16, uint32(v6))
-			t17 := v1
-			v7 = v3 + i32(-7)
-			t18 := int32(mem[uint32(v7)])
-			var p19 int32
-			if t18&i32(3) == i32(1) {
-				p19 = 1
+			v9 = i32_shl(p17, v3) | v9
+			store32(mem, uint64(uint32(t16))+16, uint32(v9))
+			t18 := v1
+			v2 = v4 + i32(-7)
+			t19 := int32(mem[uint32(v2)])
+			var p20 int32
+			if t19&i32(3) == i32(1) {
+				p20 = 1
 			}
-			v8 = i32_shl(p19, v5) | v8
-			store32(mem, uint64(uint32(t17))+20, uint32(v8))
-			t20 := int32(mem[uint32(v7)])
-			t21 := v1
-			var p22 int32
-			if t20&i32(3) == i32(2) {
-				p22 = 1
+			v11 = i32_shl(p20, v3) | v11
+			store32(mem, uint64(uint32(t18))+20, uint32(v11))
+			t21 := int32(mem[uint32(v2)])
+			t22 := v1
+			var p23 int32
+			if t21&i32(3) == i32(2) {
+				p23 = 1
 			}
-			v2 = i32_shl(p22, v5) | v2
-			store32(mem, uint64(uint32(t21))+24, uint32(v2))
+			v7 = i32_shl(p23, v3) | v7
+			store32(mem, uint64(uint32(t22))+24, uint32(v7))
 			{
 				{
-					t23 := int32(mem[uint32(v7)])
-					if t23&i32(3) != 0 {
+					t24 := int32(mem[uint32(v2)])
+					if t24&i32(3) != 0 {
 						goto l6
 					}
-					v11 = i64(0)
+					v12 = i64(0)
 					goto l7
 				}
 			l6:
-				t24 := int64(load64(mem, uint32(v3)))
-				v11 = t24
+				t25 := int64(load64(mem, uint32(v4)))
+				v12 = t25
 			}
 		l7:
-			store64(mem, uint32(v4), uint64(v11))
-			v3 = v3 + i32(16)
-			v4 = v4 + i32(8)
-			t25 := v9
-			v5 = v5 + i32(1)
-			if t25 != v5 {
+			store64(mem, uint32(v6), uint64(v12))
+			v4 = v4 + i32(16)
+			v6 = v6 + i32(8)
+			t26 := v10
+			v3 = v3 + i32(1)
+			if t26 != v3 {
 				goto l8
 			}
 		}
 	}
 l5:
-	t26 := int32(load32(mem, uint64(uint32(v0))+280))
-	t27 := int32(load32(mem, uint64(uint32(v0))+276))
-	store32(mem, uint32(v10), uint32(v6&(t26|t27)))
+	t27 := int32(load32(mem, uint64(uint32(v0))+280))
+	v3 = t27
+	t28 := int32(load32(mem, uint64(uint32(v0))+276))
+	v4 = t28
+	store32(mem, uint64(uint32(v1))+24, uint32(v7&(v5|v8)))
+	store32(mem, uint64(uint32(v1))+16, uint32(v9&(v3|v4)))
 }
 func (m *Module) _floor_of_quorum(v0 int32) int64 {
 	var v1 int64
