@@ -38,11 +38,15 @@ def test_waiting_clients_get_their_locks_without_connecting_again(three: list[Se
     tools = [start(f"run -vv -w 40s {kind} job{i} true") for i, kind in enumerate(kinds)]
     until(lambda: all(tool.err.count("does not vote for") == 3 for tool in tools))
     assert redlock("admit").code == 0
-    for tool in tools:
+    for kind, tool in zip(kinds, tools):
         tool.wait()
         assert tool.code == 0
         assert "was admitted" in tool.err
-        assert ": down" not in tool.err and "warning" not in tool.err
+        assert "warning" not in tool.err
+        # Two nodes can grant the lock before the client sees the third one's admission. If it then
+        # sends that node its old incarnation, it has to reconnect.
+        excused = kind == "--node-may-change" and ": down: CHANGED" in tool.err
+        assert tool.err.count(": down") == int(excused)
 
 
 def test_an_emptied_node_is_not_vouched_for_while_others_are_in_use(three):
