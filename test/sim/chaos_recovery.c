@@ -311,7 +311,7 @@ static bool all_are_settled(void)
 /* Clients poll their witnesses, so time is not free here: wait no longer than necessary. */
 static void recover_with_groups(void)
 {
-	uint64_t until_us;
+	uint64_t until_us, step_us = 1100000;
 
 	chaos_serve("all is well");
 	chaos_let_go();
@@ -319,7 +319,9 @@ static void recover_with_groups(void)
 	do {
 		sim_fail_if(sim->now_us > until_us,
 			    "the clients do not settle, though all is well");
-		sim_run(1100000);
+		sim_run(step_us);
+		/* Barred nodes reconnect periodically, so equal steps may always find one down. */
+		step_us += 10000;
 	} while (!all_are_settled());
 	check_quiet();
 	check_alive(10000 + chaos_aftermath_us() / 1000); /* Law of leftovers. */
