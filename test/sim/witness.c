@@ -61,7 +61,10 @@ static bool arrives(struct sim_question *question, sim_event_fn *again)
 				   : question->client->cut_off_us[question->link->url->group->index]
 								 [question->machine];
 	if (cut_us > sim->now_us) {
-		sim_at(cut_us, again, question);
+		/* The partition may be healed before its planned end. */
+		uint64_t retry_us = sim->now_us + 100000;
+
+		sim_at(cut_us < retry_us ? cut_us : retry_us, again, question);
 	}
 	return cut_us <= sim->now_us;
 }
