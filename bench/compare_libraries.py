@@ -152,7 +152,7 @@ def busy(args: argparse.Namespace, testbed: Testbed) -> None:
     """How many leases the Go package loses while goroutines keep two processors busy."""
     if not have_peers():
         return
-    length = Length(args, 4, 6)
+    length = Length(args, 5, 6)
     cases = [(*load, work) for load in BUSY_LOADS for work in BUSY_WORK]
     found: Rows = {}
     for case in in_turns(length, [cases]):

@@ -89,7 +89,7 @@ def crash(settings: list[Setting], timeout_ms: int) -> list[Figures]:
 
 
 def failover(args: argparse.Namespace) -> None:
-    length = Length(args, 3, 0)
+    length = Length(args, 5, 0)
     settings, timeout_ms = (QUICK_SETTINGS, 2000) if args.quick else (SETTINGS, TIMEOUT_MS)
     found: Rows = {}
     for _ in in_turns(length, [["crash"]]):

@@ -88,7 +88,7 @@ def traffic_of(group: Any, seconds: float) -> Figures:
 def traffic(args: argparse.Namespace) -> None:
     os.environ.setdefault("REDLOCK_LIBRARY", str(BUILD / "lib/libredlock.so.0"))
     sys.path.insert(0, str(ROOT / "python"))
-    length = Length(args, 3, 20)
+    length = Length(args, 5, 20)
     found: Rows = {}
     for name in in_turns(length, [list(GROUPS)[: 2 if args.quick else None]]):
         with GROUPS[name]() as group:
@@ -118,7 +118,7 @@ def wait_after_imports(case: tuple[str, ...], max_ttl_s: str) -> Figures:
 
 
 def resharding(args: argparse.Namespace) -> None:
-    length = Length(args, 3, 0)
+    length = Length(args, 5, 0)
     layouts, running = [("1", "1"), ("3", "1"), ("3", "3")], ("holder", "none")
     cases = [(*layout, each) for layout, each in itertools.product(layouts, running)]
     found: Rows = {}
