@@ -48,8 +48,13 @@ logged()
 # tarball beside it.
 source_tree()
 {
-	local dir=$1 name=$2
-	git -c safe.directory="$PWD" ls-files -z --cached --others --exclude-standard |
+	local dir=$1 name=$2 git=(git -c safe.directory="$PWD")
+	if [ ! -e .git ]; then
+		# An unpacked tarball has no repository, but git needs one to apply .gitignore.
+		git init --quiet --bare "$dir/empty.git"
+		git+=(--git-dir="$dir/empty.git" --work-tree=.)
+	fi
+	"${git[@]}" ls-files -z --cached --others --exclude-standard |
 		tar --null --files-from=- --ignore-failed-read --transform "s,^,$name/," -cf - |
 		tar -C "$dir" -xf -
 	tar -C "$dir" --exclude="$name/debian" -czf "$dir/${name/-/_}.orig.tar.gz" "$name"

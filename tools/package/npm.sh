@@ -103,7 +103,6 @@ npm_again()
 	copy=$(mktemp -d)
 	on_exit "as_root rm -rf ${copy@Q}"
 	source_tree "$copy" libredlock
-	git init -q "$copy/libredlock"
 	install -D -t "$copy/libredlock/build-package/node" build-package/node/builder.tar
 	"$copy/libredlock/dev" package node
 	cmp build/libredlock-*.tgz "$copy"/libredlock/build/libredlock-*.tgz
