@@ -699,7 +699,7 @@ REDLOCK_API int redlock_client_set_nodes(struct redlock_client *client, const ch
  * The algorithm is described in "Distributed Locks with Redis" at redis.io/docs. */
 
 /* The version of this header, as a string. */
-#define REDLOCK_VERSION "1.0.0"
+#define REDLOCK_VERSION "1.0.1"
 
 /* The major version number. */
 #define REDLOCK_VERSION_MAJOR 1
@@ -708,7 +708,7 @@ REDLOCK_API int redlock_client_set_nodes(struct redlock_client *client, const ch
 #define REDLOCK_VERSION_MINOR 0
 
 /* The patch version number. */
-#define REDLOCK_VERSION_PATCH 0
+#define REDLOCK_VERSION_PATCH 1
 
 /* The version as a single number, for use in #if directives. For example, 0x010203 is 1.2.3. */
 #define REDLOCK_VERSION_HEX                                                                        \
