@@ -53,3 +53,13 @@ root_get()
 		return 1
 	}
 }
+
+# root_upgrade RELEASE - bring the system up to date. As in root_install, a mirror may lag behind.
+root_upgrade()
+{
+	say "updating Debian $1"
+	echo 'Acquire::Check-Valid-Until "false";' >"$roots_home/$1/system/etc/apt/apt.conf.d/lagging-mirror"
+	log_on_failure in_root "$1" apt-get -q --error-on=any update &&
+		log_on_failure in_root "$1" env DEBIAN_FRONTEND=noninteractive apt-get -q dist-upgrade -y \
+			--no-install-recommends
+}

@@ -13,9 +13,12 @@ Each line of a tally is "WORD COUNT NAME":
 
 Check and pytest count as many tests as they say they made; any other test counts as one. Behind the
 name of one that failed comes what it said about that, with a tab before each line.
+
+If REDLOCK_TESTS_MUST_START is set, a Meson test that is skipped as a whole counts as a failure.
 """
 
 import json
+import os
 import re
 import sys
 from collections import Counter
@@ -74,7 +77,8 @@ def judge(test):
     """What one test of meson's comes to: (word, count, name) for each word of the tally."""
     name, result = test["name"], test["result"]
     if result == "SKIP":
-        return [("skipped", 1, f"{name}: {first_line(test.get('stdout', ''))}")]
+        word = "failed" if os.environ.get("REDLOCK_TESTS_MUST_START") else "skipped"
+        return [(word, 1, f"{name}: {first_line(test.get('stdout', ''))}")]
     said = test.get("stdout", "")
     sums, skipped = list(made_and_failed(said)), skips(name, said)
     checks, failed = (sum(each[part] for each in sums) for part in (0, 1))
