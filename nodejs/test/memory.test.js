@@ -40,7 +40,9 @@ const cycles = `
   await taken.release();`;
 
 it('needs no more memory after 100,000 locks than after 20,000', async () => {
-  const { status, stdout, stderr } = await javascript(cycles, urlsOf(servers)).end();
+  // This is the limit of Node.js 20. In later versions, V8's young generation would still be growing.
+  const environment = { NODE_OPTIONS: '--max-semi-space-size=16' };
+  const { status, stdout, stderr } = await javascript(cycles, urlsOf(servers), environment).end();
   assert.deepEqual([status, stderr], [0, '']);
   const [[heap, all], [heapLater, allLater]] = stdout.split('\n').map((line) => line.split(' '));
   // 50 and 200 bytes for each lock: less than any object of a lock takes.

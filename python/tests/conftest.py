@@ -51,6 +51,8 @@ def pytest_configure(config):
     # The programs that tests start run with the interpreter's defaults, as a user's programs do.
     for name in "PYTHONDEVMODE", "PYTHONWARNINGS":
         os.environ.pop(name, None)
+    # Since version 3.12, Python warns of each fork in a program with threads.
+    config.addinivalue_line("filterwarnings", "ignore:This process .*fork:DeprecationWarning")
 
 
 def pytest_runtestloop(session):

@@ -1,8 +1,6 @@
 """Runs the same program under gevent and under eventlet."""
 
-import unittest
-
-from support import needs, result_of, start_python
+from support import run_python
 
 GEVENT = """
 from gevent import monkey
@@ -12,6 +10,8 @@ spawn, sleep = gevent.spawn, gevent.sleep
 join = lambda tasks: gevent.joinall(tasks, raise_error=True)
 """
 EVENTLET = """
+import warnings
+warnings.filterwarnings("ignore", r"\\s*Eventlet is deprecated")
 import eventlet, time
 eventlet.monkey_patch()
 spawn, sleep = eventlet.spawn, eventlet.sleep
@@ -28,10 +28,13 @@ def new(name, **options):
 """
 
 
-@needs("gevent", "eventlet")
-class GreenTest(unittest.TestCase):
-    def check(self, text, wanted, kinds=("gevent", "eventlet"), before=""):
-        programs = [start_python(before + KINDS[kind] + PRELUDE + text, kind) for kind in kinds]
-        for kind, program in zip(kinds, programs):
-            with self.subTest(kind=kind):
-                self.assertEqual(result_of(program), (0, wanted, ""))
+class GreenTest:
+    """The base of tests for both libraries. Each has a TestCase that is named after it."""
+
+    @property
+    def kind(self):
+        return type(self).__name__.lower()
+
+    def check(self, text, wanted, before=""):
+        result = run_python(before + KINDS[self.kind] + PRELUDE + text, self.kind)
+        self.assertEqual(result, (0, wanted, ""))

@@ -6,15 +6,19 @@ The wheel's tests import this module on systems that have neither pytest nor tes
 import gc
 import importlib.util
 import os
+import pathlib
 import signal
 import subprocess
 import sys
+import sysconfig
 import time
 import unittest
 
 URLS = os.environ["REDLOCK_NODES"].split(",")
 # Unix sockets on which no server listens.
 NOBODY = [f"unix://{os.environ['TEST_DIR']}/nobody{number}" for number in (1, 2, 3)]
+# For PYTHONWARNINGS. Since version 3.12, Python warns of each fork in a program with threads.
+IGNORE_FORK_WARNING = "ignore:This process (pid=:DeprecationWarning"
 
 
 def until(condition, seconds=30):
@@ -66,7 +70,17 @@ def start_server(name, *configuration):
     return Server(f"{path}.d", *configuration, path=path)
 
 
+def is_installed(module):
+    """Debian's Pythons share their packages, but a package may be compiled for only one of them."""
+    package = importlib.util.find_spec(module.partition(".")[0])
+    if not (package and importlib.util.find_spec(module)):
+        return False
+    compiled = [file.name for file in pathlib.Path(package.origin).parent.glob("*.cpython-*.so")]
+    suffix = sysconfig.get_config_var("EXT_SUFFIX")
+    return not compiled or any(name.endswith(suffix) for name in compiled)
+
+
 def needs(*modules):
     """A decorator that skips a test or class unless these modules are installed."""
-    missing = [name for name in modules if not importlib.util.find_spec(name)]
+    missing = [name for name in modules if not is_installed(name)]
     return unittest.skipIf(missing, f"{sys.executable} has no module {' or '.join(missing)}")

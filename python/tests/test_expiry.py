@@ -8,7 +8,7 @@ import unittest
 
 import redlock
 import redlock.asyncio
-from support import URLS, run_python, until
+from support import IGNORE_FORK_WARNING, URLS, run_python, until
 
 
 class Expiry(unittest.TestCase):
@@ -97,5 +97,5 @@ with client.lock("parent", renew=True):
         with client.lock("child", ttl=1):
             os._exit(not logged.wait(15))
     assert os.wait()[1] == 0
-""", PYTHONWARNINGS="ignore")  # fmt: skip
+""", PYTHONWARNINGS=IGNORE_FORK_WARNING)  # fmt: skip
         self.assertEqual((status, log), (0, "'child'\n"))

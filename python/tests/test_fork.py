@@ -12,7 +12,7 @@ import redlock
 from free_ports import free_ports
 from relay import Relay
 from servers import Server
-from support import URLS, run_python, start_server
+from support import IGNORE_FORK_WARNING, URLS, run_python, start_server
 
 PARENT = """
 import os, threading, time
@@ -83,8 +83,7 @@ class Forks(unittest.TestCase):
 
     def check(self, text, wanted):
         """Print "child" in the child, if it gets there; the parent then looks at its lock."""
-        # Newer versions of Python warn of each fork in a program with threads.
-        status, stdout, stderr = run_python(PARENT + text, PYTHONWARNINGS="ignore")
+        status, stdout, stderr = run_python(PARENT + text, PYTHONWARNINGS=IGNORE_FORK_WARNING)
         self.assertEqual((status, sorted(stdout.split())), (0, wanted), stderr)
         return stderr
 

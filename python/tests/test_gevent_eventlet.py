@@ -52,6 +52,14 @@ join([spawn(lock.release)])
 print(lock.held)
 """, "False\n")  # fmt: skip
 
+
+@needs("eventlet")
+class Eventlet(Green, unittest.TestCase):
+    pass
+
+
+@needs("gevent")
+class Gevent(Green, unittest.TestCase):
     def test_the_hub_is_idle_when_all_is_done(self):
         self.check("""
 def one():
@@ -62,7 +70,7 @@ for _ in range(10):
 print(gevent.wait(timeout=30))
 gevent.spawn(one)
 print(gevent.get_hub().join(timeout=30))
-""", "True\nTrue\n", kinds=["gevent"])  # fmt: skip
+""", "True\nTrue\n")  # fmt: skip
 
 
 @needs("gevent")

@@ -1,8 +1,10 @@
 """How waits, leases and programs end with gevent and eventlet."""
 
+import unittest
+
 import redlock
-from greenlets import KINDS, GreenTest
-from support import URLS
+from greenlets import GreenTest
+from support import URLS, needs
 
 
 class Green(GreenTest):
@@ -107,8 +109,7 @@ sleep(0.2)
 print("has it")
 """, "has it\n")  # fmt: skip
         with redlock.Client(URLS) as client:
-            for kind in KINDS:
-                self.assertTrue(client.lock(kind).acquire(timeout=20))
+            self.assertTrue(client.lock(self.kind).acquire(timeout=20))
 
     def test_a_lease_that_expires_in_its_block_is_logged(self):
         self.check("""
@@ -120,3 +121,13 @@ with contextlib.suppress(redlock.Lost), new("expires", ttl=1):
         sleep(0.01)
 print(["lease expired" in record.msg for record in records])
 """, "[True]\n")  # fmt: skip
+
+
+@needs("eventlet")
+class Eventlet(Green, unittest.TestCase):
+    pass
+
+
+@needs("gevent")
+class Gevent(Green, unittest.TestCase):
+    pass

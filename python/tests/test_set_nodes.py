@@ -7,7 +7,7 @@ import unittest
 
 import redlock
 import redlock.asyncio
-from support import run_python, start_server
+from support import IGNORE_FORK_WARNING, run_python, start_server
 
 OLD, NEW = 3, 5
 
@@ -70,7 +70,8 @@ sys.exit(os.wait()[1])
         ):
             with self.subTest(first=first, then=then, options=options):
                 given = map(repr, (first, then, options))
-                end = run_python(text, *given, REDLOCK_CONFIG=settings, REDLOCK_NODES=None)
+                end = run_python(text, *given, REDLOCK_CONFIG=settings, REDLOCK_NODES=None,
+                                 PYTHONWARNINGS=IGNORE_FORK_WARNING)
                 self.assertEqual(end, (0, "", ""))
                 asked = self.servers[: len(then or [one])]
                 for server in asked:

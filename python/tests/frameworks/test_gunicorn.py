@@ -74,7 +74,7 @@ class Gevent(Gunicorn, OtherRequests, FrameworkTest):
     pass
 
 
-@needs("eventlet")
+@needs("eventlet", "gunicorn.workers.geventlet")  # gunicorn 26 has no such worker.
 class Eventlet(Gunicorn, OtherRequests, FrameworkTest):
     options = ("--graceful-timeout=4",)  # Its workers let this pass even if they have no request.
 
