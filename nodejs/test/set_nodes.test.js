@@ -28,12 +28,12 @@ describe('setNodes()', together, () => {
       { code: 'EINVAL', stack: /set_nodes\.test\.js/ });
   });
 
-  it('takes options as its only argument', async (t) => {
+  it('takes options as its only argument, and then reads the current environment', async (t) => {
     const [server] = await serversOf(t, 1);
-    const client = clientOf(t, [server.url]);
+    const clients = [false, true].map((worker) => clientOf(t, [server.url], { worker }));
     t.after(() => { delete process.env.REDLOCK_NODES; });
     process.env.REDLOCK_NODES = server.url;
-    await client.setNodes({ timeout: 20000 });
+    for (const client of clients) await client.setNodes({ timeout: 20000 });
   });
 
   it('refuses options that make no sense', async (t) => {

@@ -172,6 +172,13 @@ class Threads(unittest.TestCase):
         self.assertTrue(self.client.lock("time limit False").acquire(timeout=30))
         self.assertIsNotNone(self.client.peek("time limit True"))
 
+    def test_a_time_limit_at_the_end_of_a_long_block_ends_its_lease(self):
+        """Before Python 3.11, such a block starts with other instructions."""
+        lock = self.client.lock("long block", renew=True)
+        with time_limit_at("__exit__"):
+            exec("with lock:\n" + "    id(lock)\n" * 200, {"lock": lock})
+        self.assertFalse(lock.held)
+
     def test_a_dropped_exit_stack_keeps_its_lease(self):
         with contextlib.ExitStack() as stack:
             lock = stack.enter_context(self.client.lock("popped"))

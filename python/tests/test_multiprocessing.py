@@ -26,6 +26,13 @@ def hold_and_drop_both(name):
     gc.collect()
 
 
+def hold_after_a_callback(name):
+    """Python lists the client's thread once that has asked for its Thread, as logging does."""
+    client = redlock.Client(os.environ["REDLOCK_NODES"], ttl=60,
+                            trace=lambda _: threading.current_thread())
+    client.lock(name).acquire()
+
+
 def work_in_a_thread(name, pipe, daemon):
     def work():
         threading.main_thread().join()  # The target has returned, and the finalizers have run.
@@ -45,6 +52,7 @@ class Children(unittest.TestCase):
                 hold_by_a_client_of_the_module,
                 hold_by_a_client_of_its_own,
                 hold_and_drop_both,
+                hold_after_a_callback,
             ):
                 with self.subTest(method=method, hold=hold.__name__):
                     name = f"{method} {hold.__name__}"

@@ -46,6 +46,12 @@ def test_another_module_gets_the_package(nodes, path):
     assert go("run", ".") == "held\nstill held\n"
 
 
+def test_the_scheduler_behaves_as_the_package_assumes():
+    """The package's other tests run under the race detector, which excludes this one."""
+    name = "TestTheEngineOvertakesBusyGoroutinesAndGetsANewTimeSlice"
+    assert f"--- PASS: {name}" in go("test", "-count=1", "-v", "-run", name, ".", cwd=ROOT / "go")
+
+
 def test_the_example_does_its_job(examples, nodes):
     job = Program(f"{examples}/nightly").wait()
     assert (job.code, job.out) == (0, "step 1\nstep 2\nstep 3\nstep 4\nstep 5\n")

@@ -112,6 +112,14 @@ def test_a_suite_without_tests_is_an_error_only_if_the_user_has_named_it(start):
     assert outcome(start("./dev", "test")) == (0, "2 passed, 0 failed, 8 skipped")
 
 
+def test_a_test_that_cannot_start_is_a_failure_only_on_request(start):
+    project({"live sound": "true", "live absent": "echo this needs Go; exit 77"})
+    lenient = start("./dev", "test", "live", REDLOCK_TESTS_MUST_START="")
+    assert outcome(lenient) == (0, "1 passed, 0 failed, 1 skipped")
+    strict = start("./dev", "test", "live", REDLOCK_TESTS_MUST_START="1")
+    assert outcome(strict) == (1, "1 passed, 1 failed")
+
+
 @pytest.mark.parametrize("command", ["./dev test live cluster", "tools/test/run_checks.sh ci"])
 def test_after_ctrl_c_the_containers_are_removed_once_the_test_has_left_them_alone(start, command):
     project({"live endless": WAIT, "cluster outages": "flock build/test/cluster setsid sh outages"})
