@@ -53,10 +53,12 @@ func trusting(t *testing.T, authority string) *tls.Config {
 	return &tls.Config{RootCAs: pool}
 }
 
-// newTLSServer speaks TLS alone. If clients is "yes", they need certificates, too.
+// newTLSServer speaks TLS alone. If clients is "yes", they need certificates, too. It listens on all addresses of
+// localhost, because a client reports only the error of the last one.
 func newTLSServer(t *testing.T, certificate, clients string) *server {
 	t.Helper()
-	return newServer(t, "port 0", "tls-port PORT", "tls-auth-clients "+clients, "tls-ca-cert-file "+fileOf(t, "ca.crt"),
+	return newServer(t, "bind 127.0.0.1 -::1", "port 0", "tls-port PORT",
+		"tls-auth-clients "+clients, "tls-ca-cert-file "+fileOf(t, "ca.crt"),
 		"tls-cert-file "+fileOf(t, certificate+".crt"), "tls-key-file "+fileOf(t, certificate+".key"))
 }
 

@@ -120,8 +120,10 @@ def test_the_address_of_a_sentinel_is_named_as_such(program, sentinel):
     assert "redis+sentinel://" in caught.value.text
 
 
-def test_a_client_works_in_a_small_address_space_or_names_the_way_out(start, urls, family):
-    program = start(wrapper=["prlimit", "--as=4000000000"])
+def test_a_client_works_in_a_small_address_space_or_names_the_way_out(start, urls, family, language):
+    # With less, Node.js 24 aborts when it starts the worker thread: see docs/support.md.
+    gigabytes = 8 if language == "nodejs-worker" else 4
+    program = start(wrapper=["prlimit", f"--as={gigabytes * 10**9}"])
     try:
         assert program.open(urls, node_timeout=5000).acquire("job").held
     except Failure as failure:

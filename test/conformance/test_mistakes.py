@@ -60,7 +60,9 @@ MISTAKES = {
     "replicas missing": Mistake("NOREPLICAS", "min-replicas-to-write 0", readable=True,
                                 prepare=asks("CONFIG SET min-replicas-to-write 1"),
                                 needs="min-replicas-to-write in scripts"),
-    "TLS to a plain port": Mistake("no TLS on that port", "or give its TLS port", TLS),
+    # localhost may have two addresses, and `redlock status` does not wait for two timeouts.
+    "TLS to a plain port": Mistake("no TLS on that port", "or give its TLS port",
+                                   "rediss://127.0.0.1:{port}"),
     "unknown authority": Mistake("unknown CA", "set tls-ca to the certificate of its CA", TLS,
                                  cert="strange"),
     "other host name": Mistake("certificate is for", "host names in its URL, .* this host", TLS,
@@ -112,7 +114,7 @@ def test_a_mistake_is_named_with_its_remedy(
         request, program, new_servers, web_ports, place, language, mistake):
     if mistake.needs and not supports(mistake.needs):
         pytest.skip(f"this server lacks {mistake.needs}")
-    certs = request.getfixturevalue("certs") if mistake.url == TLS else None
+    certs = request.getfixturevalue("certs") if mistake.url.startswith("rediss:") else None
     ca = {"tls_ca_file": str(certs / "ca.crt")} if certs else {}
     servers = new_servers(3, cert=certs / f"{mistake.cert}.crt" if mistake.cert else None)
     for server in servers:

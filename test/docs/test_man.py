@@ -16,8 +16,8 @@ import from_help
 import project
 from project import ROOT
 
-# scdoc ends each paragraph with an empty one.
-HARMLESS = "skipping paragraph macro"
+# scdoc ends each paragraph with an empty one, and version 1.11.5 escapes the hyphens in the date.
+HARMLESS = r"skipping paragraph macro|cannot parse date, using it verbatim: TH \d+\\-\d+\\-\d+$"
 HEADERS = [path.read_text(encoding="utf-8") for path in ROOT.glob("include/redlock/*.h")]
 
 
@@ -135,7 +135,7 @@ def test_the_pages_are_made_and_shown_without_complaints(pages):
         shown = subprocess.run(
             viewer, input=text, capture_output=True, text=True, env=env, check=False)
         for line in (shown.stdout + shown.stderr).splitlines():
-            assert HARMLESS in line, f"{page}: {line}"
+            assert re.search(HARMLESS, line), f"{page}: {line}"
 
 
 def test_the_api_reference_is_up_to_date():

@@ -45,7 +45,7 @@ printf '%s\\n' "${COMPREPLY[@]}"
 # The line, and what fish is to offer.
 FISH = [
     ("redlock run --no-", {"--no-wait", "--no-restart-guard"}),
-    ("redlock extend --fe", set()),
+    ("redlock extend --fen", set()),  # For --fe, fish 4 would offer --nodes-file.
     ("redlock lock --mismatch ", {"tell", "refuse", "ignore"}),
     ("redlock cluster start --po", {"--port"}),
 ]
