@@ -125,11 +125,10 @@ wheel_build()
 # wheel by itself.
 wheel_try()
 {
-	local dir=$1 suite root urls=(redis://localhost:700{1,2,3})
+	local dir=$1 suite root urls
 	# The oldest systems that docs/python.md promises.
 	ls "$dir"/builder/wheels/*-{manylinux_2_17,musllinux_1_2}_*.whl
 	ip link set lo up
-	build/cli/redlock cluster start --nodes 3 --dir "$dir/nodes" --port 7001
 	test/live/tls/make_certs.sh "$dir/certs"
 	local name port=7004 TLS_NODE=rediss://localhost:7004 TLS_WRONG_HOST=rediss://localhost:7005
 	for name in server other; do # The second certificate is for redis.example.
@@ -139,18 +138,21 @@ wheel_try()
 			--tls-cert-file "$name.crt" --tls-key-file "$name.key"
 	done
 	for suite in "${wheel_pythons[@]}"; do
+		# The tests leave locks behind, so each Python gets its own servers.
+		build/cli/redlock cluster start --nodes 3 --dir "$dir/nodes-$suite" --port $port
+		urls=(redis://localhost:{$((port++)),$((port++)),$((port++))})
 		root=$dir/$suite
 		clean_unpack "$package_dir/$suite.tar" "$root"
 		mkdir "$root/try"
-		cp -r "$dir"/builder/wheels/* "$dir/certs" python/tests/{support,test_{wheel,asyncio,tls}}.py \
-			"$root/try"
+		cp -r "$dir"/builder/wheels/* "$dir/certs" \
+			python/tests/{support,test_{wheel,asyncio,tls,blocks,sharing}}.py "$root/try"
 		# shellcheck disable=SC2016 # The inner shell expands these.
 		clean_run "$root" dash -euxc '
 			cd /try
 			export REDLOCK_NODES="$1" TLS_NODE="$2" TLS_WRONG_HOST="$3" TEST_DIR=/try
 			python3 -m venv venv
 			venv/bin/pip install --no-index --find-links . libredlock
-			venv/bin/python -X dev -W error -m unittest -v test_wheel test_asyncio test_tls
+			for file in test_*.py; do venv/bin/python -X dev -W error -m unittest -v "$file"; done
 		' dash "$(IFS=, && echo "${urls[*]}")" "$TLS_NODE" "$TLS_WRONG_HOST"
 	done
 	clean_run "$dir/builder" /threads "${urls[@]}"
