@@ -14,6 +14,7 @@ in_root()
 	unshare --mount --propagation private sh -ec '
 		root=$1 tree=$2
 		shift 2
+		mount --bind "$root" "$root" # Programs in it can unshare their mounts only if / is one.
 		mount -t proc proc "$root/proc"
 		mount --rbind /dev "$root/dev"
 		mkdir -p "$root$tree"

@@ -37,7 +37,7 @@ run_suites()
 
 python=$(newest_package 'python3\.[0-9]+')
 go=$(newest_package 'golang-1\.[0-9]+-go')
-install_packages "$python" "$python-venv" "$go" nodejs dpkg-dev redis-server valkey-server
+install_packages "$python" "$python-venv" "$go" nodejs dpkg-dev mypy redis-server valkey-server
 install_missing
 use_python "$python"
 go=${go#golang-}

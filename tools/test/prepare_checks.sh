@@ -30,6 +30,7 @@ install_programs gcc=gcc g++=g++ cmake=cmake git=git mandoc=mandoc abidiff=abiga
 install_listed missing_frameworks
 nodejs_prepare
 have promtool || unpack_packages prometheus
+have promtool || unpack_packages promtool # Newer releases have a package for it.
 unpack_database
 if [ "$1" = nightly ]; then
 	install_programs valgrind=valgrind gnuplot=gnuplot-nox
