@@ -90,7 +90,7 @@ it('import, default import and require give the same classes', async () => {
   assert.equal(await run(project(PROGRAM), [process.execPath, 'main.mjs']), WHOLE);
 });
 
-it('Jest runs the package, also in jsdom, and finds no open handle', needs('jest'), async () => {
+it('Jest runs it, also with jsdom or fake timers, and finds no open handle', needs('jest'), async () => {
   const test = (environment) => `/** @jest-environment ${environment} */
     const { Redlock } = require('libredlock');
     test.each([false, true])('worker: %s', async (worker) => {
@@ -104,8 +104,9 @@ it('Jest runs the package, also in jsdom, and finds no open handle', needs('jest
     'package.json': '{ "jest": { "transform": {}, "cacheDirectory": "<rootDir>/cache" } }',
     'node.test.js': test('node'),
     'jsdom.test.js': test('jsdom'),
+    'fake.test.js': `jest.useFakeTimers(); ${test('node')}`,
   });
   const output = await run(cwd, ['jest', '--detectOpenHandles']);
-  assert.match(output, /4 passed/);
+  assert.match(output, /6 passed/);
   assert.doesNotMatch(output, /open handle/);
 });

@@ -38,6 +38,9 @@ run_suites()
 python=$(newest_package 'python3\.[0-9]+')
 go=$(newest_package 'golang-1\.[0-9]+-go')
 install_packages "$python" "$python-venv" "$go" nodejs dpkg-dev mypy redis-server valkey-server
+if contains nodejs "${@%% *}"; then
+	install_packages jest node-jsdom rollup node-rollup-plugin-{commonjs,node-resolve} webpack
+fi
 install_missing
 use_python "$python"
 go=${go#golang-}
