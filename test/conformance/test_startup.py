@@ -17,8 +17,13 @@ only_with_a_log = pytest.mark.not_in(
     c="the library has no log; on_waiting reports why a lock waits")
 
 
-def uptime(server):
-    return int(re.search(r"uptime_in_seconds:(\d+)", server.ask("INFO", "server"))[1])
+def has_run_for_3_seconds(connection):
+    """By its uptime, and since Redis 7.2 also by its ticks: see "The age of a node" in protocol.md.
+    A new connection can cancel out a tick, so this uses an open one, and allows for the login."""
+    info = {name: int(n) for name, n in re.findall(r"(\w+):(\d+)\r", connection.ask("INFO"))}
+    caused = info["total_reads_processed"] + info["total_connections_received"]
+    has_ticked = "eventloop_cycles" not in info or info["eventloop_cycles"] - caused >= 35
+    return info["uptime_in_seconds"] >= 4 and has_ticked
 
 
 @pytest.fixture
@@ -28,7 +33,9 @@ def young(new_servers):
 
 def test_unused_servers_that_have_run_for_max_ttl_grant_the_first_attempt(program, new_servers):
     one, *three = servers = new_servers(4, fresh=True)
-    until(lambda: all(uptime(server) >= 4 for server in servers))
+    for server in servers:
+        with server.connect() as connection:
+            until(lambda: has_run_for_3_seconds(connection))
     for group in [one], three:
         client = program.open([server.url for server in group], ttl=2000, max_ttl=2000, **PATIENT)
         client.acquire("first", wait=0)
