@@ -1,12 +1,11 @@
 #!/usr/bin/env bash
 # newest_runtimes.sh SUITE... - run suites with the newest Python, Node.js and Go that this Debian system
-# offers. If its default Python is an older one, repeat the suites that use the Python package with it.
+# offers. If its default Python is an older one, repeat the tests that use the Python package with it.
 # other_debian.sh runs this in a system of its own.
 set -euo pipefail
 . tools/lib/build.sh
 . tools/lib/tally.sh
 
-python_suites=(docs python conformance)
 python_dir=$PWD/build/python-in-use
 
 # newest_package PATTERN
@@ -24,7 +23,19 @@ use_python()
 	chmod 755 "$python_dir/pytest-3"
 }
 
-# run_suites SUITE... - add their results to the tally, under the version of Python.
+# python_tests SUITE|TEST... - print those of their tests that use the Python package.
+python_tests()
+{
+	local test each
+	grep -oP '"name": "\K((docs|python) |conformance \w+ (?=python))[^"]*' build/meson-info/intro-tests.json |
+		while read -r test; do
+			for each in "$@"; do
+				[[ "$test " != "$each "* ]] || echo "$test"
+			done
+		done
+}
+
+# run_suites SUITE|TEST... - add their results to the tally, under the version of Python.
 run_suites()
 {
 	local counted=$PWD/build/tally version status=0
@@ -32,7 +43,7 @@ run_suites()
 	: >"$counted"
 	REDLOCK_TALLY=$counted REDLOCK_TESTS_MUST_START=1 ./dev test --no-cluster "$@" || status=$?
 	sed -E "s/^[a-z]+ [0-9]+ /&$version: /" "$counted" >>"$tally"
-	[ $status = 0 ] || grep -q ^failed "$counted" || tally_add failed "$version: $* exited with status $status"
+	[ $status = 0 ] || grep -q ^failed "$counted" || tally_add failed "$version: exit status $status"
 }
 
 python=$(newest_package 'python3\.[0-9]+')
@@ -52,14 +63,13 @@ compile build
 tally_open
 run_suites "$@"
 versions=("$(python3 --version)")
-default=$(readlink /usr/bin/python3) again=()
-for each in "$@"; do
-	! contains "${each%% *}" "${python_suites[@]}" || again+=("$each")
-done
+default=$(readlink /usr/bin/python3)
+mapfile -t again < <(python_tests "$@")
 if [ "$default" != "$python" ] && [ ${#again[@]} -gt 0 ]; then
 	use_python "$default"
 	run_suites "${again[@]}"
 	versions+=("$(python3 --version)")
 fi
-say "tested with$(printf ' %s,' "${versions[@]}") Node.js $(node --version), $(go env GOVERSION) and gcc $(gcc -dumpfullversion)"
+versions+=("Node.js $(node --version)" "$(go env GOVERSION)")
+say "tested with $(printf '%s, ' "${versions[@]}")gcc $(gcc -dumpfullversion)"
 tally_close
