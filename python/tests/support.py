@@ -83,4 +83,5 @@ def is_installed(module):
 def needs(*modules):
     """A decorator that skips a test or class unless these modules are installed."""
     missing = [name for name in modules if not is_installed(name)]
-    return unittest.skipIf(missing, f"{sys.executable} has no module {' or '.join(missing)}")
+    reason = f"{' or '.join(missing)} is not installed for Python {sysconfig.get_python_version()}"
+    return unittest.skipIf(missing, reason)
