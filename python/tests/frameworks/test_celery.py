@@ -6,7 +6,7 @@ import pytest
 
 import redlock
 from framework import FrameworkTest
-from support import needs
+from support import needs, until
 
 pytest.importorskip("celery")
 pytest.importorskip("redis")
@@ -51,7 +51,9 @@ class Celery:
         self.assertEqual(sorted(invoice.get() for invoice in invoices), list(range(1, 6)))
         with self.nodes.lock("invoices", ttl=60):
             self.check_time_limits()
-            tasks.make_invoice.delay()
+            invoice = tasks.make_invoice.delay()
+            # Celery 5.6 cancels only the tasks that it knows have started, and waits for others.
+            until(lambda: invoice.id in str(tasks.app.control.inspect(limit=1).active()))
             self.await_waiting("invoices")
             self.worker.send_signal(signal.SIGQUIT)  # Now it does not wait for its tasks.
             self.worker.wait()
