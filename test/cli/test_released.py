@@ -330,6 +330,8 @@ def test_sellers_on_both_libraries_sell_each_item_once(
     assert count.out == "200 sales, 200 items sold, 0 left\n"
 
 
+# Later releases do not have this sample.
+@pytest.mark.parametrize("release", list(RELEASES)[:4], indirect=True)
 def test_the_handover_script_passes_a_lease_between_the_versions(
     release: Version, pair: tuple[Version, Version], urls: list[str]
 ) -> None:
