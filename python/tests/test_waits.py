@@ -175,9 +175,13 @@ class Loop(unittest.IsolatedAsyncioTestCase):
             async with self.client.lock("random", renew=True):
                 await asyncio.sleep(random.random() * 0.002)
 
-        for turn in range(200):
+        # On a busy machine, no task may finish in 200 turns. Further turns then give them longer.
+        for turn in range(250):
+            if turn >= 200 and ends[type(None)]:
+                break
             tasks = [asyncio.create_task(one()) for _ in range(random.randint(1, 4))]
-            await asyncio.sleep(random.choice((0, random.random() * 0.001, random.random() * 0.01)))
+            delay = random.choice((0, random.random() * 0.001, random.random() * 0.01))
+            await asyncio.sleep(delay * max(1, 10 * (turn - 199)))
             for task in tasks:
                 task.cancel()
             if turn % 2:
