@@ -8,7 +8,7 @@ import pathlib
 import unittest
 
 import redlock
-from support import URLS, run_python, until
+from support import IGNORE_FORK_WARNING, URLS, run_python, until
 
 NODE, WRONG_HOST = os.environ["TLS_NODE"], os.environ["TLS_WRONG_HOST"]
 DIR = pathlib.Path(os.environ["TEST_DIR"])
@@ -55,8 +55,7 @@ with redlock.Client(**{OPTIONS}) as client, client.lock("pipe", wait=30) as lock
 class UnusedSettings(unittest.TestCase):
     def test_a_fork_or_a_change_of_servers_does_not_repeat_the_warning(self):
         text = f"""
-import os, warnings
-warnings.simplefilter("ignore", DeprecationWarning)  # Of fork() with threads.
+import os
 client = redlock.Client({URLS}, tls_ca_file={CA!r})
 for nodes in ({URLS[::-1]}, None):
     client.set_nodes(nodes)
@@ -66,7 +65,8 @@ for nodes in ({URLS[::-1]}, None):
         os._exit(0)
     assert os.wait()[1] == 0
 """
-        status, _, log = run_python(text, first="import logging; logging.basicConfig(level=0)")
+        status, _, log = run_python(text, first="import logging; logging.basicConfig(level=0)",
+                                    PYTHONWARNINGS=IGNORE_FORK_WARNING)
         self.assertEqual(status, 0, log)
         [line] = log.splitlines()
         self.assertRegex(line, "^WARNING:redlock:tls_ca_file: .*TLS settings are ignored")
