@@ -120,7 +120,9 @@ def test_the_address_of_a_sentinel_is_named_as_such(program, sentinel):
     assert "redis+sentinel://" in caught.value.text
 
 
-def test_a_client_works_in_a_small_address_space_or_names_the_way_out(start, urls, family, language):
+def test_a_client_works_in_a_small_address_space_or_names_the_way_out(
+    start, urls, family, language
+):
     # With less, Node.js 24 aborts when it starts the worker thread: see docs/nodejs.md.
     gigabytes = 8 if language == "nodejs-worker" else 4
     program = start(wrapper=["prlimit", f"--as={gigabytes * 10**9}"])
