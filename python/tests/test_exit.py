@@ -3,7 +3,7 @@
 import unittest
 
 import redlock
-from support import URLS, result_of, start_python
+from support import URLS, result_of, run_python, start_python, start_server
 
 BEGIN = """
 import atexit, os, threading, time
@@ -101,6 +101,22 @@ def rows(**options):
     with client, client.lock(f"{name} {options}", **options):
         yield
 """
+# Python frees sys.last_value before the modules, so the client is still open. Its thread then calls
+# trace for the lost connection, and Python terminates that thread or, since 3.14, blocks it.
+LATE_CALLBACK = """
+import os, socket, threading, time
+threading.Thread(target=time.sleep, args=(600,), daemon=True).start()
+client = redlock.Client("unix://" + sys.argv[1], ttl=60, trace=id, restart_guard=False)
+client.lock("late callback").acquire()
+server = socket.socket(socket.AF_UNIX)
+server.connect(sys.argv[1])
+class Disconnect:
+    def __del__(self):
+        server.sendall(b"CLIENT KILL TYPE normal\\r\\n")
+        os.write(1, server.recv(100).strip())
+        time.sleep(0.2)
+sys.last_value = Disconnect()
+"""
 
 
 class Ends(unittest.TestCase):
@@ -131,3 +147,8 @@ class Ends(unittest.TestCase):
             with self.subTest(name):
                 program = start_python(BEGIN + DAEMON + HOLD + text, name, first=LAST)
                 self.assertEqual(result_of(program), (0, "True\n", ""))
+
+    def test_a_callback_during_finalization_does_not_keep_the_program_from_exiting(self):
+        server = start_server("late")
+        self.addCleanup(server.end)
+        self.assertEqual(run_python(LATE_CALLBACK, server.path), (0, ":1", ""))
