@@ -98,6 +98,7 @@ static void take_over(struct control *control)
 	/* The guardian's socket closes before its children become ours. */
 	reap_guardian(control);
 	job->beyond_group = true;
+	job_halt(job); /* Nothing renews the lease during the scans. */
 	while (!job_is_gone(job)) {
 		if (job_is_overdue(job)) {
 			control->goes_on = orphans_report_survivors(control->lock_name, job);

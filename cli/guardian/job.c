@@ -124,8 +124,24 @@ void job_term_rest(struct job *job)
 	}
 }
 
-void job_continue(const struct job *job)
+void job_halt(struct job *job)
 {
+	const struct record *record = job_record(job);
+	job->halted = true;
+	job_signal_group(job, SIGSTOP);
+	for (size_t i = 0; job->beyond_group && i < record->count; i++) {
+		const struct descendant *one = &record->list[i];
+		/* Any other process may turn out to be a daemon, which nothing would continue. */
+		if (one->role == ROLE_MEMBER && one->claimed &&
+		    getsid(one->process.pid) == one->process.session) {
+			signal_outside_group(job, one, SIGSTOP);
+		}
+	}
+}
+
+void job_continue(struct job *job)
+{
+	job->halted = false;
 	signal_recorded(job, SIGCONT);
 }
 

@@ -11,6 +11,8 @@ from processes import read, start, started, until
 # Writes its process ID to the file $1. Closing its terminal does not stop it, and neither does any
 # signal that a wrapper forwards.
 STUBBORN = "trap '' TERM INT HUP; echo $$ >$1; exec sleep 60"
+# Writes its process ID to the file "leader", and runs until the file "go" exists.
+UNTIL_GO = "echo $$ >leader; until [ -e go ]; do sleep 0.05; done; exit 0"
 
 
 class Leftover:
