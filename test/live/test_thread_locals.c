@@ -1,13 +1,15 @@
 /* test_thread_locals.c - the library's threads in a program with large thread-local data, which
  * glibc takes out of each thread's stack. */
+#define _GNU_SOURCE
 #include "blocking.h"
 
+#include <pthread.h>
 #include <stdio.h>
 
 /* Larger than the usual default stack of 8 MiB. */
 static _Thread_local volatile char scratch[9 << 20];
 
-RIG_TEST(a_blocking_client_resolves_host_names, rig_3_alone)
+static void lock_by_host_name(void)
 {
 	struct redlock_blocking *client;
 	struct redlock_mutex *mutex;
@@ -26,3 +28,22 @@ RIG_TEST(a_blocking_client_resolves_host_names, rig_3_alone)
 	ck_assert_int_eq(redlock_blocking_close(client), 0);
 	ck_assert_int_eq(scratch[0], 1);
 }
+
+RIG_TEST(a_blocking_client_resolves_host_names, rig_3_alone)
+{
+	lock_by_host_name();
+}
+
+#ifdef __GLIBC__
+/* As under mlockall(), or with a stack limit that exceeds the memory. */
+RIG_TEST(host_names_resolve_if_there_is_no_room_for_a_default_stack, rig_3_alone)
+{
+	pthread_attr_t attr;
+
+	ck_assert_int_eq(pthread_attr_init(&attr), 0);
+	ck_assert_int_eq(pthread_attr_setstacksize(&attr, SIZE_MAX / 4 * 3), 0);
+	ck_assert_int_eq(pthread_setattr_default_np(&attr), 0);
+	ck_assert_int_eq(pthread_attr_destroy(&attr), 0);
+	lock_by_host_name();
+}
+#endif
