@@ -72,6 +72,15 @@ def test_the_key_of_the_restart_guard_is_named_if_it_is_denied(program, new_serv
     refusal(program.open([f"redis://app:sesame@{server.address}"]), "~redlock:incarnation.*app:%s")
 
 
+def test_a_command_that_is_disabled_inside_a_script_is_named(program, new_servers):
+    server, = new_servers(1, 'rename-command PEXPIRE ""')
+    lock = program.open([server.url], **PERSISTENT).acquire("job", ttl=60000)
+    server.ask("EXPIRE", "job", 50)  # A renewal leaves a key alone that has its whole TTL.
+    with fails("ENOQUORUM") as failure:
+        lock.extend()
+    assert re.search(r"needs .*\+pexpire.*rename-command", failure.value.text)
+
+
 def test_only_a_tls_alert_suggests_tls(program):
     for reply, suggests in (b"\x15\x03\x03\x00\x02\x02\x46", True), (b"HTTP/1.1 400\r\n", False):
         with hanging_up(reply) as port:
