@@ -92,7 +92,15 @@ RIG_TEST(a_loop_that_turns_twice_in_a_connect_timeout_logs_in, rig_3_with_passwo
 static struct {
 	struct redlock_lock *lock;
 	uint64_t first_end_ms; /* When the lease expires unless it is renewed. */
+	unsigned notices;      /* That it is at risk. */
 } held;
+
+static void on_at_risk(struct redlock_lock *lock, int status, const struct redlock_report *report,
+		       void *unused)
+{
+	(void)lock, (void)status, (void)report, (void)unused;
+	held.notices++;
+}
 
 static uint64_t lease_end_ms(void)
 {
@@ -108,6 +116,7 @@ static void hold_with_renewal(void)
 	redlock_lock_options_init(&options);
 	options.ttl_ms = TTL_MS;
 	options.auto_renew = true;
+	options.on_at_risk = on_at_risk;
 	held.lock = rig_lock_with(rig.client, NAME, &options);
 	rig_acquire_brief(held.lock);
 	rig_until_heard(rig.client);
@@ -134,7 +143,7 @@ static void work_in_each_turn(uv_async_t *work)
 	ck_assert_int_eq(uv_async_send(work), 0);
 }
 
-/* Each reply arrives just after the loop has polled, and is still unread when the timers run. */
+/* Each reply arrives just after the loop has polled. */
 RIG_TEST(io_callbacks_that_outlast_the_node_timeout_do_not_prevent_a_renewal, rig_3_alone)
 {
 	static uv_async_t work;
@@ -149,6 +158,38 @@ RIG_TEST(io_callbacks_that_outlast_the_node_timeout_do_not_prevent_a_renewal, ri
 		loop_turn(&rig.loop);
 	}
 	uv_close((uv_handle_t *)&work, NULL);
+	let_go();
+}
+
+static void work_past_the_at_risk_time(uv_async_t *work)
+{
+	if (*(bool *)work->data) {
+		rig_go_on(3);
+	}
+	while (redlock_lock_validity_ms(held.lock) > TTL_MS * 3 / 10) {
+		uv_sleep(10);
+	}
+	uv_close((uv_handle_t *)work, NULL);
+}
+
+/* The servers answer the renewal during the callback, or they go on hanging. */
+RIG_TESTS(a_lease_is_at_risk_after_a_long_callback_only_if_no_reply_has_arrived, rig_3_alone, 0, 2)
+{
+	static uv_async_t work;
+	bool answers = _i == 0;
+
+	hold_with_renewal();
+	rig_hang(3);
+	run_frame(TTL_MS / 3);
+	ck_assert_int_eq(uv_async_init(&rig.loop, &work, work_past_the_at_risk_time), 0);
+	work.data = &answers;
+	ck_assert_int_eq(uv_async_send(&work), 0);
+	loop_turn(&rig.loop);
+	ck_assert_uint_eq(held.notices, !answers);
+	ck_assert(is_renewed() == answers);
+	if (!answers) {
+		rig_go_on(3);
+	}
 	let_go();
 }
 
