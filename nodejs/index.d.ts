@@ -279,7 +279,8 @@ export interface ClientOptions {
   onQuorum?: (why?: RedlockError) => void;
   /**
    * Runs the client in a worker thread, so that leases are renewed even while JavaScript blocks the
-   * event loop. Set it if your code may block for more than 15% of the TTL. Signal listeners
+   * event loop. Set it if your code may block for more than 15% of the TTL per turn, or with
+   * Sentinel or a Cluster, for more than a tenth of the TTL or a second. Signal listeners
    * still cannot run during that time, so check `lock.held` regularly. Default false.
    *
    * Both threads read the settings file and the TLS files, so these must not be pipes.

@@ -247,6 +247,22 @@ void rlk_lock_free(struct rlk_lock *lock)
 	rlk_event_end(lock);
 }
 
+void rlk_cluster_renew(struct rlk_cluster *cluster)
+{
+	uint64_t now_us = rlk_now(cluster);
+	struct rlk_lock *lock;
+
+	if (rlk_timers_next_us(&cluster->timers) > now_us) {
+		return;
+	}
+	for (lock = cluster->locks; lock != NULL; lock = lock->next) {
+		if (lock->state == RLK_HELD && lock->alarm.armed && lock->alarm.at_us <= now_us) {
+			rlk_timer_stop(&cluster->timers, &lock->alarm);
+			lock->alarm.fire(&lock->alarm, now_us);
+		}
+	}
+}
+
 void rlk_cluster_drain(struct rlk_cluster *cluster)
 {
 	struct rlk_lock *lock;

@@ -2,6 +2,8 @@
 // JavaScript that is busy, so that the client cannot work meanwhile.
 
 const assert = require('node:assert/strict');
+const net = require('node:net');
+const { once } = require('node:events');
 const { before, describe, it } = require('node:test');
 const { block, clientOf, count, serversOf, sleep, startServers, until } = require('./support.js');
 
@@ -178,6 +180,56 @@ describe('a program that is busy', () => {
     await third;
     await until(() => other.validity > 2800 || other.signal.aborted);
     assert.deepEqual(signals.map(({ reason }) => reason?.message), [undefined, undefined]);
+  });
+
+  /** Listens on a free port, and returns that port. */
+  async function listen(t, onConnection) {
+    const listener = net.createServer({ noDelay: true }, onConnection).listen(0, '127.0.0.1');
+    t.after(() => { listener.close(); });
+    await once(listener, 'listening');
+    return listener.address().port;
+  }
+
+  it("in a socket's callback renews a lock while it waits for the replies for another", async (t) => {
+    const own = await serversOf(t, 3);
+    const client = clientOf(t, own, { nodeTimeout: 20000 });
+    const port = await listen(t, (peer) => peer.on('data', () => block(1000)));
+    const socket = net.connect(port, '127.0.0.1');
+    const [, other] = await Promise.all([
+      client.acquire('first', { ttl: 4500, renew: true }),
+      client.acquire('other', { ttl: 7500, renew: true })]);
+    await holdUpRenewal(own, 'first');
+    await own[0].ask('PERSIST', 'other');
+    await new Promise(setImmediate);
+    socket.end('work');
+    block(other.validity - 4800); // The other lock's renewal becomes due.
+    await once(socket, 'close');
+    const left = await own[0].ask('PTTL', 'other');
+    assert.ok(left > 0 && left < 7000, `the key was not renewed before the callback: ${left} ms left`);
+  });
+
+  it('past the at-risk time reads the second of two replies on one connection', async (t) => {
+    let heldBack;
+    const port = await listen(t, (peer) => {
+      const server = peer.pipe(net.connect(servers[0].port, '127.0.0.1'));
+      peer.on('error', () => server.destroy());
+      server.on('data', (reply) => (heldBack ? heldBack.push(() => peer.write(reply)) : peer.write(reply)));
+    });
+    const client = clientOf(t, [`redis://127.0.0.1:${port}`], { nodeTimeout: 20000 });
+    const lock = await client.acquire('second reply', { ttl: 4500, atRisk: 2000, renew: true });
+    const { signal } = lock;
+    heldBack = [];
+    const other = client.acquire('first reply');
+    await until(() => heldBack.length === 2);
+    const [sendGrant, sendRenewal] = heldBack;
+    heldBack = undefined;
+    sendGrant();
+    await other;
+    await new Promise(setImmediate);
+    sendRenewal();
+    block(lock.validity - 1900);
+    await until(() => lock.validity > 2000 || signal.aborted);
+    assert.equal(signal.reason, undefined);
   });
 
   it('in slices learns in time that its servers hang', async (t) => {

@@ -4,6 +4,7 @@ import contextlib
 import select
 import socket
 import threading
+import time
 
 from processes import until
 
@@ -11,7 +12,8 @@ from processes import until
 class Connection:
     """One thread both reads and writes, because only the first call after a reset reports it."""
 
-    def __init__(self, client):
+    def __init__(self, client, delay_s):
+        self.delay_s = delay_s
         self.client, self.muted, self.dropped, self.ended = client, False, b"", None
         client.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
 
@@ -33,6 +35,8 @@ class Connection:
             data = source.recv(65536)
             if not data:
                 return
+            if self.delay_s and source is server:
+                time.sleep(self.delay_s)
             if not self.muted:
                 (server if source is self.client else self.client).sendall(data)
             elif source is self.client:
@@ -53,8 +57,10 @@ class Connection:
 
 
 class Relay:
-    def __init__(self, server):
-        self.connections = []
+    """Each reply is delayed by @delay_s."""
+
+    def __init__(self, server, delay_s=0):
+        self.connections, self.delay_s = [], delay_s
         self.listener = socket.create_server(("127.0.0.1", 0))
         self.url = f"{server.url.rpartition(':')[0]}:{self.listener.getsockname()[1]}"
         threading.Thread(target=self.accept, args=(server.port,), daemon=True).start()
@@ -69,6 +75,6 @@ class Relay:
     def accept(self, port):
         with contextlib.suppress(OSError):
             while True:
-                connection = Connection(self.listener.accept()[0])
+                connection = Connection(self.listener.accept()[0], self.delay_s)
                 self.connections.append(connection)  # Before its client can get a reply.
                 threading.Thread(target=connection.run, args=(port,), daemon=True).start()
