@@ -61,6 +61,17 @@ RIG_TEST(what_was_released_on_connections_that_have_vanished_is_free, rig_patien
 	redlock_lock_free(lock);
 }
 
+RIG_TEST(a_client_that_closes_after_the_servers_have_dropped_it_releases_its_lock, rig_3)
+{
+	struct redlock_lock *lock = rig_held();
+
+	rig_do("CLIENT KILL TYPE normal");
+	redlock_lock_free(lock);
+	close_sync(&rig.loop, rig.client);
+	rig.client = NULL;
+	ck_assert_uint_eq(rig_count(NAME, NULL), 3);
+}
+
 /* ---- Those that were not idle ---------------------------------------------------------------- */
 
 static unsigned ended;

@@ -70,6 +70,47 @@ TEST(a_key_that_is_set_after_its_release_is_released_again)
 	}
 }
 
+/* The first acquire replaces the connections, so the release of the second times out unsent. */
+TEST(a_key_that_is_set_after_a_freeze_is_released_however_long_that_lasted)
+{
+	static const uint64_t freezes_us[] = {5 * S, 13 * S, 100 * S};
+
+	for (size_t i = 0; i < COUNT(freezes_us); i++) {
+		scene(5);
+		sim->stray_percent = 100;
+		sim_run(1 * S);
+		scene_pause(0, 3);
+		ck_assert_int_eq(sim_acquire(scene_other(alice), 0), 0);
+		sim_run(250 * MS);
+		ck_assert_int_eq(sim_acquired(scene_lock(alice), 0), REDLOCK_ENOQUORUM);
+		sim_run(freezes_us[i]);
+		scene_resume();
+		scene_until(scene_keys() == 3);
+		ck_assert_uint_eq(scene_keys_after(3 * S), 0);
+		sim_run(12 * S);
+		ck_assert_uint_eq(alice->nodes[0].debt_count, 0);
+	}
+}
+
+TEST(a_client_that_closes_before_it_sees_that_its_connections_are_gone_releases_its_keys)
+{
+	alice_holds(3, scene_lock);
+	sim->stray_percent = 0;
+	sim_client_close(alice);
+	scene_break(0, 3);
+	ck_assert_uint_eq(scene_keys_after(20 * MS), 0);
+	ck_assert(alice->stopped);
+}
+
+TEST(a_client_that_closes_does_not_wait_for_servers_that_have_just_stopped)
+{
+	alice_holds(3, scene_lock);
+	sim_client_close(alice);
+	scene_stop(0, 3, SIM_KEEPS_ALL);
+	sim_run(20 * MS);
+	ck_assert(alice->stopped);
+}
+
 TEST(a_refused_renewal_does_not_settle_what_may_still_be_set)
 {
 	struct sim_lock *lock;
