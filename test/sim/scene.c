@@ -165,6 +165,21 @@ void scene_let_go(struct sim_lock *lock)
 	ck_assert_int_eq(sim_release(lock, true), 0);
 }
 
+void scene_slow_turn(uint64_t for_us)
+{
+	sim_run(0);
+	sim_client_pause(alice);
+	sim_run(for_us);
+	alice->paused = false;
+	alice->resumed_us = sim_client_now(alice);
+	for (unsigned i = 0; i < sim->node_count; i++) {
+		sim_conn_wake(alice->links[i].conn);
+	}
+	alice->wake_us = sim->now_us; /* Keeps the replies from scheduling a turn. */
+	sim_run(0);
+	sim_client_turn(alice);
+}
+
 /* ---- Nodes ----------------------------------------------------------------------------------- */
 
 void scene_pause(unsigned from, unsigned to)

@@ -64,6 +64,8 @@ struct sim_lock *scene_in_line(struct sim_lock *lock);
 struct sim_lock *alice_holds(unsigned nodes, scene_make *make);
 /* Let go of it, and do not wait for the answers. */
 void scene_let_go(struct sim_lock *lock);
+/* Alice's loop is blocked for so long. It then reads the nodes' replies, and runs its timers. */
+void scene_slow_turn(uint64_t for_us);
 
 /* ---- Nodes, from @from up to @to, and without that one --------------------------------------- */
 

@@ -63,6 +63,29 @@ TEST(after_a_stall_a_burst_starts_slowly_and_doubles_with_each_round_trip)
 	}
 }
 
+TEST(the_pace_recovers_completely)
+{
+	scene(3);
+	stall(3);
+	for (unsigned i = 0; i < 2; i++) {
+		start_burst();
+		sim_run(1 * S);
+	}
+	ck_assert_uint_eq(alice->nodes[0].pace, RLK_PACE_MOST);
+	ck_assert_uint_eq(start_burst(), BURST);
+}
+
+TEST(after_a_stall_the_pace_of_a_busy_client_doubles_with_each_turn)
+{
+	scene(3);
+	stall(3);
+	start_burst();
+	for (unsigned turn = 0; turn < 5; turn++) {
+		scene_slow_turn(150 * MS);
+	}
+	ck_assert_uint_ge(alice->nodes[0].pace, 128);
+}
+
 TEST(slow_answers_after_a_stall_raise_the_pace_only_slowly)
 {
 	uint64_t before;
