@@ -19,6 +19,8 @@ void rlk_node_subscribed(struct rlk_node *node);
 /* Call when the subscription has failed or was closed. @permanent means that the node does not
  * allow it on this connection. @why is an error message, or NULL. */
 void rlk_node_unsubscribed(struct rlk_node *node, bool permanent, const char *why);
+/* Call when the node has reported that its clock read @node_us, at some time since @asked_us. */
+void rlk_node_correct_queue_clock(struct rlk_node *node, uint64_t asked_us, uint64_t node_us);
 
 /* Subscribe at a node that is up, if any lock wants to be notified. */
 void rlk_node_subscribe(struct rlk_node *node);

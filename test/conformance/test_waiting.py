@@ -6,8 +6,9 @@ import pytest
 
 from processes import until
 from program import Failure, fails
+from project import BUILD, has
 from releases import await_release
-from servers import count
+from servers import Servers, count
 
 
 @pytest.fixture
@@ -41,6 +42,27 @@ def test_a_wait_ends_with_the_lock_when_the_other_lease_expires(client, connect)
     first = connect().acquire("job", ttl=1000)
     assert client.acquire("job").held
     assert not first.held
+
+
+@pytest.mark.skipif(not has("cli"), reason="this needs a build with the command")
+def test_a_place_in_the_queue_follows_the_servers_clock_after_drift(program, place):
+    with Servers(place, f"{BUILD}/test/cli/tool_wall_clock.so", count=1) as own:
+        own.wait_up(0)
+        own.make_old()
+        # The client reads the server's clock three times per max_ttl.
+        client = program.open([own.url(0)], ttl=3000, max_ttl=3000, node_timeout=2000)
+        client.acquire("first").release()
+        own.ask(0, "SET", "job", "somebody else")
+        own.clock(0, 50)
+
+        def ticket_age_s():
+            request = client.start_acquire("job")
+            _, since_us = until(lambda: own.ask(0, "ZRANGE", "job:line", 0, 0, "WITHSCORES"))
+            request.subject.cancel()
+            until(lambda: not own.ask(0, "EXISTS", "job:line"))
+            return int(own.ask(0, "TIME")[0]) - float(since_us) / 1e6
+
+        until(lambda: abs(ticket_age_s()) < 5)
 
 
 def test_each_client_in_the_queue_gets_its_turn(connect, servers, holder):

@@ -1,5 +1,6 @@
 /* scene_node_queue.c - waiting in the queues of the nodes, behind other clients, when all is well.
  */
+#include "core/node_queue.h"
 #include "scene.h"
 
 /* Alice holds the lock on five nodes, and Bob is in every queue. */
@@ -84,6 +85,45 @@ TEST(clients_in_the_queue_are_served_in_the_order_of_asking)
 	for (i = 0; i < 4; i++) {
 		scene_let_go(locks[i]);
 		scene_until_had_us(locks[i + 1]);
+	}
+}
+
+/* Bob asks the nodes for their time, and reads the replies after @delay_us. */
+static void read_clocks(uint64_t delay_us)
+{
+	for (unsigned i = 0; i < sim->node_count; i++) {
+		uint64_t asked_us = sim_client_now(bob), ahead_us = bob->nodes[i].clock_ahead_us;
+		uint64_t node_us = sim_clock_read(&sim->servers[i].clock);
+
+		sim_run(delay_us);
+		rlk_node_correct_queue_clock(&bob->nodes[i], asked_us, node_us);
+		/* The restart guard needs the offset of the login. */
+		ck_assert_uint_eq(bob->nodes[i].clock_ahead_us, ahead_us);
+	}
+}
+
+TEST(neither_a_drifted_clock_nor_a_late_reply_changes_a_place_in_the_queue)
+{
+	static const struct {
+		int64_t drift_s;
+		uint64_t delay_us;
+	} rows[] = {{5, 1 * MS}, {-5, 1 * MS}, {0, 2 * S}};
+
+	for (size_t i = 0; i < COUNT(rows); i++) {
+		struct sim_lock *locks[4];
+
+		scene(3);
+		sim_run(10 * S);
+		bob->clock.base_us += (uint64_t)rows[i].drift_s * S;
+		read_clocks(rows[i].delay_us);
+		locks[0] = scene_holding(scene_lock(alice));
+		for (unsigned j = 1; j < 4; j++) {
+			locks[j] = scene_in_line(scene_lock(j == 2 ? bob : scene_client()));
+		}
+		for (unsigned j = 0; j < 3; j++) {
+			scene_let_go(locks[j]);
+			ck_assert_uint_le(scene_until_had_us(locks[j + 1]), 4 * MS);
+		}
 	}
 }
 
