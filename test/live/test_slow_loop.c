@@ -84,6 +84,36 @@ RIG_TEST(a_loop_that_turns_twice_in_a_connect_timeout_logs_in, rig_3_with_passwo
 	rig_give_back(lock);
 }
 
+/* ---- Acquiring ------------------------------------------------------------------------------- */
+
+static void work_while_the_servers_answer(uv_async_t *work)
+{
+	rig_go_on(3);
+	uv_sleep(1100);
+	uv_close((uv_handle_t *)work, NULL);
+}
+
+RIG_TEST(a_lease_that_is_granted_during_a_long_callback_is_extended_first, rig_3_alone)
+{
+	static uv_async_t work;
+	struct outcome outcome = {0};
+	struct redlock_lock *lock;
+	uint64_t started_ms;
+
+	rig.options.node_timeout_ms = 1000;
+	rig_connect();
+	lock = rig_lock_for(NAME, 10000);
+	rig_hang(3);
+	ck_assert_int_eq(uv_async_init(&rig.loop, &work, work_while_the_servers_answer), 0);
+	ck_assert_int_eq(uv_async_send(&work), 0);
+	ck_assert_int_eq(redlock_acquire(lock, 0, outcome_take, &outcome), REDLOCK_OK);
+	started_ms = loop_clock_ms();
+	loop_wait_for(&rig.loop, &outcome);
+	expect_granted(&outcome);
+	ck_assert_uint_ge(outcome.at_ms + outcome.left_ms, started_ms + 10500);
+	rig_give_back(lock);
+}
+
 /* ---- Renewing -------------------------------------------------------------------------------- */
 
 #define TTL_MS 4500
