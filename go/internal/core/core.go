@@ -24,7 +24,7 @@ func New(v0 Xhost, v1 Xwasi_snapshot_preview1) *Module {
 	m._wasi_snapshot_preview1 = v1
 	m.t0 = make([]any, 199)
 	m.memory = make([]byte, 0x80000)
-	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._read_witness, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn137, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._prepare_node, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._describe, m._heard, m._on_node_alarm, m._on_tick, m._gone, m._done, m.fn357, fn441, m._on_alarm, m._heard_remaining, m._on_serve, m.fn515, m._on_answer, m._on_throttle_alarm, m.fn544, m.fn547, m.fn550, m.fn551, m.fn571, m._free_look, m._on_survey_done, m._on_survey_answer, m._done_with_report, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._on_event, m._on_freed, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._create_slot, m._park_seat, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_verdict, m._on_scanned, m._on_lookups_answered, m.fn672, m._on_vanished, m._rlk_witness_resolved, m._rlk_target_of, m._on_ready, m.fn678, m._rlk_link_heard_list, m._rlk_witness_ask, m._rlk_witness_hang_up, m._rlk_witness_forget, m._rlk_group_explain, m._rlk_group_warn, m._warn_of_url, m._on_nodes, m._on_written, m._on_role, m._on_read, m._on_retry, m._on_long_reply, m._on_reply, m._target_of, m.fn767, m.fn768, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_status, m._on_closed, m._on_ttl, m._on_type, m._on_found, m.fn828, m.fn834, m._on_pong, m.fn835, m.fn837, m._on_hello, m._on_auth, m._on_select, m._on_info, m._on_config, m._on_tag_shard, m.fn854, m._on_refreshed, m._on_incarnation, m._on_time, m._on_lives, m.fn893, m.fn890, m.fn891, m._check_and_finish, m._on_checked, m._on_enrolled, m._on_greeted, m._on_subscribed, m._on_patience, m.fn934, m.fn935, m.fn938, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn1036, m.fn1038, m._on_changed, m._on_peeked, m.fn1051, m.fn1052, m.fn1053, m.fn1055, m.fn1056, m.fn1057, m._strcmp, m.fn1118, m.fn1149, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
+	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._read_witness, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn137, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._prepare_node, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._describe, m._heard, m._on_node_alarm, m._on_tick, m._gone, m._done, m.fn357, fn442, m._on_alarm, m._heard_remaining, m._on_serve, m.fn516, m._on_answer, m._on_throttle_alarm, m.fn545, m.fn548, m.fn551, m.fn552, m.fn572, m._free_look, m._on_survey_done, m._on_survey_answer, m._done_with_report, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._on_event, m._on_freed, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._create_slot, m._park_seat, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_verdict, m._on_scanned, m._on_lookups_answered, m.fn673, m._on_vanished, m._rlk_witness_resolved, m._rlk_target_of, m._on_ready, m.fn679, m._rlk_link_heard_list, m._rlk_witness_ask, m._rlk_witness_hang_up, m._rlk_witness_forget, m._rlk_group_explain, m._rlk_group_warn, m._warn_of_url, m._on_nodes, m._on_written, m._on_role, m._on_read, m._on_retry, m._on_long_reply, m._on_reply, m._target_of, m.fn768, m.fn769, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_status, m._on_closed, m._on_ttl, m._on_type, m._on_found, m.fn829, m.fn835, m._on_pong, m.fn836, m.fn838, m._on_hello, m._on_auth, m._on_select, m._on_info, m._on_config, m._on_tag_shard, m.fn855, m._on_refreshed, m._on_incarnation, m._on_time, m._on_lives, m.fn894, m.fn891, m.fn892, m._check_and_finish, m._on_checked, m._on_enrolled, m._on_greeted, m._on_subscribed, m._on_patience, m.fn935, m.fn936, m.fn939, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn1037, m.fn1039, m._on_changed, m._on_peeked, m.fn1052, m.fn1053, m.fn1054, m.fn1056, m.fn1057, m.fn1058, m._strcmp, m.fn1119, m.fn1150, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
 	table_init(m.t0, m.elements[0], i32(1), 0, len(m.elements[0]))
 	m.elements[0] = nil
 	memory_init(m.memory, data0, uint32(i32(1024)), 0, len(data0))
@@ -7836,18 +7836,23 @@ l0:
 					if t17 == 0 {
 						goto l8
 					}
-					v3 = i32(0)
 					v1 = i32(6940)
+					v3 = i32(0)
+					v2 = i32(0)
 				l9:
 					{
-						t18 := int32(load32(mem, uint64(uint32(v0))+73992))
-						t19 := int32(load32(mem, uint32(t18+v1)))
-						m._rlk_io_read(t19)
+						t18 := int32(load32(mem, uint64(uint32(v0))+340))
+						m._rlk_node_note_absence(t18+v3, v5)
 						mem = m.memory
+						t19 := int32(load32(mem, uint64(uint32(v0))+73992))
+						t20 := int32(load32(mem, uint32(t19+v1)))
+						m._rlk_io_read(t20)
+						mem = m.memory
+						v3 = v3 + i32(1800)
 						v1 = v1 + i32(12840)
-						v3 = v3 + i32(1)
-						t20 := int32(load32(mem, uint64(uint32(v0))+344))
-						if uint32(v3) < uint32(t20) {
+						v2 = v2 + i32(1)
+						t21 := int32(load32(mem, uint64(uint32(v0))+344))
+						if uint32(v2) < uint32(t21) {
 							goto l9
 						}
 					}
@@ -7857,8 +7862,8 @@ l0:
 				m._rlk_groups_visit(v2, i32(27))
 				mem = m.memory
 				{
-					t21 := int32(load32(mem, uint64(uint32(v0))+68836))
-					v1 = t21
+					t22 := int32(load32(mem, uint64(uint32(v0))+68836))
+					v1 = t22
 					if v1 == 0 {
 						goto l10
 					}
@@ -7866,36 +7871,36 @@ l0:
 					{
 						{
 							{
-								t22 := int32(load32(mem, uint64(uint32(v0))+4))
-								v3 = t22
+								t23 := int32(load32(mem, uint64(uint32(v0))+4))
+								v3 = t23
 								if v3 == 0 {
 									goto l11
 								}
-								t23 := int32(mem[uint32(v3)])
-								if t23 != 0 {
+								t24 := int32(mem[uint32(v3)])
+								if t24 != 0 {
 									goto l12
 								}
 								goto l10
 							}
 						l11:
-							t24 := m._getpid()
+							t25 := m._getpid()
 							mem = m.memory
-							t25 := int32(load32(mem, uint64(uint32(v0))+8))
-							if t24 != t25 {
+							t26 := int32(load32(mem, uint64(uint32(v0))+8))
+							if t25 != t26 {
 								goto l10
 							}
-							t26 := int32(load32(mem, uint64(uint32(v0))+68836))
-							v1 = t26
+							t27 := int32(load32(mem, uint64(uint32(v0))+68836))
+							v1 = t27
 						}
 					l12:
-						t27 := int32(load32(mem, uint64(uint32(v0))+264))
-						t28 := int32(load32(mem, uint64(uint32(v0))+260))
-						m.t0[uint(t28)].(func(int32, int32, int32))(v0, v1+i32(4), t27)
+						t28 := int32(load32(mem, uint64(uint32(v0))+264))
+						t29 := int32(load32(mem, uint64(uint32(v0))+260))
+						m.t0[uint(t29)].(func(int32, int32, int32))(v0, v1+i32(4), t28)
 						mem = m.memory
 						m._rlk_warnings_pop(v2)
 						mem = m.memory
-						t29 := int32(load32(mem, uint64(uint32(v0))+68836))
-						v1 = t29
+						t30 := int32(load32(mem, uint64(uint32(v0))+68836))
+						v1 = t30
 						if v1 != 0 {
 							goto l13
 						}
@@ -7905,22 +7910,22 @@ l0:
 				_ = m._rlk_cluster_deliver(v4)
 				mem = m.memory
 				{
-					t31 := int32(load32(mem, uint64(uint32(v0))+4))
-					v1 = t31
+					t32 := int32(load32(mem, uint64(uint32(v0))+4))
+					v1 = t32
 					if v1 == 0 {
 						goto l14
 					}
-					t32 := int32(mem[uint32(v1)])
-					if t32 == 0 {
+					t33 := int32(mem[uint32(v1)])
+					if t33 == 0 {
 						goto l5
 					}
 					goto l15
 				}
 			l14:
-				t33 := m._getpid()
+				t34 := m._getpid()
 				mem = m.memory
-				t34 := int32(load32(mem, uint32(v0+i32(8))))
-				if t33 == t34 {
+				t35 := int32(load32(mem, uint32(v0+i32(8))))
+				if t34 == t35 {
 					goto l15
 				}
 			}
@@ -7929,14 +7934,14 @@ l0:
 			mem = m.memory
 			return
 		l15:
-			t35 := m._rlk_clock_us()
+			t36 := m._rlk_clock_us()
 			mem = m.memory
-			v5 = t35
+			v5 = t36
 		}
 	l7:
 		{
-			t36 := int64(load64(mem, uint32(v0+i32(392))))
-			if t36 == i64(-1) {
+			t37 := int64(load64(mem, uint32(v0+i32(392))))
+			if t37 == i64(-1) {
 				goto l17
 			}
 			m._rlk_nodes_flush(v4, v5)
@@ -7947,12 +7952,12 @@ l0:
 	l17:
 		m._rlk_timers_run(v6, v5)
 		mem = m.memory
-		t37 := m._turn(v0)
+		t38 := m._turn(v0)
 		mem = m.memory
-		v1 = t37
+		v1 = t38
 		mem[uint64(uint32(v0))+112] = byte(i32(0))
-		t38 := int32(mem[uint32(v0+i32(78953))])
-		if t38 != 0 {
+		t39 := int32(mem[uint32(v0+i32(78953))])
+		if t39 != 0 {
 			return
 		}
 		v3 = i32(1)
@@ -7960,12 +7965,12 @@ l0:
 			if v1 != 0 {
 				goto l18
 			}
-			t39 := int32(mem[uint32(v0+i32(58500))])
-			var p40 int32
-			if t39 != i32(0) {
-				p40 = 1
+			t40 := int32(mem[uint32(v0+i32(58500))])
+			var p41 int32
+			if t40 != i32(0) {
+				p41 = 1
 			}
-			v3 = p40
+			v3 = p41
 		}
 	l18:
 		m._rlk_client_set_timer(v0, v3)
@@ -41638,6 +41643,48 @@ func (m *Module) _rlk_node_replace_connection(v0 int32, v1 int64) {
 		m._rlk_timer_set(t3+i32(96), v0+i32(304), v1)
 	}
 }
+func (m *Module) _rlk_node_note_absence(v0 int32, v1 int64) {
+	var v2 int32
+	var v3, v4 int64
+	mem := m.memory
+	{
+		t0 := int32(load32(mem, uint64(uint32(v0))+88))
+		v2 = t0
+		if v2 == 0 {
+			return
+		}
+		t1 := int64(load64(mem, uint64(uint32(v2))+8))
+		v3 = t1
+		t2 := int32(load32(mem, uint32(v0)))
+		t3 := v3
+		v2 = t2
+		t4 := int64(load64(mem, uint32(v2+i32(120))))
+		if uint64(t3) > uint64(t4) {
+			return
+		}
+		t5 := int64(load64(mem, uint64(uint32(v0))+96))
+		t6 := v2 + i32(96)
+		t7 := v3
+		v4 = t5
+		p8 := v4
+		if uint64(v3) > uint64(v4) {
+			p8 = t7
+		}
+		t9 := int64(load32(mem, uint32(v2+i32(16))))
+		v3 = t9
+		t10 := int32(load32(mem, uint64(uint32(v0))+8))
+		p11 := int64(uint64(v3*i64(1000)+i64(15)) >> 4)
+		if t10 == i32(2) {
+			p11 = v3 * i64(250)
+		}
+		v3 = p11
+		p12 := i64(0xffffffff)
+		if uint64(v3) < uint64(i64(0xffffffff)) {
+			p12 = v3
+		}
+		_ = m._rlk_timers_excuse(t6, p8, int32(p12), v1)
+	}
+}
 func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 	var v2, v3 int32
 	var v4, v5, v6, v7, v8, v9, v10 int64
@@ -43335,7 +43382,7 @@ l7:
 	store32(mem, uint64(uint32(v1))+40, uint32(t24))
 	store32(mem, uint64(uint32(v0))+208, uint32(v1))
 }
-func fn441(v0 int32, v1 int64) {
+func fn442(v0 int32, v1 int64) {
 }
 func (m *Module) _rlk_node_change_obstacle(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
@@ -44073,10 +44120,12 @@ l3:
 func (m *Module) _rlk_node_queue_join(v0 int32) {
 	var v1 int32
 	var v2 int64
-	var v3, v4, v5, v6, v7, v8, v9 int32
-	var v10 int64
-	var v11, v12, v13, v14, v15, v16, v17 int32
-	var v18, v19, v20 int64
+	var v3 int32
+	var v4 int64
+	var v5, v6, v7, v8, v9, v10 int32
+	var v11 int64
+	var v12, v13, v14, v15, v16, v17, v18 int32
+	var v19 int64
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(256)
 	m.___stack_pointer = v1
@@ -44094,74 +44143,74 @@ func (m *Module) _rlk_node_queue_join(v0 int32) {
 		t5 := int32(load32(mem, uint32(t4)))
 		t6 := m.t0[uint(t5)].(func(int32) int64)(t3)
 		mem = m.memory
-		v2 = t6
+		v4 = t6
 		{
 			{
 				{
 					t7 := int32(load32(mem, uint64(uint32(v3))+64))
-					v4 = t7
-					if v4 == 0 {
+					v5 = t7
+					if v5 == 0 {
 						goto l1
 					}
-					v5 = v4 & i32(1)
+					v6 = v5 & i32(1)
 					t8 := int32(load32(mem, uint64(uint32(v3))+60))
-					v6 = t8
-					if v4 != i32(1) {
+					v7 = t8
+					if v5 != i32(1) {
 						goto l2
 					}
-					v4 = i32(0)
-					v7 = i32(0)
+					v5 = i32(0)
+					v8 = i32(0)
 					goto l3
 				l2:
-					v8 = v6 + i32(2080)
-					v9 = v4 & i32(-2)
-					v4 = i32(0)
-					v7 = i32(0)
+					v9 = v7 + i32(2080)
+					v10 = v5 & i32(-2)
+					v5 = i32(0)
+					v8 = i32(0)
 				l6:
 					{
 						{
-							t9 := int32(mem[uint32(v8+i32(-1800))])
+							t9 := int32(mem[uint32(v9+i32(-1800))])
 							if t9 == 0 {
 								goto l4
 							}
-							t10 := int64(load64(mem, uint32(v8+i32(-1784))))
-							store64(mem, uint32(v1+v4<<3), uint64(t10+v2))
-							v4 = v4 + i32(1)
+							t10 := int64(load64(mem, uint32(v9+i32(-1784))))
+							store64(mem, uint32(v1+v5<<3), uint64(t10+v4))
+							v5 = v5 + i32(1)
 						}
 					l4:
 						{
-							t11 := int32(mem[uint32(v8)])
+							t11 := int32(mem[uint32(v9)])
 							if t11 == 0 {
 								goto l5
 							}
-							t12 := int64(load64(mem, uint32(v8+i32(16))))
-							store64(mem, uint32(v1+v4<<3), uint64(t12+v2))
-							v4 = v4 + i32(1)
+							t12 := int64(load64(mem, uint32(v9+i32(16))))
+							store64(mem, uint32(v1+v5<<3), uint64(t12+v4))
+							v5 = v5 + i32(1)
 						}
 					l5:
-						v8 = v8 + i32(3600)
-						t13 := v9
-						v7 = v7 + i32(2)
-						if t13 != v7 {
+						v9 = v9 + i32(3600)
+						t13 := v10
+						v8 = v8 + i32(2)
+						if t13 != v8 {
 							goto l6
 						}
 					}
 				l3:
 					{
-						if v5 == 0 {
+						if v6 == 0 {
 							goto l7
 						}
-						v8 = v6 + v7*i32(1800)
-						t14 := int32(mem[uint64(uint32(v8))+280])
+						v9 = v7 + v8*i32(1800)
+						t14 := int32(mem[uint64(uint32(v9))+280])
 						if t14 == 0 {
 							goto l7
 						}
-						t15 := int64(load64(mem, uint64(uint32(v8))+296))
-						store64(mem, uint32(v1+v4<<3), uint64(t15+v2))
-						v4 = v4 + i32(1)
+						t15 := int64(load64(mem, uint64(uint32(v9))+296))
+						store64(mem, uint32(v1+v5<<3), uint64(t15+v4))
+						v5 = v5 + i32(1)
 					}
 				l7:
-					if v4 != 0 {
+					if v5 != 0 {
 						goto l8
 					}
 				}
@@ -44171,116 +44220,116 @@ func (m *Module) _rlk_node_queue_join(v0 int32) {
 				t18 := int32(load32(mem, uint64(uint32(t17))+4))
 				t19 := m.t0[uint(t18)].(func(int32) int64)(t16)
 				mem = m.memory
-				v10 = t19
+				v11 = t19
 				goto l9
 			}
 		l8:
 			v3 = i32(1)
-			v11 = int32(uint32(v4) >> 1)
+			v12 = int32(uint32(v5) >> 1)
 			{
-				if v4 == i32(1) {
+				if v5 == i32(1) {
 					goto l10
 				}
-				v5 = i32(-1)
-				v8 = v4 + i32(-1)
-				v12 = v8 & i32(1)
-				if v4 == i32(2) {
+				v6 = i32(-1)
+				v9 = v5 + i32(-1)
+				v13 = v9 & i32(1)
+				if v5 == i32(2) {
 					goto l11
 				}
-				v13 = v8 & i32(-2)
-				v6 = v1 + i32(16)
-				v14 = i32(0)
-				v15 = v1
-				v16 = i32(-2)
+				v14 = v9 & i32(-2)
+				v7 = v1 + i32(16)
+				v15 = i32(0)
+				v16 = v1
+				v17 = i32(-2)
 				v3 = i32(1)
 			l16:
 				{
 					t20 := v1
-					v17 = v3 << 3
-					t21 := int64(load64(mem, uint32(t20+v17)))
-					v10 = t21
-					v4 = v5
-					v8 = v15
+					v18 = v3 << 3
+					t21 := int64(load64(mem, uint32(t20+v18)))
+					v11 = t21
+					v5 = v6
+					v9 = v16
 				l13:
 					{
-						t22 := int64(load64(mem, uint32(v8)))
-						t23 := v10
-						v18 = t22
-						if uint64(t23) >= uint64(v18) {
+						t22 := int64(load64(mem, uint32(v9)))
+						t23 := v11
+						v19 = t22
+						if uint64(t23) >= uint64(v19) {
 							goto l12
 						}
-						store64(mem, uint32(v8), uint64(v10))
-						store64(mem, uint32(v8+i32(8)), uint64(v18))
-						v8 = v8 + i32(-8)
-						v7 = v4 + i32(1)
+						store64(mem, uint32(v9), uint64(v11))
+						store64(mem, uint32(v9+i32(8)), uint64(v19))
+						v9 = v9 + i32(-8)
+						v8 = v5 + i32(1)
 						var p24 int32
-						if uint32(v7) >= uint32(v4) {
+						if uint32(v8) >= uint32(v5) {
 							p24 = 1
 						}
-						v9 = p24
-						v4 = v7
-						if v9 != 0 {
+						v10 = p24
+						v5 = v8
+						if v10 != 0 {
 							goto l13
 						}
 					}
 				l12:
-					t25 := int64(load64(mem, uint32(v17+v1+i32(8))))
-					v10 = t25
-					v4 = v16
-					v8 = v6
+					t25 := int64(load64(mem, uint32(v18+v1+i32(8))))
+					v11 = t25
+					v5 = v17
+					v9 = v7
 				l15:
 					{
-						t26 := v10
-						v7 = v8 + i32(-8)
-						t27 := int64(load64(mem, uint32(v7)))
-						v18 = t27
-						if uint64(t26) >= uint64(v18) {
+						t26 := v11
+						v8 = v9 + i32(-8)
+						t27 := int64(load64(mem, uint32(v8)))
+						v19 = t27
+						if uint64(t26) >= uint64(v19) {
 							goto l14
 						}
-						store64(mem, uint32(v7), uint64(v10))
-						store64(mem, uint32(v8), uint64(v18))
-						v8 = v4 + i32(1)
+						store64(mem, uint32(v8), uint64(v11))
+						store64(mem, uint32(v9), uint64(v19))
+						v9 = v5 + i32(1)
 						var p28 int32
-						if uint32(v8) >= uint32(v4) {
+						if uint32(v9) >= uint32(v5) {
 							p28 = 1
 						}
-						v9 = p28
-						v4 = v8
-						v8 = v7
-						if v9 != 0 {
+						v10 = p28
+						v5 = v9
+						v9 = v8
+						if v10 != 0 {
 							goto l15
 						}
 					}
 				l14:
-					v16 = v16 + i32(-2)
-					v6 = v6 + i32(16)
-					v5 = v5 + i32(-2)
-					v15 = v15 + i32(16)
+					v17 = v17 + i32(-2)
+					v7 = v7 + i32(16)
+					v6 = v6 + i32(-2)
+					v16 = v16 + i32(16)
 					v3 = v3 + i32(2)
-					v14 = v14 + i32(2)
-					if v14 != v13 {
+					v15 = v15 + i32(2)
+					if v15 != v14 {
 						goto l16
 					}
 				}
 			l11:
-				if v12 == 0 {
+				if v13 == 0 {
 					goto l10
 				}
-				v4 = v1 + v3<<3
-				v8 = v4 + i32(-8)
-				t29 := int64(load64(mem, uint32(v4)))
-				v10 = t29
+				v5 = v1 + v3<<3
+				v9 = v5 + i32(-8)
+				t29 := int64(load64(mem, uint32(v5)))
+				v11 = t29
 			l17:
 				{
-					t30 := int64(load64(mem, uint32(v8)))
-					t31 := v10
-					v18 = t30
-					if uint64(t31) >= uint64(v18) {
+					t30 := int64(load64(mem, uint32(v9)))
+					t31 := v11
+					v19 = t30
+					if uint64(t31) >= uint64(v19) {
 						goto l10
 					}
-					store64(mem, uint32(v8), uint64(v10))
-					store64(mem, uint32(v8+i32(8)), uint64(v18))
-					v8 = v8 + i32(-8)
+					store64(mem, uint32(v9), uint64(v11))
+					store64(mem, uint32(v9+i32(8)), uint64(v19))
+					v9 = v9 + i32(-8)
 					v3 = v3 + i32(-1)
 					if v3 != 0 {
 						goto l17
@@ -44288,141 +44337,141 @@ func (m *Module) _rlk_node_queue_join(v0 int32) {
 				}
 			}
 		l10:
-			t32 := int64(load64(mem, uint32(v1+v11<<3)))
-			v10 = t32
+			t32 := int64(load64(mem, uint32(v1+v12<<3)))
+			v11 = t32
 		}
 	l9:
 		t33 := int64(load64(mem, uint64(uint32(v0))+200))
 		t34 := v0
-		v2 = v10 - v2 + t33
+		v2 = v11 - v4 + t33
 		store64(mem, uint64(uint32(t34))+120, uint64(v2))
 	}
 l0:
 	t35 := int32(load32(mem, uint64(uint32(v0))+224))
-	v4 = t35
-	t36 := int32(load32(mem, uint64(uint32(v4))+324))
+	v5 = t35
+	t36 := int32(load32(mem, uint64(uint32(v5))+324))
 	t37 := int32(uint32(t36) % uint32(i32(0xfffffff)))
-	t38 := v4
-	v7 = t37 + i32(1)
-	store32(mem, uint64(uint32(t38))+324, uint32(v7))
+	t38 := v5
+	v8 = t37 + i32(1)
+	store32(mem, uint64(uint32(t38))+324, uint32(v8))
 	t39 := int32(load32(mem, uint64(uint32(v0))+232))
-	v8 = t39
-	t40 := m._rlk_nodes_rtt_us(v4)
+	v9 = t39
+	t40 := m._rlk_nodes_rtt_us(v5)
 	mem = m.memory
-	v10 = t40
-	t41 := int64(load32(mem, uint32(v0+i32(92))))
-	v18 = t41
-	t42 := int32(mem[uint32(v0+i32(169))])
-	v4 = t42
-	t43 := int32(load32(mem, uint64(uint32(v0))+224))
-	t44 := int64(load32(mem, uint32(t43+i32(16))))
-	v19 = t44
-	store32(mem, uint32(v8+i32(24)), uint32(v7))
-	store64(mem, uint64(uint32(v8))+16, uint64(v2))
-	t45 := v8 + i32(28)
-	t46 := v18
-	v2 = v19 * i64(9)
-	t47 := int64(uint64(v2) / uint64(i64(10)))
-	p48 := t47
-	if uint64(v2) < uint64(i64(10)) {
-		p48 = i64(1)
+	v4 = t40
+	t41 := int32(load32(mem, uint64(uint32(v0))+224))
+	t42 := int64(load32(mem, uint32(t41+i32(16))))
+	v11 = t42 * i64(9)
+	t43 := int64(uint64(v11) / uint64(i64(10)))
+	p44 := t43
+	if uint64(v11) < uint64(i64(10)) {
+		p44 = i64(1)
 	}
-	v2 = p48
-	t49 := int64(uint64(v10<<3) / uint64(i64(1000)))
-	t50 := v2
-	v19 = t49 + i64(100)
-	p51 := v19
-	if uint64(v19) > uint64(v2) {
-		p51 = t50
+	v19 = p44
+	t45 := int64(uint64(v4<<3) / uint64(i64(1000)))
+	v11 = t45 + i64(100)
+	{
+		{
+			t46 := int32(mem[uint32(v0+i32(169))])
+			if t46 == 0 {
+				goto l18
+			}
+			if uint64(v4*i64(3)) >= uint64(v19*i64(1000)) {
+				goto l19
+			}
+		}
+	l18:
+		p47 := v11
+		if uint64(v11) > uint64(v19) {
+			p47 = v19
+		}
+		v11 = p47
 	}
-	v20 = p51
-	p52 := v19
-	if uint64(v10) < uint64(v2*i64(1000)) {
-		p52 = v20
+l19:
+	t48 := int64(load32(mem, uint32(v0+i32(92))))
+	v19 = t48
+	store32(mem, uint32(v9+i32(24)), uint32(v8))
+	store64(mem, uint64(uint32(v9))+16, uint64(v2))
+	t50 := v9 + i32(28)
+	t51 := v19
+	p49 := i64(1000)
+	if uint64(v11) < uint64(i64(1000)) {
+		p49 = v11
 	}
-	p53 := v20
-	if v4 != 0 {
-		p53 = p52
+	v11 = p49
+	p52 := v11
+	if uint64(v11) > uint64(v19) {
+		p52 = t51
 	}
-	v10 = p53
-	p54 := i64(1000)
-	if uint64(v10) < uint64(i64(1000)) {
-		p54 = v10
-	}
-	v10 = p54
-	p55 := v10
-	if uint64(v10) > uint64(v18) {
-		p55 = t46
-	}
-	store16(mem, uint32(t45), uint16(p55))
+	store16(mem, uint32(t50), uint16(p52))
 	mem[uint32(v0+i32(171))] = byte(i32(1))
 	mem[uint64(uint32(v0))+190] = byte(i32(2))
 	mem[uint32(v0+i32(168))] = byte(i32(0))
 	store32(mem, uint32(v0+i32(152)), uint32(i32(0)))
-	t56 := int32(load32(mem, uint64(uint32(v0))+224))
-	t57 := v0
-	v8 = t56
-	t58 := int32(load32(mem, uint64(uint32(v8))+4))
-	t59 := int32(load32(mem, uint32(v8)))
-	t60 := int32(load32(mem, uint32(t59)))
-	t61 := m.t0[uint(t60)].(func(int32) int64)(t58)
+	t53 := int32(load32(mem, uint64(uint32(v0))+224))
+	t54 := v0
+	v9 = t53
+	t55 := int32(load32(mem, uint64(uint32(v9))+4))
+	t56 := int32(load32(mem, uint32(v9)))
+	t57 := int32(load32(mem, uint32(t56)))
+	t58 := m.t0[uint(t57)].(func(int32) int64)(t55)
 	mem = m.memory
-	m._rlk_votes_open(t57, t61)
+	m._rlk_votes_open(t54, t58)
 	mem = m.memory
-	t62 := int64(load64(mem, uint64(uint32(v0))+240))
-	t63 := v0 + i32(248)
-	v10 = t62
-	t64 := int32(load32(mem, uint64(uint32(v0))+224))
-	t65 := v10
-	v8 = t64
-	t66 := int64(load32(mem, uint32(v8+i32(16))))
-	v18 = t65 + t66*i64(1000)
-	p67 := v18
-	if uint64(v18) < uint64(v10) {
-		p67 = i64(-1)
+	t59 := int64(load64(mem, uint64(uint32(v0))+240))
+	t60 := v0 + i32(248)
+	v11 = t59
+	t61 := int32(load32(mem, uint64(uint32(v0))+224))
+	t62 := v11
+	v9 = t61
+	t63 := int64(load32(mem, uint32(v9+i32(16))))
+	v19 = t62 + t63*i64(1000)
+	p64 := v19
+	if uint64(v19) < uint64(v11) {
+		p64 = i64(-1)
 	}
-	v18 = p67
-	store64(mem, uint32(t63), uint64(v18))
+	v19 = p64
+	store64(mem, uint32(t60), uint64(v19))
 	{
-		t68 := int32(load32(mem, uint64(uint32(v8))+64))
-		if t68 == 0 {
-			goto l18
+		t65 := int32(load32(mem, uint64(uint32(v9))+64))
+		if t65 == 0 {
+			goto l20
 		}
-		t69 := int32(load32(mem, uint64(uint32(v8))+60))
-		m._join_node(v0, t69, v10)
+		t66 := int32(load32(mem, uint64(uint32(v9))+60))
+		m._join_node(v0, t66, v11)
 		mem = m.memory
 		{
-			t70 := int32(load32(mem, uint64(uint32(v0))+224))
-			v4 = t70
-			t71 := int32(load32(mem, uint64(uint32(v4))+64))
-			if uint32(t71) < uint32(i32(2)) {
-				goto l19
+			t67 := int32(load32(mem, uint64(uint32(v0))+224))
+			v5 = t67
+			t68 := int32(load32(mem, uint64(uint32(v5))+64))
+			if uint32(t68) < uint32(i32(2)) {
+				goto l21
 			}
-			v8 = i32(1800)
-			v7 = i32(1)
-		l20:
+			v9 = i32(1800)
+			v8 = i32(1)
+		l22:
 			{
-				t72 := int32(load32(mem, uint64(uint32(v4))+60))
-				t73 := int64(load64(mem, uint64(uint32(v0))+240))
-				m._join_node(v0, t72+v8, t73)
+				t69 := int32(load32(mem, uint64(uint32(v5))+60))
+				t70 := int64(load64(mem, uint64(uint32(v0))+240))
+				m._join_node(v0, t69+v9, t70)
 				mem = m.memory
-				v8 = v8 + i32(1800)
-				v7 = v7 + i32(1)
-				t74 := int32(load32(mem, uint64(uint32(v0))+224))
-				t75 := v7
-				v4 = t74
-				t76 := int32(load32(mem, uint64(uint32(v4))+64))
-				if uint32(t75) < uint32(t76) {
-					goto l20
+				v9 = v9 + i32(1800)
+				v8 = v8 + i32(1)
+				t71 := int32(load32(mem, uint64(uint32(v0))+224))
+				t72 := v8
+				v5 = t71
+				t73 := int32(load32(mem, uint64(uint32(v5))+64))
+				if uint32(t72) < uint32(t73) {
+					goto l22
 				}
 			}
 		}
-	l19:
-		t77 := int64(load64(mem, uint64(uint32(v0))+248))
-		v18 = t77
+	l21:
+		t74 := int64(load64(mem, uint64(uint32(v0))+248))
+		v19 = t74
 	}
-l18:
-	m._rlk_lock_wake_at(v0, v18)
+l20:
+	m._rlk_lock_wake_at(v0, v19)
 	m.___stack_pointer = v1 + i32(256)
 }
 func (m *Module) _join_node(v0, v1 int32, v2 int64) {
@@ -47802,7 +47851,7 @@ func (m *Module) _rlk_probe_waits(v0 int32) int32 {
 				goto l3
 			}
 		l2:
-			t26 := m.fn478(v0+i32(240), v2)
+			t26 := m.fn479(v0+i32(240), v2)
 			mem = m.memory
 			if t26 != 0 {
 				goto l1
@@ -47853,7 +47902,7 @@ l1:
 l4:
 	return v2
 }
-func (m *Module) fn478(v0, v1 int32) int32 {
+func (m *Module) fn479(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	t0 := int32(mem[uint32(v0+i32(45))])
@@ -48458,7 +48507,7 @@ func (m *Module) _rlk_retries_repeat(v0, v1, v2 int32, v3 int64) int32 {
 				}
 			l5:
 				v5 = i32(1)
-				t22 := m.fn485(v10, v6)
+				t22 := m.fn486(v10, v6)
 				mem = m.memory
 				if t22 == 0 {
 					goto l3
@@ -48693,7 +48742,7 @@ l24:
 	m.___stack_pointer = v4 + i32(16)
 	return v9
 }
-func (m *Module) fn485(v0, v1 int32) int32 {
+func (m *Module) fn486(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	t0 := int32(mem[uint32(v0+i32(45))])
@@ -48912,7 +48961,7 @@ func (m *Module) _rlk_retries_break_tie(v0 int32) int32 {
 				goto l0
 			}
 		l1:
-			t10 := m.fn485(v0+i32(240), v2)
+			t10 := m.fn486(v0+i32(240), v2)
 			mem = m.memory
 			if t10 == 0 {
 				goto l0
@@ -49351,7 +49400,7 @@ func (m *Module) _rlk_retries_came_too_soon(v0 int32) int32 {
 			return p20
 		}
 	l4:
-		t21 := m.fn485(v0+i32(240), v3)
+		t21 := m.fn486(v0+i32(240), v3)
 		v1 = t21
 	}
 l0:
@@ -51804,7 +51853,7 @@ func (m *Module) _rlk_slots_init(v0, v1, v2, v3 int32) {
 	store32(mem, uint32(v0+i32(12)), uint32(v1))
 	store32(mem, uint64(uint32(v0))+8, uint32(v0))
 }
-func (m *Module) fn515(v0 int32, v1 int64) {
+func (m *Module) fn516(v0 int32, v1 int64) {
 	var v2, v3 int32
 	var v4 int64
 	var v5 int32
@@ -53061,7 +53110,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 					mem = m.memory
 					goto l69
 				case 4:
-					m.fn534(v0, v1)
+					m.fn535(v0, v1)
 					mem = m.memory
 					goto l15
 				case 5:
@@ -54233,7 +54282,7 @@ l6:
 l5:
 	m.___stack_pointer = v2 + i32(16)
 }
-func (m *Module) fn534(v0, v1 int32) {
+func (m *Module) fn535(v0, v1 int32) {
 	var v2 int32
 	var v3, v4, v5 int64
 	var v6, v7, v8 int32
@@ -54991,7 +55040,7 @@ l0:
 func (m *Module) _rlk_lock_set_alarm(v0 int32) {
 	store32(m.memory, uint32(v0+i32(72)), uint32(i32(66)))
 }
-func (m *Module) fn544(v0 int32, v1 int64) {
+func (m *Module) fn545(v0 int32, v1 int64) {
 	var v2, v3, v4 int32
 	var v5 int64
 	var v6 int32
@@ -55377,7 +55426,7 @@ l0:
 	}
 	m._rlk_timer_set(t15, t16, p17)
 }
-func (m *Module) fn547(v0 int32, v1 int64) {
+func (m *Module) fn548(v0 int32, v1 int64) {
 	var v2, v3 int32
 	var v4, v5 int64
 	var v6, v7, v8, v9, v10 int32
@@ -55638,7 +55687,7 @@ func (m *Module) _rlk_surveys_close(v0 int32) {
 		}
 	}
 }
-func (m *Module) fn550(v0, v1, v2 int32) {
+func (m *Module) fn551(v0, v1, v2 int32) {
 	mem := m.memory
 	{
 		t0 := int32(mem[uint64(uint32(v1))+20])
@@ -55658,7 +55707,7 @@ l0:
 	t5 := int32(load16(mem, uint64(uint32(v0))+98))
 	store16(mem, uint64(uint32(v2))+58, uint16(t5))
 }
-func (m *Module) fn551(v0, v1, v2, v3 int32) {
+func (m *Module) fn552(v0, v1, v2, v3 int32) {
 	var v4, v5, v6, v7, v8 int32
 	var v9 int64
 	var v10, v11, v12, v13 int32
@@ -57390,7 +57439,7 @@ func (m *Module) _rlk_unless_held_init(v0, v1, v2 int32) {
 	store32(mem, uint64(uint32(v0))+40, uint32(v1))
 	store32(mem, uint64(uint32(v0))+32, uint32(i32(70)))
 }
-func (m *Module) fn571(v0 int32, v1 int64) {
+func (m *Module) fn572(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10, v11 int32
 	var v12 int64
 	mem := m.memory
@@ -59449,7 +59498,7 @@ l9:
 						}
 					l18:
 						v5 = i32(1)
-						t60 := m.fn586(v0+i32(240), v3)
+						t60 := m.fn587(v0+i32(240), v3)
 						mem = m.memory
 						if t60 != 0 {
 							goto l20
@@ -59494,7 +59543,7 @@ l9:
 					goto l24
 				l22:
 					v5 = i32(0)
-					t68 := m.fn586(v0+i32(240), v3)
+					t68 := m.fn587(v0+i32(240), v3)
 					mem = m.memory
 					if t68 != 0 {
 						goto l20
@@ -59534,7 +59583,7 @@ l9:
 			}
 		l25:
 			v5 = i32(3)
-			t75 := m.fn586(v0+i32(240), v3)
+			t75 := m.fn587(v0+i32(240), v3)
 			mem = m.memory
 			if t75 == 0 {
 				goto l20
@@ -59546,7 +59595,7 @@ l9:
 		mem[uint64(uint32(v0))+288] = byte(v5)
 	}
 }
-func (m *Module) fn586(v0, v1 int32) int32 {
+func (m *Module) fn587(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	t0 := int32(mem[uint32(v0+i32(45))])
@@ -59927,7 +59976,7 @@ func (m *Module) _rlk_votes_why_refused(v0 int32) int32 {
 			}
 		l14:
 			v1 = i32(-4)
-			t15 := m.fn586(v0+i32(240), v6)
+			t15 := m.fn587(v0+i32(240), v6)
 			if t15 != 0 {
 				goto l0
 			}
@@ -60645,7 +60694,7 @@ func (m *Module) _rlk_votes_note_why(v0, v1 int32) {
 			goto l2
 		}
 	l0:
-		t8 := m.fn586(v0+i32(240), v2|(v3|v4^i32(-1)))
+		t8 := m.fn587(v0+i32(240), v2|(v3|v4^i32(-1)))
 		mem = m.memory
 		if t8 == 0 {
 			goto l1
@@ -61515,7 +61564,7 @@ l0:
 					goto l8
 				}
 			l6:
-				t14 := m.fn586(v0+i32(240), v12)
+				t14 := m.fn587(v0+i32(240), v12)
 				mem = m.memory
 				if t14 != 0 {
 					goto l8
@@ -66672,7 +66721,7 @@ func (m *Module) _on_lookups_answered(v0 int32) {
 		}
 	}
 }
-func (m *Module) fn672(v0 int32, v1 int64) {
+func (m *Module) fn673(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(32)
@@ -67011,7 +67060,7 @@ func (m *Module) _on_ready(v0 int32) {
 		m._rlk_login_start(v0)
 	}
 }
-func (m *Module) fn678(v0, v1 int32) {
+func (m *Module) fn679(v0, v1 int32) {
 	m._rlk_link_close(v0)
 	mem := m.memory
 	{
@@ -76763,7 +76812,7 @@ l0:
 				if uint32(v3+i32(-5)) < uint32(i32(-3)) {
 					p15 = i32(2)
 				}
-				m.fn761(t16, t17, p15, v2+i32(4))
+				m.fn762(t16, t17, p15, v2+i32(4))
 				mem = m.memory
 				if v5 == v3 {
 					goto l2
@@ -76964,7 +77013,7 @@ l5:
 l10:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn761(v0, v1, v2, v3 int32) {
+func (m *Module) fn762(v0, v1, v2, v3 int32) {
 	var v4, v5, v6 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+4048))
@@ -77473,7 +77522,7 @@ func (m *Module) _target_of(v0, v1 int32) {
 l0:
 	store32(mem, uint32(v0+i32(44)), uint32(v2))
 }
-func (m *Module) fn767(v0 int32) {
+func (m *Module) fn768(v0 int32) {
 	var v1, v2 int32
 	var v3, v4 int64
 	var v5, v6, v7 int32
@@ -77670,7 +77719,7 @@ l2:
 			if v2 < i32(1) {
 				goto l14
 			}
-			m.fn761(v0, i32(0), v2, v1)
+			m.fn762(v0, i32(0), v2, v1)
 			mem = m.memory
 		}
 	l14:
@@ -77706,7 +77755,7 @@ l2:
 			if uint32(v2+i32(-5)) < uint32(i32(-3)) {
 				p60 = i32(2)
 			}
-			m.fn761(t61, t62, p60, v1+i32(228))
+			m.fn762(t61, t62, p60, v1+i32(228))
 			mem = m.memory
 			if v7 == v2 {
 				goto l3
@@ -77721,7 +77770,7 @@ l2:
 l3:
 	m.___stack_pointer = v1 + i32(240)
 }
-func (m *Module) fn768(v0, v1 int32) {
+func (m *Module) fn769(v0, v1 int32) {
 	var v2 int32
 	mem := m.memory
 	{
@@ -78149,7 +78198,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 		switch v4 + i32(-48) {
 		case 0, 12:
 			t61 := int32(load32(mem, uint64(uint32(v0))+4048))
-			m.fn771(v0, t61+i32(10748))
+			m.fn772(v0, t61+i32(10748))
 			mem = m.memory
 			goto l0
 		default:
@@ -78158,7 +78207,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 				goto l0
 			}
 			t63 := int32(load32(mem, uint64(uint32(v0))+4048))
-			m.fn771(v0, t63+i32(10748))
+			m.fn772(v0, t63+i32(10748))
 			mem = m.memory
 			m._rlk_credentials_drop(v0 + i32(6112))
 			mem = m.memory
@@ -78175,7 +78224,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(496)
 }
-func (m *Module) fn771(v0, v1 int32) {
+func (m *Module) fn772(v0, v1 int32) {
 	var v2, v3, v4, v5 int32
 	mem := m.memory
 	{
@@ -81784,9 +81833,9 @@ func (m *Module) _rlk_link_heard_list(v0, v1, v2 int32) {
 		return
 	}
 l0:
-	m.fn828(v0, v1, v2)
+	m.fn829(v0, v1, v2)
 }
-func (m *Module) fn828(v0, v1, v2 int32) {
+func (m *Module) fn829(v0, v1, v2 int32) {
 	var v3, v4 int32
 	var v5 int64
 	var v6, v7, v8, v9 int32
@@ -82663,7 +82712,7 @@ func (m *Module) _rlk_liveness_init(v0, v1 int32) {
 	store32(mem, uint64(uint32(v0))+280, uint32(v1))
 	store32(mem, uint32(v0+i32(272)), uint32(i32(148)))
 }
-func (m *Module) fn834(v0 int32, v1 int64) {
+func (m *Module) fn835(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6 int32
 	var v7 int64
 	t0 := m.___stack_pointer
@@ -82723,7 +82772,7 @@ func (m *Module) fn834(v0 int32, v1 int64) {
 l1:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn835(v0 int32) {
+func (m *Module) fn836(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	{
@@ -82791,7 +82840,7 @@ l2:
 	}
 	m._rlk_timer_set(t11, t12, p13)
 }
-func (m *Module) fn837(v0, v1 int32) {
+func (m *Module) fn838(v0, v1 int32) {
 	var v2 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint32(v0)))
@@ -85105,7 +85154,7 @@ func (m *Module) _rlk_mismatch_refresh(v0 int32) {
 l0:
 	m._rlk_timer_set(v1+i32(96), v0+i32(376), v2)
 }
-func (m *Module) fn854(v0 int32, v1 int64) {
+func (m *Module) fn855(v0 int32, v1 int64) {
 	var v2 int32
 	var v3, v4 int64
 	mem := m.memory
@@ -88633,7 +88682,7 @@ l0:
 	m.___stack_pointer = v1 + i32(16)
 	return v2
 }
-func (m *Module) fn890(v0, v1, v2 int32) {
+func (m *Module) fn891(v0, v1, v2 int32) {
 	var v3, v4 int32
 	var v5, v6 int64
 	t0 := m.___stack_pointer
@@ -88712,7 +88761,7 @@ func (m *Module) fn890(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(16)
 }
-func (m *Module) fn891(v0, v1, v2 int32) {
+func (m *Module) fn892(v0, v1, v2 int32) {
 	var v3, v4, v5 int32
 	var v6 int64
 	t0 := m.___stack_pointer
@@ -88763,7 +88812,7 @@ func (m *Module) fn891(v0, v1, v2 int32) {
 				{
 					t11 := int64(load64(mem, uint32(v0+i32(9784))))
 					if t11 != i64(0) {
-						t14 := m.fn892(v0, v3+i32(48))
+						t14 := m.fn893(v0, v3+i32(48))
 						mem = m.memory
 						v1 = t14
 						t15 := int64(load64(mem, uint64(uint32(v3))+48))
@@ -88870,7 +88919,7 @@ func (m *Module) fn891(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(256)
 }
-func (m *Module) fn892(v0, v1 int32) int32 {
+func (m *Module) fn893(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7, v8, v9 int32
 	var v10, v11 int64
 	mem := m.memory
@@ -89024,7 +89073,7 @@ l11:
 	store64(mem, uint32(v1), uint64(v10))
 	return i32(1)
 }
-func (m *Module) fn893(v0, v1, v2 int32) {
+func (m *Module) fn894(v0, v1, v2 int32) {
 	var v3 int32
 	var v4 int64
 	var v5 int32
@@ -89049,7 +89098,7 @@ func (m *Module) fn893(v0, v1, v2 int32) {
 				mem = m.memory
 				goto l0
 			case 1:
-				_ = m.fn892(v0, v3)
+				_ = m.fn893(v0, v3)
 				mem = m.memory
 				t4 := int64(load64(mem, uint32(v3)))
 				v4 = t4
@@ -90362,10 +90411,10 @@ l0:
 	}
 l1:
 	store32(mem, uint32(v4+i32(28)), uint32(v5))
-	m.fn911(v0, v1, v2, v3, v4+i32(8))
+	m.fn912(v0, v1, v2, v3, v4+i32(8))
 	m.___stack_pointer = v4 + i32(32)
 }
-func (m *Module) fn911(v0, v1, v2, v3, v4 int32) {
+func (m *Module) fn912(v0, v1, v2, v3, v4 int32) {
 	var v5, v6, v7, v8, v9, v10 int32
 	t0 := m.___stack_pointer
 	v5 = t0 - i32(912)
@@ -90771,7 +90820,7 @@ l0:
 	}
 l1:
 	store32(mem, uint32(v6+i32(28)), uint32(v2))
-	m.fn911(v0, v1, v4, v5, v6+i32(8))
+	m.fn912(v0, v1, v4, v5, v6+i32(8))
 	m.___stack_pointer = v6 + i32(32)
 }
 func (m *Module) _rlk_server_error(v0, v1, v2, v3 int32) {
@@ -90807,7 +90856,7 @@ func (m *Module) _rlk_server_error(v0, v1, v2, v3 int32) {
 	}
 l0:
 	store32(mem, uint32(v4+i32(28)), uint32(v5))
-	m.fn911(v0, v1, v2, v6, v4+i32(8))
+	m.fn912(v0, v1, v2, v6, v4+i32(8))
 	m.___stack_pointer = v4 + i32(32)
 }
 func (m *Module) _rlk_server_error_quote(v0, v1, v2 int32) {
@@ -91782,13 +91831,13 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		return
 	}
 }
-func (m *Module) fn934(v0, v1 int32) {
+func (m *Module) fn935(v0, v1 int32) {
 	m._rlk_target_of(v0, v1+i32(-7464))
 	mem := m.memory
 	t0 := int32(mem[uint64(uint32(v1))+330])
 	mem[uint64(uint32(v0))+20] = byte(t0)
 }
-func (m *Module) fn935(v0 int32) {
+func (m *Module) fn936(v0 int32) {
 	var v1, v2, v3, v4, v5 int32
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(288)
@@ -92155,7 +92204,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(16)
 }
-func (m *Module) fn938(v0, v1 int32) {
+func (m *Module) fn939(v0, v1 int32) {
 	var v2, v3 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(16)
@@ -100423,7 +100472,7 @@ func (m *Module) Xclose() {
 	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+90036))
 	_ = m._redlock_client_close(t0, i32(180), i32(0))
 }
-func (m *Module) fn1036(v0, v1, v2, v3 int32) {
+func (m *Module) fn1037(v0, v1, v2, v3 int32) {
 	m._host_notify(i32(0), i32(6), v1, i32(0), i32(0))
 }
 func (m *Module) Xdrain(v0 int32) int32 {
@@ -100432,7 +100481,7 @@ func (m *Module) Xdrain(v0 int32) int32 {
 	t2 := m._rlk_error_of_status(i32(89008), t1)
 	return t2
 }
-func (m *Module) fn1038(v0, v1, v2, v3 int32) {
+func (m *Module) fn1039(v0, v1, v2, v3 int32) {
 	m._rlk_notify(v3, i32(8), v1, i32(0))
 }
 func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
@@ -100970,7 +101019,7 @@ l4:
 	m.___stack_pointer = v4 + i32(144)
 	return v5
 }
-func (m *Module) fn1051(v0, v1, v2, v3 int32) {
+func (m *Module) fn1052(v0, v1, v2, v3 int32) {
 	var v4 int32
 	t0 := m.___stack_pointer
 	v4 = t0 - i32(1040)
@@ -101011,7 +101060,7 @@ func (m *Module) fn1051(v0, v1, v2, v3 int32) {
 l1:
 	m.___stack_pointer = v4 + i32(1040)
 }
-func (m *Module) fn1052(v0, v1, v2, v3 int32) {
+func (m *Module) fn1053(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	{
 		{
@@ -101038,7 +101087,7 @@ func (m *Module) fn1052(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t4, i32(3), v1, v2)
 	}
 }
-func (m *Module) fn1053(v0, v1, v2, v3 int32) {
+func (m *Module) fn1054(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	{
 		{
@@ -101179,7 +101228,7 @@ l10:
 	m.___stack_pointer = v2 + i32(16)
 	return v3
 }
-func (m *Module) fn1055(v0, v1, v2, v3 int32) {
+func (m *Module) fn1056(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
 	store32(mem, uint64(uint32(v3))+16, uint32(t0+i32(-1)))
@@ -101215,7 +101264,7 @@ func (m *Module) fn1055(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t4, i32(0), v1, v2)
 	}
 }
-func (m *Module) fn1056(v0, v1, v2, v3 int32) {
+func (m *Module) fn1057(v0, v1, v2, v3 int32) {
 	var v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
@@ -101262,7 +101311,7 @@ func (m *Module) fn1056(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t6, i32(1), v1, v2)
 	}
 }
-func (m *Module) fn1057(v0, v1, v2, v3 int32) {
+func (m *Module) fn1058(v0, v1, v2, v3 int32) {
 	var v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
@@ -102614,7 +102663,7 @@ l0:
 func (m *Module) _rlk_resolver_close(v0 int32) {
 	m._uv_close(v0, i32(191))
 }
-func (m *Module) fn1118(v0 int32) {
+func (m *Module) fn1119(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -103042,7 +103091,7 @@ func (m *Module) _rlk_waiter_remove(v0 int32) {
 		m._rlk_timer_stop(t5+i32(376), i32(88832))
 	}
 }
-func (m *Module) fn1149(v0 int32, v1 int64) {
+func (m *Module) fn1150(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(112)
@@ -107791,7 +107840,7 @@ func (m *Module) _getenv(v0 int32) int32 {
 		return i32(0)
 	}
 }
-func fn1193(v0 int32) {
+func fn1194(v0 int32) {
 }
 func (m *Module) _fclose(v0 int32) int32 {
 	var v1, v2, v3, v4, v5 int32
@@ -107807,7 +107856,7 @@ func (m *Module) _fclose(v0 int32) int32 {
 		if t3&i32(1) != 0 {
 			goto l0
 		}
-		fn1193(v0)
+		fn1194(v0)
 		mem = m.memory
 		t4 := ___ofl_lock()
 		mem = m.memory
@@ -115445,7 +115494,7 @@ l118:
 									store64(mem, uint32(v12), math.Float64bits(v20))
 									goto l54
 								case 2:
-									m.fn1236()
+									m.fn1237()
 									mem = m.memory
 									panic("unreachable")
 								}
@@ -115981,7 +116030,7 @@ l3:
 	m.___stack_pointer = v3 + i32(304)
 	return v6
 }
-func (m *Module) fn1236() {
+func (m *Module) fn1237() {
 	_ = m._fputs(i32(75314), i32(88880))
 	_abort()
 	panic("unreachable")
@@ -118586,11 +118635,11 @@ l2:
 	m.___stack_pointer = v2 + i32(1056)
 	return v8
 }
-func fn1269(v0, v1 int32) int32 {
+func fn1270(v0, v1 int32) int32 {
 	return v0
 }
 func ___lctrans(v0, v1 int32) int32 {
-	t0 := fn1269(v0, v1)
+	t0 := fn1270(v0, v1)
 	return t0
 }
 func (m *Module) _strtod(v0, v1 int32) float64 {
