@@ -76,6 +76,8 @@ TEST(a_replica_is_recognised_by_what_it_says)
 		company_up(0, 1, NULL);
 		lock = rig_lock_of(client, NAME);
 		rig_acquire(lock);
+		/* A connection that is younger than this is kept: see the next test. */
+		uv_sleep(rig.options.reconnect_max_ms);
 		fake_cue(fakes[0], &changes[i]);
 		ck_assert_int_eq(extend_sync(&rig.loop, lock, NULL), REDLOCK_ENOQUORUM);
 		company_until_heard(AT_HELLO, 2);
