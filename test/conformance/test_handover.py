@@ -72,9 +72,9 @@ def test_a_sender_that_leaves_first_cannot_disturb_the_receiver(
     assert rival.acquire("job", fence=True).fence > fence
 
 
-def test_a_lease_that_has_expired_cannot_be_left(client):
+def test_a_lease_that_has_expired_cannot_be_left(client, await_expiry):
     lock = client.acquire("job", ttl=2000)
-    until(lambda: not lock.held)
+    await_expiry(lock)
     with fails("EEXPIRED"):
         lock.leave()
 
