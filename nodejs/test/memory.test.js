@@ -26,6 +26,8 @@ const cycles = `
     if (i % 64 === 2) await client.peek('taken');
     if (i % 64 === 3) await lock.extend();
     await lock.release();
+    // Otherwise, V8 keeps a varying number of pages that have held garbage, and rss counts them.
+    if (i % 2000 === 0) collect();
   }
   async function run(until) {
     await Promise.all(Array.from({ length: 64 }, async () => {
@@ -40,8 +42,8 @@ const cycles = `
   await taken.release();`;
 
 it('needs no more memory after 100,000 locks than after 20,000', async () => {
-  // This is the limit of Node.js 20. In later versions, V8's young generation would still be growing.
-  const environment = { NODE_OPTIONS: '--max-semi-space-size=16' };
+  // With a higher limit, V8's young generation may still be growing after the first measurement.
+  const environment = { NODE_OPTIONS: '--max-semi-space-size=2' };
   const { status, stdout, stderr } = await javascript(cycles, urlsOf(servers), environment).end();
   assert.deepEqual([status, stderr], [0, '']);
   const [[heap, all], [heapLater, allLater]] = stdout.split('\n').map((line) => line.split(' '));
