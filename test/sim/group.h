@@ -109,6 +109,8 @@ struct sim_group_link {
 	bool was_told_of_stranger, was_told_to_list_all;
 	unsigned generation; /* Of the group, at the last connection to a master. */
 	uint64_t rebuilt_us; /* When it began the first one after a rebuild, or 0. */
+	/* Its group at the last confirmation before it left. */
+	struct rlk_roster confirmed;
 	/* Under Sentinel: the last master, and when it last tried that one and
 	 * the one before. */
 	unsigned host;

@@ -9,7 +9,8 @@
  *   5. A master's answers count for at most 3 s after it became a replica, even if it is promoted.
  *   6. A login does not overwrite the term of a later epoch.
  *   7. No trust is renewed while half of the URL's addresses lead to another group.
- *   8. A client leaves its group only for another one, and only if no member answers.
+ *   8. A client leaves its group only for another one, and only if no member that it can
+ *      recognize answers.
  *
  * The other judges may read a node's trust from the core, because it is checked here. */
 #include "judge.h"
@@ -172,11 +173,32 @@ static void check_listed_twice(const struct sim_client *client, unsigned node)
 	}
 }
 
+/* Law of silence: a client knows its group only by the master and the witnesses of its last
+ * confirmation. Returns true if there has been a failover, and half of those have retired. */
+static bool is_unrecognizable(const struct sim_group_link *link)
+{
+	const struct sim_group *group = link->url->group;
+	const struct rlk_roster *known = &link->confirmed;
+	unsigned left = 0;
+
+	for (unsigned i = 0; i < group->machines; i++) {
+		const char *id = group->witnesses[i].member.id;
+
+		for (unsigned j = 0; j < known->count && !group->witnesses[i].is_retired; j++) {
+			left += known->ids[j] == rlk_id_digest(id, strlen(id));
+		}
+	}
+	return known->count > 0 && 2 * left <= known->count && group->epoch > 1;
+}
+
 static void check_leaving(const struct sim_client *client, struct sim_group_link *link)
 {
 	const struct rlk_witnesses *all = &link->core.witnesses;
 	bool may_leave = link->has_met_strangers;
 
+	if (all->settled && all->changed_us == 0) {
+		link->confirmed = all->own;
+	}
 	if (link->has_left || all->changed_us == 0) {
 		return;
 	}
@@ -184,7 +206,7 @@ static void check_leaving(const struct sim_client *client, struct sim_group_link
 		may_leave &= !rlk_witness_answers(all->at[i]) ||
 			     all->at[i]->said.masters[0].server.address.port >= SIM_FOREIGN_PORT;
 	}
-	sim_fail_if(!may_leave && link->url->group->generation == 0,
+	sim_fail_if(!may_leave && link->url->group->generation == 0 && !is_unrecognizable(link),
 		    "client %u leaves a group that is still there", client->index);
 	link->has_left = true;
 }
