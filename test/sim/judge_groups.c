@@ -174,7 +174,7 @@ static void check_listed_twice(const struct sim_client *client, unsigned node)
 }
 
 /* Law of silence: a client knows its group only by the master and the witnesses of its last
- * confirmation. Returns true if there has been a failover, and half of those have retired. */
+ * confirmation. Returns true if the group has had a new epoch, and half of those have retired. */
 static bool is_unrecognizable(const struct sim_group_link *link)
 {
 	const struct sim_group *group = link->url->group;
