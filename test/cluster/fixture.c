@@ -16,6 +16,8 @@
 #define NODES 5
 #define ALL_NODES "xxxxx"
 #define FIRST_COMPOSE_PORT 6401
+/* A client that waits for a node to time out fails the test. */
+#define LONG_TIMEOUT_MS (2 * LOOP_DEADLINE_MS)
 
 struct redlock_options options;
 struct redlock_lock *lock;
@@ -179,6 +181,24 @@ void deliver_replies(const char *nodes)
 	}
 }
 
+void deliver_in_order(const char *replies)
+{
+	for (size_t i = 0; i < NODES; i++) {
+		char node[] = "-----";
+
+		if (replies[i] == '.') {
+			continue;
+		}
+		if (replies[i] == 'E') {
+			loop_until(&loop, holds_a_reply, proxies[i], "the node has sent a reply");
+			proxy_replace(proxies[i], PROXY_TO_CLIENT, "-ERR simulated failure\r\n");
+		}
+		node[i] = 'x';
+		deliver_replies(node);
+		wait_for_replies(node);
+	}
+}
+
 void pause_node(size_t number)
 {
 	wait_for_replies(ALL_NODES);
@@ -256,6 +276,13 @@ void start_extend(void)
 	loop_turn(&loop);
 }
 
+void start_release(void)
+{
+	outcome = (struct outcome){0};
+	assert_status(redlock_release(lock, outcome_take, &outcome), REDLOCK_OK);
+	loop_turn(&loop);
+}
+
 int result(void)
 {
 	loop_wait_for(&loop, &outcome);
@@ -285,6 +312,18 @@ bool is_decided(void)
 uint64_t reported_validity_ms(void)
 {
 	return outcome.report.validity_ms;
+}
+
+uint64_t expiry_ms(void)
+{
+	uint64_t before_ms, validity_ms;
+
+	/* Try again if the test was descheduled between the readings. */
+	do {
+		before_ms = now_ms();
+		validity_ms = redlock_lock_validity_ms(lock);
+	} while (now_ms() != before_ms);
+	return validity_ms != 0 ? before_ms + validity_ms : 0;
 }
 
 const char *reported_refusals(void)
@@ -447,14 +486,24 @@ void apply_options(void)
 	loop_until(&loop, all_nodes_vote, NULL, "all five nodes can vote");
 }
 
+void start_over(uint32_t node_timeout_ms)
+{
+	close_client();
+	for (size_t i = 0; i < NODES; i++) {
+		freeReplyObject(command(i, "DEL %s", key));
+	}
+	options.node_timeout_ms = node_timeout_ms != 0 ? node_timeout_ms : LONG_TIMEOUT_MS;
+	open_client();
+	loop_until(&loop, all_nodes_vote, NULL, "all five nodes can vote");
+}
+
 void fixture_setup(void)
 {
 	(void)snprintf(key, sizeof key, "cluster:%ld:%" PRIu64, (long)getpid(), now_ms());
 	ck_assert_int_eq(uv_loop_init(&loop), 0);
 	redlock_options_init(&options);
 	options.ttl_ms = TTL_MS;
-	/* A client that waits for a node to time out fails the test. */
-	options.node_timeout_ms = options.connect_timeout_ms = 2 * LOOP_DEADLINE_MS;
+	options.node_timeout_ms = options.connect_timeout_ms = LONG_TIMEOUT_MS;
 	open_nodes();
 	open_client();
 	loop_until(&loop, all_nodes_vote, NULL, "all five nodes can vote");

@@ -23,11 +23,14 @@ void fixture_teardown(void);
 void apply_options(void);
 /* Replaces them with a client that has never reached the nodes that are paused. */
 void restart_client(void);
+/* Replaces them and deletes all keys of the lock. With a timeout of 0, no node times out. */
+void start_over(uint32_t node_timeout_ms);
 
 /* Each starts an operation on the lock. Only a waiting acquire waits for another owner. */
 void start_acquire(void);
 void start_waiting_acquire(void);
 void start_extend(void);
+void start_release(void);
 /* Runs the event loop until the operation completes, and returns its status. */
 int result(void);
 /* Each starts an operation and returns its result(). */
@@ -36,6 +39,8 @@ int extend(void);
 int release(void);
 bool is_decided(void);
 uint64_t reported_validity_ms(void);
+/* Returns when the lease expires, on the clock of now_ms(), or 0 if the lock is not held. */
+uint64_t expiry_ms(void);
 /* Marks the nodes that refused with R, according to the report. */
 const char *reported_refusals(void);
 
@@ -68,6 +73,9 @@ void wait_for_held_replies(void);
 void deliver_replies(const char *nodes);
 /* Waits until the client has read all replies of the nodes marked x, unless they are paused. */
 void wait_for_replies(const char *nodes);
+/* Lets the client read the held replies one by one, from node 1 to node 5. A node marked '.' stays
+ * silent, and the reply of one marked E is replaced with an error. */
+void deliver_in_order(const char *replies);
 /* A paused node receives no requests until it is resumed. Nodes are numbered from 1. */
 void pause_node(size_t number);
 void resume_node(size_t number);

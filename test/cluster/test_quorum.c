@@ -6,10 +6,12 @@
  *   "RRLL-"   a rival has the key on nodes 1 and 2, our lock on 3 and 4, and nobody on 5
  *   "xx---"   selects nodes 1 and 2
  *
- * No test waits for a key to expire, or needs the machine to be fast. */
+ * No test waits for a key to expire, and only the last three let a node time out. */
 #include "fixture.h"
 #include "sandbox.h"
 #include "suite.h"
+
+#include <string.h>
 
 /* ---- 1. The client asks all nodes at the same time ------------------------------------------- */
 
@@ -321,6 +323,99 @@ TEST(the_report_of_a_refusal_has_every_node_that_refused)
 	deliver_replies("xxx--");
 	assert_status(result(), REDLOCK_EHELD);
 	ck_assert_str_eq(reported_refusals(), "RRR--");
+}
+END_TEST
+
+/* ---- 9. Each operation needs three good replies, whatever the other nodes do ----------------- */
+
+/* Each row has the replies of the five nodes, the expected status, and the keys that remain. The
+ * client reads the replies from left to right, so the last one decides:
+ *
+ *   +   success
+ *   R   a refusal, because a rival has the key
+ *   E   an error, although the node has executed the request
+ *   .   silence, although the node has executed the request */
+struct row {
+	const char *replies;
+	int status;
+	const char *keys;
+};
+
+/* Only a row in which three nodes are silent has to wait for the node timeout. */
+static void start_row(const struct row *row)
+{
+	start_over(strstr(row->replies, "...") != NULL ? 1500 : 0);
+}
+
+static void assert_row(const struct row *row, void (*start_operation)(void))
+{
+	int status;
+
+	rival_takes(row->replies);
+	hold_replies();
+	start_operation();
+	deliver_in_order(row->replies);
+	status = result();
+	ck_assert_msg(status == row->status, "the replies %s resulted in %s", row->replies,
+		      redlock_status_name(status));
+
+	deliver_replies("xxxxx");
+	wait_for_keys(row->keys);
+}
+
+TEST(an_acquire_needs_three_grants_despite_refusals_errors_or_silence)
+{
+	static const struct row rows[] = {
+		{"++RR+", REDLOCK_OK, "LLRRL"}, {"++RRR", REDLOCK_EHELD, "--RRR"},
+		{"++EE+", REDLOCK_OK, "LLLLL"}, {"++EEE", REDLOCK_ENOQUORUM, "-----"},
+		{"++..+", REDLOCK_OK, "LLLLL"}, {"++...", REDLOCK_ENOQUORUM, "-----"},
+	};
+
+	for (const struct row *row = rows; row < rows + COUNT(rows); row++) {
+		start_row(row);
+		assert_row(row, start_acquire);
+		ck_assert(redlock_lock_held(lock) == (row->status == REDLOCK_OK));
+	}
+}
+END_TEST
+
+/* Without a quorum, the lease keeps its keys and its old expiry time. */
+TEST(an_extension_needs_three_grants_despite_refusals_errors_or_silence)
+{
+	static const struct row rows[] = {
+		{"++RR+", REDLOCK_OK, "LLRRL"}, {"++RRR", REDLOCK_ELOST, "LLRRR"},
+		{"++EE+", REDLOCK_OK, "LLLLL"}, {"++EEE", REDLOCK_ENOQUORUM, "LLLLL"},
+		{"++..+", REDLOCK_OK, "LLLLL"}, {"++...", REDLOCK_ENOQUORUM, "LLLLL"},
+	};
+
+	for (const struct row *row = rows; row < rows + COUNT(rows); row++) {
+		uint64_t old_expiry_ms;
+
+		start_row(row);
+		assert_status(acquire(), REDLOCK_OK);
+		old_expiry_ms = expiry_ms();
+		run_for(100);
+		assert_row(row, start_extend);
+		ck_assert(redlock_lock_held(lock) == (row->status != REDLOCK_ELOST));
+		ck_assert((expiry_ms() > old_expiry_ms + 50) == (row->status == REDLOCK_OK));
+	}
+}
+END_TEST
+
+TEST(a_release_needs_three_confirmations_despite_refusals_errors_or_silence)
+{
+	static const struct row rows[] = {
+		{"++RR+", REDLOCK_OK, "--RR-"}, {"++RRR", REDLOCK_ELOST, "--RRR"},
+		{"++EE+", REDLOCK_OK, "-----"}, {"++EEE", REDLOCK_ENOQUORUM, "-----"},
+		{"++..+", REDLOCK_OK, "-----"}, {"++...", REDLOCK_ENOQUORUM, "-----"},
+	};
+
+	for (const struct row *row = rows; row < rows + COUNT(rows); row++) {
+		start_row(row);
+		assert_status(acquire(), REDLOCK_OK);
+		assert_row(row, start_release);
+		ck_assert(!redlock_lock_held(lock));
+	}
 }
 END_TEST
 

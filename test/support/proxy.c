@@ -376,6 +376,21 @@ size_t proxy_pending(struct proxy *proxy, enum proxy_way way)
 	return pending;
 }
 
+void proxy_replace(struct proxy *proxy, enum proxy_way way, const char *text)
+{
+	enter(proxy);
+	for (int i = 0; i < PAIRS_MAX; i++) {
+		struct flow *flow = &proxy->pairs[i].flow[way];
+
+		if (flow_pending(flow) > 0) {
+			flow_end(flow);
+			*flow = (struct flow){0};
+			flow_push(flow, text, strlen(text), 0);
+		}
+	}
+	leave(proxy);
+}
+
 void proxy_lead_to(struct proxy *proxy, unsigned server_port)
 {
 	enter(proxy);

@@ -33,6 +33,8 @@ void proxy_welcome(struct proxy *proxy, bool refuses, unsigned jitter_ms);
 void proxy_hold(struct proxy *proxy, enum proxy_way way, bool hold);
 /* Bytes that are held or delayed now. */
 size_t proxy_pending(struct proxy *proxy, enum proxy_way way);
+/* Replace those bytes with @text, on each connection that has some. */
+void proxy_replace(struct proxy *proxy, enum proxy_way way, const char *text);
 /* Lead to another server from now on; connections that there are stay, and the client hears of
  * nothing. What is on its way is lost. */
 void proxy_lead_to(struct proxy *proxy, unsigned server_port);
