@@ -93,6 +93,14 @@ def test_each_test_that_a_killed_meson_has_not_finished_is_a_failure(start):
     assert re.fullmatch("failed: main: no result: .*live first, .*live second", missing)
 
 
+def test_the_cluster_suite_prints_its_checks_but_not_their_environment(start):
+    project({"cluster sound": "echo ok - one", "cluster broken": "exit 1"})
+    run = start("./dev", "test", "cluster")
+    output = run.communicate(timeout=PATIENCE_S)[0]
+    assert run.returncode == 1 and output.endswith("\n1 passed, 1 failed\n")
+    assert "\nok - one\n" in output and "MALLOC_PERTURB_=" not in output
+
+
 def test_two_runs_at_once_each_count_their_own_results(start):
     project({"live first": "true", "live second": f'[ "$SOUND" ] || {{ {WAIT}; exit 1; }}'})
     slow = start("./dev", "test", "live")
