@@ -5,6 +5,7 @@ import re
 import shlex
 import signal
 import subprocess
+import sys
 
 import pytest
 
@@ -12,8 +13,7 @@ import manual
 import readme
 from servers import program
 
-# A page, a text that identifies its example, and what that example prints exactly once. Without
-# such a text, all examples of the page are run as one script.
+# A page, a text that identifies its example, and what that example prints exactly once.
 EXAMPLES = [
     ("recipes.md", "--once 10s", [" runs the job"]),
     ("recipes.md", "unlock invoices", ["first run", "second run"]),
@@ -22,7 +22,7 @@ EXAMPLES = [
     ("recipes.md", "--permits", [f"film {film} in slot " for film in range(1, 7)]),
     ("recipes.md", "--also", ["archive/letter"]),
     ("recipes.md", "--shared", ["reader 1", "reader 2", "now one writes"]),
-    ("troubleshooting.md", "", ["report: held by ", "redlock, process "]),
+    ("troubleshooting.md", "status report", ["report: held by ", "redlock, process "]),
 ]
 TOO_EARLY = re.compile(
     r"lock .* restarted node, votes in \d+ s\. Next: wait for the startup delay$")
@@ -39,10 +39,34 @@ def run(*command, **options):
 
 @pytest.mark.parametrize("page, containing, wanted", EXAMPLES)
 def test_a_shell_example_prints_what_its_page_describes(urls, page, containing, wanted):
-    found = manual.blocks(f"docs/{page}", "sh", containing=containing)
-    printed = run("sh", "-c", found[0] if containing else "".join(found))
+    printed = run("sh", "-c", manual.block(f"docs/{page}", "sh", containing=containing))
     for text in wanted:
         assert printed.count(text) == 1
+
+
+@pytest.mark.parametrize("containing", ["--permits", "migrate.sh", "--shared"])
+def test_a_recipe_does_not_run_its_input_as_shell_code(urls, place, containing):
+    name = "Ca$h$(>ran).mov"
+    (place / "names").write_text(f"{name}\n", encoding="utf-8")
+    code = manual.block("docs/recipes.md", "sh", containing=containing)
+    assert name in run("sh", "-c", re.sub(r"seq \d+", "cat names", code))
+    assert not (place / "ran").exists()
+
+
+@pytest.mark.parametrize("separator", [",", " "])
+def test_one_command_frees_the_lock_of_a_dead_holder(urls, monkeypatch, separator):
+    monkeypatch.setenv("REDLOCK_NODES", separator.join(urls))
+    run("redlock", "lock", "--ttl", "1m", "report")
+    run("sh", "-c", manual.block("docs/troubleshooting.md", "sh", containing="redlock unlock"))
+    run("redlock", "run", "-w", "10s", "report", "true")
+
+
+def test_a_lease_that_is_passed_on_again_in_python_outlives_its_sender(urls):
+    code = manual.block("docs/python.md", "python", heading="Hand a lock to another process")
+    code, changes = re.subn(r"release\(\)  # .* call (\S+) instead\.", r"\1", code)
+    assert changes == 1
+    run(sys.executable, "-c", code)
+    assert subprocess.run(["redlock", "run", "-n", "import", "true"], check=False).returncode == 75
 
 
 def test_a_job_can_be_run_again_with_a_password_and_a_key_format(
@@ -53,7 +77,7 @@ def test_a_job_can_be_run_again_with_a_password_and_a_key_format(
     monkeypatch.setenv("REDLOCK_CONFIG", str(place / "conf"))
     run("redlock", "admit")
     code = manual.block("docs/recipes.md", containing="unlock invoices")
-    code = re.sub(r"=\S+ +# .* (\S+)\.\n", r"=\1\n", code).replace("HOST", server.address)
+    code = re.sub(r"=.+ # .* (\S+)\.\n", r"=\1\n", code).replace("HOST", server.address)
     assert run("sh", "-c", code) == "first run\nsecond run\n"
 
 
