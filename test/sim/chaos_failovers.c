@@ -134,6 +134,20 @@ static bool may_move_to(const struct sim_server *server)
 	       sim_group_master(server->group, server->slot)->up;
 }
 
+/* It is assumed that a master that was made a replica by hand keeps its data for 3 s, or that its
+ * connections are closed. Sentinel closes them itself, and a Cluster's replica answers MOVED. */
+static void replicate(struct sim_group *group, unsigned slot, unsigned host)
+{
+	const struct sim_server *server = sim_group_server(group, slot, host);
+
+	if (group->kind == SIM_SENTINEL && server->replica &&
+	    server != sim_group_master(group, slot) && sim->now_us < server->lost_us + TRUST_US &&
+	    sim_assumes(SIM_STEADY_WITNESSES)) {
+		sim_end_connections(server->index, false);
+	}
+	sim_group_replicate(group, slot, host);
+}
+
 static void change_master(struct sim_group *group, unsigned slot, struct sim_dice *dice)
 {
 	unsigned host = (group->views[slot].host + PICK(dice, 1, 2)) % SIM_HOSTS;
@@ -149,7 +163,7 @@ static void change_master(struct sim_group *group, unsigned slot, struct sim_dic
 		sim_group_move_slot(group, slot, host);
 	} else {
 		if (dice_chance(dice, 40)) {
-			sim_group_replicate(group, slot, host);
+			replicate(group, slot, host);
 		}
 		sim_group_fail_over(group, slot, host);
 	}
@@ -272,7 +286,7 @@ static void strike(struct sim_group *group, struct sim_dice *dice)
 	} else if (roll < 88 && group->kind == SIM_CLUSTER) {
 		tie_epochs(group, slot, dice);
 	} else {
-		sim_group_replicate(group, slot, machine % SIM_HOSTS);
+		replicate(group, slot, machine % SIM_HOSTS);
 		sim_save(sim_group_master(group, slot)->index);
 	}
 }
