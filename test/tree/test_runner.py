@@ -98,7 +98,7 @@ def test_the_cluster_suite_prints_its_checks_but_not_their_environment(start):
     run = start("./dev", "test", "cluster")
     output = run.communicate(timeout=PATIENCE_S)[0]
     assert run.returncode == 1 and output.endswith("\n1 passed, 1 failed\n")
-    assert "\nok - one\n" in output and "MALLOC_PERTURB_=" not in output
+    assert "\nok - one\n" in output and ">>> " not in output
 
 
 def test_two_runs_at_once_each_count_their_own_results(start):
