@@ -125,8 +125,11 @@ def test_a_reload_reaches_the_program_and_spares_its_worker(machines, active):
 
 def test_the_other_machine_takes_over_from_a_killed_frozen_or_stopped_service(machines, active):
     machines.systemctl(active, "kill --kill-who=all --signal=KILL billing")
-
+    # If it were restarted now, it could overtake the other machine when its keys expire.
+    machines.systemctl(active, "stop billing")
     frozen = machines.next_active(active)
+    machines.systemctl(active, "start billing")
+
     machines.systemctl(frozen, "kill --kill-who=main --signal=STOP billing")
     stopped = machines.next_active(frozen)
     machines.systemctl(frozen, "kill --kill-who=main --signal=CONT billing")
