@@ -2,7 +2,7 @@
  *
  * OpenSSL, the system's resolver and uv_async_send() take locks that nothing resets in a child. If
  * one of our threads held such a lock during a fork, the child would wait for it forever. These
- * calls therefore pass a gate, which fork() closes:
+ * calls, and the creation of a thread, therefore pass a gate that fork() closes:
  *
  *   a call:  lock the door -> inside++ -> unlock the door -> work -> inside--
  *   fork():  lock the door -> wait until no thread is inside -> copy the process -> unlock the door

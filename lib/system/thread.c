@@ -9,6 +9,8 @@
 #include <link.h>
 #endif
 
+#include "fork_gate.h"
+
 /* This is added to the system's default stack size, which may be too small for the resolver's
  * modules: musl's is 128 KiB. A fixed size would not do, because glibc takes the program's
  * thread-local data out of the stack, and only its default is sure to be large enough for that. */
@@ -54,11 +56,15 @@ int rlk_thread_start(pthread_t *thread, void *(*run)(void *), void *data)
 	}
 	sigfillset(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &old);
+	/* When glibc reuses a stack, it frees the old thread's data before it clears the pointers.
+	 * A child that is forked in between would free that data again. */
+	rlk_fork_gate_enter(RLK_GATE_BRIEF);
 	failed = pthread_create(thread, &attr, run, data);
 	/* A limit on locked memory or address space may leave no room for the default size. */
 	if (failed == EAGAIN && pthread_attr_setstacksize(&attr, smallest_stack()) == 0) {
 		failed = pthread_create(thread, &attr, run, data);
 	}
+	rlk_fork_gate_leave(RLK_GATE_BRIEF);
 	pthread_sigmask(SIG_SETMASK, &old, NULL);
 	pthread_attr_destroy(&attr);
 	return failed;

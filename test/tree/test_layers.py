@@ -39,7 +39,7 @@ SINGLE_HEADERS = {
     # The baseline client of the benchmark must read a URL exactly as the library does.
     "bench": {"lib/redis/url.h", "lib/system/standard_streams.h"},
     "cli": {"lib/system/standard_streams.h"},
-    "test": {"lib/system/fork_gate.h"},
+    "test": {"lib/system/fork_gate.h", "lib/system/thread.h"},
 }
 
 # Other people's headers, and the folders that may see them.

@@ -8,6 +8,7 @@
 
 #include "suite.h"
 #include "system/fork_gate.h"
+#include "system/thread.h"
 
 static atomic_bool is_inside, may_leave;
 
@@ -122,6 +123,52 @@ TEST(the_gates_are_open_after_a_fork_from_inside)
 	ck_assert(!fork_interrupts());
 	rlk_fork_gate_leave(RLK_GATE_BRIEF);
 	wait_for_a_thread();
+}
+
+static atomic_bool delays_fork, is_forking;
+
+static void delay_fork(void)
+{
+	if (delays_fork) {
+		is_forking = true;
+		usleep(200000);
+	}
+}
+
+/* This handler is older than the library's, so it runs after the gates have closed. */
+__attribute__((constructor(101))) static void install_delay(void)
+{
+	(void)pthread_atfork(delay_fork, NULL, NULL);
+}
+
+static void *note_start(void *unused)
+{
+	is_inside = true;
+	return unused;
+}
+
+static void *start_thread_during_fork(void *unused)
+{
+	pthread_t thread;
+
+	while (!is_forking) {
+		usleep(100);
+	}
+	if (rlk_thread_start(&thread, note_start, NULL) == 0) {
+		pthread_join(thread, NULL);
+	}
+	return unused;
+}
+
+TEST(no_thread_is_created_during_a_fork)
+{
+	pthread_t thread;
+
+	delays_fork = true;
+	ck_assert_int_eq(pthread_create(&thread, NULL, start_thread_during_fork, NULL), 0);
+	ck_assert(!fork_interrupts());
+	pthread_join(thread, NULL);
+	ck_assert(is_inside);
 }
 
 SUITE("fork gate", NULL, NULL)
