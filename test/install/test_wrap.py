@@ -26,8 +26,8 @@ def test_the_wrap_file_builds_the_version_that_the_manual_names(place):
     (place / "meson.build").write_text(PARENT, encoding="utf-8")
     shutil.copy(ROOT / "test/install/consumer.c", place)
     # Without the fallback, Meson would prefer a library that is installed.
-    subprocess.run(
-        ["meson", "setup", "build", "--force-fallback-for=redlock", "--buildtype=plain"], check=True)
+    options = ["--force-fallback-for=redlock", "--buildtype=plain"]
+    subprocess.run(["meson", "setup", "build", *options], check=True)
     subprocess.run(["ninja", "-C", "build", "-j2"], check=True)
     subprocess.run(["build/consumer"], check=True)
     header = place / "subprojects/redlock/include/redlock/redlock.h"
