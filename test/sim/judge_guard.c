@@ -199,6 +199,28 @@ static void check_short_enough(const struct sim_conn *conn, const struct rlk_enr
 		    conn->node);
 }
 
+/* SIM_STABLE_ADDRESSES: a used server has taken over, but looks restarted to this client, and its
+ * own guard ends too soon. chaos_memory.c avoids that, but cannot foresee a reply that is held up:
+ * the client's absence goes on, while the age in the reply stays the same. */
+static bool misses_switch(const struct sim_conn *conn, const struct rlk_enrolment *enrolment)
+{
+	const struct sim_client *client = conn->client;
+	const struct sim_acquaintance *met = &client->links[conn->node].met;
+	const struct sim_server *server = &sim->servers[conn->server];
+	uint64_t age_us =
+		later(rlk_until(enrolment->node_now_us, enrolment->born_us), enrolment->ran_us);
+	uint64_t away_us =
+		rlk_until(sim_client_now(client), sim_clock_at(&client->clock, met->left_us));
+	bool has_switched = server->switches > 0 && server->replaced_us == server->lost_us &&
+			    met->server == conn->server && met->login_us != 0 &&
+			    met->login_us < server->lost_us &&
+			    server->lost_us <= conn->standing.login_us;
+
+	return has_switched && has_guard(conn) && met->left_us != 0 &&
+	       age_us <= with_drift_us(conn, away_us) &&
+	       later(sim->now_us, conn->standing.ordinary_us) < server->lost_us + max_ttl_us(conn);
+}
+
 void sim_guard_logged_in(const struct sim_conn *conn, const struct rlk_enrolment *enrolment)
 {
 	struct sim_client *client = conn->client;
@@ -218,6 +240,7 @@ void sim_guard_logged_in(const struct sim_conn *conn, const struct rlk_enrolment
 	    client->astray_us > met->login_us) {
 		met->changed_us = sim->now_us;
 	}
+	sim->loose = sim->loose || misses_switch(conn, enrolment);
 	met->login_us = conn->standing.login_us;
 	met->left_us = 0;
 	met->server = conn->server;
