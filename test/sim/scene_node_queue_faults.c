@@ -333,6 +333,28 @@ TEST(a_client_that_leaves_the_queues_of_the_nodes_asks_for_votes_before_it_joins
 	ck_assert_int_eq(second->core->state, RLK_ACQUIRING);
 }
 
+/* The probe node has the key of a dead client for an hour, and is the only one with a queue. Each
+ * time node 1 reconnects, Alice tries the queues again, and has to leave them. */
+TEST(a_client_that_keeps_leaving_the_queues_gets_past_a_dead_key_on_the_probe_node)
+{
+	unsigned i;
+
+	scene_new(3);
+	sim->servers[1].no_line = sim->servers[2].no_line = true;
+	sim->config.retry_min_ms = sim->config.retry_max_ms = 400;
+	scene_enter();
+	sim_plant(0, JOB, "ghijklmnopqrstuvghijklmnopqrstuv", 3600000);
+	sim_plant(1, JOB, "ghijklmnopqrstuvghijklmnopqrstuv", 100);
+	sim_plant(2, JOB, "ghijklmnopqrstuvghijklmnopqrstuv", 100);
+	first = scene_waiting(scene_lock(alice));
+	for (i = 0; i < 50 && !sim_held(first); i++) {
+		sim_break(alice, 1);
+		sim_run(100 * MS);
+	}
+	ck_assert(sim_held(first));
+	ck_assert_uint_le(first->core->attempts, 5);
+}
+
 TEST(a_client_that_waits_is_served_if_one_node_has_no_queue_and_another_always_answers_late)
 {
 	scene_new(3);

@@ -44406,7 +44406,6 @@ l19:
 	store16(mem, uint32(t50), uint16(p52))
 	mem[uint32(v0+i32(171))] = byte(i32(1))
 	mem[uint64(uint32(v0))+190] = byte(i32(2))
-	mem[uint32(v0+i32(168))] = byte(i32(0))
 	store32(mem, uint32(v0+i32(152)), uint32(i32(0)))
 	t53 := int32(load32(mem, uint64(uint32(v0))+224))
 	t54 := v0
@@ -44875,7 +44874,6 @@ func (m *Module) _rlk_node_queue_rejoin(v0, v1 int32) {
 		}
 		v8 = i32(0)
 		store32(mem, uint64(uint32(v1))+152, uint32(i32(0)))
-		mem[uint32(v1+i32(168))] = byte(i32(0))
 		t63 := int32(load32(mem, uint64(uint32(v1))+224))
 		t64 := v1
 		v3 = t63
