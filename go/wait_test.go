@@ -26,13 +26,30 @@ func awaitWaits(t *testing.T, client *Client, many string) {
 	until(t, many+" waits", func() bool { return strings.Contains(client.Metrics(""), "redlock_locks_waiting "+many+"\n") })
 }
 
+// hasTTL returns whether a server's answer in the error includes a remaining time.
+func hasTTL(why error) bool {
+	var answers *Error
+	if errors.As(why, &answers) {
+		for _, answer := range answers.Answers {
+			if answer.Remaining > 0 {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 func TestOnWaitingGetsTheAnswersInTheGoroutineThatWaits(t *testing.T) {
 	t.Parallel()
 	one, two := connected(t), connected(t)
 	taken(t, one, "why", &Options{Renew: true})
-	ctx, cancel := context.WithCancel(context.Background())
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
 	reasons := []error{} // No mutex: the function is called by Lock.
 	_, err := two.Lock(ctx, "why", &Options{OnWaiting: func(why error) {
+		if !hasTTL(why) {
+			return // Until the client has subscribed, it may send SET, whose reply has no TTL.
+		}
 		if reasons = append(reasons, why); len(reasons) == 2 {
 			cancel()
 		}

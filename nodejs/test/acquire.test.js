@@ -70,7 +70,11 @@ describe('a lock', together, () => {
     const [one, two] = [clientOf(t, servers), clientOf(t, servers)];
     await one.acquire('why', { ttl: 30000 });
     const end = new AbortController();
-    const onWaiting = (why) => { if (why.code === 'EHELD') end.abort(why); };
+    // Until the client has subscribed, it may send SET, whose reply has no TTL.
+    const lacksTtl = ({ vote, remaining }) => vote === 'held' && remaining === undefined;
+    const onWaiting = (why) => {
+      if (why.code === 'EHELD' && !why.servers.some(lacksTtl)) end.abort(why);
+    };
     const why = await two.acquire('why', { signal: end.signal, onWaiting }).catch((error) => error);
     assert.ok(why instanceof RedlockError);
     assert.equal(why.lock, 'why');
