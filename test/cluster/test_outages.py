@@ -15,6 +15,7 @@ import concurrent.futures
 import contextlib
 import os
 import re
+import shutil
 import sys
 import time
 
@@ -147,6 +148,8 @@ def test_locks_need_only_a_majority_and_stay_exclusive_through_all_outages(clien
     clients.end()
     verdict = clients.verdict(nodes)
     check_user(nodes, "after their restarts")
-    assert not verdict["violations"], "\n".join(map(str, verdict["violations"]))
+    if verdict["violations"]:
+        kept = shutil.copytree(clients.out, BUILD / "meson-logs" / clients.out.name)
+        pytest.fail("\n".join([*map(str, verdict["violations"]), f"The logs are in {kept}."]))
     what = "no two holders at once, no endless wait, no key left behind"
     report(f"{verdict['grants']} grants: {what}")
