@@ -47,7 +47,7 @@ func TestOnWaitingGetsTheAnswersInTheGoroutineThatWaits(t *testing.T) {
 	defer cancel()
 	reasons := []error{} // No mutex: the function is called by Lock.
 	_, err := two.Lock(ctx, "why", &Options{OnWaiting: func(why error) {
-		if !hasTTL(why) {
+		if errors.Is(why, ErrHeld) && !hasTTL(why) {
 			return // Until the client has subscribed, it may send SET, whose reply has no TTL.
 		}
 		if reasons = append(reasons, why); len(reasons) == 2 {
