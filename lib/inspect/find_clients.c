@@ -229,9 +229,7 @@ static const char *why_unknown(const struct parties *parties, const struct party
 	if (!is_ours(party)) {
 		return "its owner token comes from another library, or was supplied by the program";
 	}
-	return parties->refusal[0] != '\0'
-		       ? parties->refusal
-		       : "it is not connected any more, or has an older version of libredlock";
+	return parties->refusal[0] != '\0' ? parties->refusal : "it is not connected any more";
 }
 
 static void complete(const struct parties *parties, struct party *party)
