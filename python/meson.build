@@ -9,7 +9,7 @@ package_env = pytest_env + {'PYTHONPYCACHEPREFIX': meson.current_build_dir() / '
 # The same as python -X dev -W error. The frameworks cause warnings of their own.
 strict_env = package_env + {'PYTHONDEVMODE': '1', 'PYTHONWARNINGS': 'error'}
 
-foreach folder, env : {'frameworks/': package_env, 'released/': strict_env, '': strict_env}
+foreach folder, env : {'frameworks/': package_env, '': strict_env}
   stem = 'tests/' + folder + 'test_'
   foreach name : run_command(list_tests, stem, '.py', check: true).stdout().split()
     if name != 'wheel' # It needs an installed wheel, so ./dev package wheel runs it.

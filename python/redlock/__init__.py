@@ -73,10 +73,8 @@ Logging
 
 from __future__ import annotations
 
-import concurrent.futures
 import sys
-import time
-from typing import Any, Callable, Optional, Type, TypeVar
+from typing import Any, Optional, Type, TypeVar
 
 from ._callers import Block, ends_its_block
 from ._client import BaseClient, Holder
@@ -90,7 +88,6 @@ from ._uses import Use
 __all__ = ["Cancelled", "Client", "Error", "Held", "Holder", "Lock", "Lost", "Mismatch"]
 __all__ += ["NoQuorum", "NotHeld"]
 
-Result = TypeVar("Result")
 _Self = TypeVar("_Self", bound="Lock")
 
 
@@ -129,18 +126,6 @@ class Lock(BaseLock):
         lost, and NoQuorum if too few servers answered.
         """
         now(self._release(self._to_release()))
-
-    def abandon(self, waiting: concurrent.futures.Future[bool]) -> None:
-        """Cancel an acquire() that runs in another thread, and release the lock if it succeeded.
-
-        `waiting` is the future of that acquire() call.
-        """
-        while not waiting.done():
-            self.cancel()
-            time.sleep(0.005)  # acquire() may not have begun yet, so cancel again.
-        if waiting.exception() is None and waiting.result():
-            use = self._uses.latest.get(waiting)  # A job of a pool is known by its future.
-            now(self._exit(use or self._to_end(None), Cancelled, None))
 
     def __enter__(self: _Self) -> _Self:
         use = Use(True, Block.entered_from(sys._getframe().f_back))
@@ -218,14 +203,3 @@ class Client(BaseClient[Lock]):
 
     def __exit__(self, *exception: Any) -> None:
         self.close()
-
-
-def start(call: Callable[..., Result], *arguments: Any) -> concurrent.futures.Future[Result]:
-    """Run the call in a new thread, and return its future.
-
-    It does not use a shared pool, because all of a pool's threads may be waiting for a lock.
-    """
-    pool = concurrent.futures.ThreadPoolExecutor(1)
-    future = pool.submit(call, *arguments)
-    pool.shutdown(wait=False)
-    return future

@@ -16,10 +16,9 @@ the lock. Waiting does not occupy a thread.
 from __future__ import annotations
 
 import asyncio
+import concurrent.futures
 import weakref
 from typing import TYPE_CHECKING, Any, Awaitable, Callable, Optional, Type, TypeVar
-
-import redlock
 
 from ._awaited import AwaitedClient, AwaitedLock
 from ._callers import for_its_caller
@@ -175,12 +174,15 @@ class Client(AwaitedClient[Lock]):
         method. A lock with keep=True stays on the servers only if its own block has already
         finished.
         """
-        # Closing waits a moment for servers that do not answer, so it runs in a thread.
+        # Closing waits a moment for servers that do not answer, so it runs in a thread. The loop's
+        # own pool may be busy with calls that only closing will cancel.
+        pool = concurrent.futures.ThreadPoolExecutor(1)
         try:
-            closing = redlock.start(self._close)
+            closing = pool.submit(self._close)
         except RuntimeError:  # No thread can be started.
             self._close()
         else:
+            pool.shutdown(wait=False)
             await asyncio.shield(asyncio.wrap_future(closing))
 
     async def __aenter__(self) -> Client:

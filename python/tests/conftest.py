@@ -4,9 +4,6 @@ Run each file in its own pytest process, as Meson does: the tests count the thre
 process, and leave locks on the servers. To be as strict as Meson, which exempts only frameworks/:
 
     PYTHONDEVMODE=1 PYTHONWARNINGS=error pytest-3 python/tests/test_fork.py
-
-released/ has the unchanged tests of the first release, and a module that its users copied into
-their programs. They show that code written for that release still works.
 """
 
 import contextlib

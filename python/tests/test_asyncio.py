@@ -1,4 +1,4 @@
-"""Locks for asyncio, used as in redis-py. released/test_package.py has the basic tests.
+"""Locks for asyncio, used as in redis-py.
 
 test_pip.py and `./dev package wheel` also run this file, without pytest.
 """
@@ -15,6 +15,45 @@ URLS = os.environ["REDLOCK_NODES"].split(",")
 
 
 class Loop(unittest.IsolatedAsyncioTestCase):
+    async def test_what_waits_is_awaited(self):
+        async with redlock.asyncio.Client(URLS) as nodes:
+            lock, other = nodes.lock("b"), nodes.lock("b")
+            self.assertIs(await lock.acquire(), True)
+            self.assertTrue(lock.locked())
+            await lock.extend()
+            self.assertIs(await other.acquire(timeout=0.05), False)
+            with self.assertRaises(redlock.Held):
+                async with nodes.lock("b", wait=0):
+                    self.fail("it is held by another one")
+            await lock.release()
+            with self.assertRaises(redlock.NotHeld):
+                await lock.release()
+            lock = nodes.lock("b", wait=60, ttl=1, fence=True)
+            await lock.acquire()
+            self.assertGreater(lock.fence, 0)
+            await lock.lost()
+            self.assertFalse(lock.held)
+            with self.assertRaises(redlock.Lost):
+                await lock.release()
+
+    async def test_a_cancelled_task_holds_nothing(self):
+        async with redlock.asyncio.Client(URLS) as nodes:
+            for pause in (0, 0.0005, 0.001, 0.002, 0.1):
+                async with nodes.lock("c", wait=60):
+                    task = asyncio.create_task(nodes.lock("c").acquire())
+                    await asyncio.sleep(pause)
+                    task.cancel()
+                    with self.assertRaises(asyncio.CancelledError):
+                        await task
+                free = nodes.lock("c")
+                task = asyncio.create_task(free.acquire())
+                await asyncio.sleep(pause)
+                task.cancel()
+                await asyncio.gather(task, return_exceptions=True)
+                self.assertEqual(free.locked(), not task.cancelled())
+                if free.locked():
+                    await free.release()
+
     async def test_a_lock_stays_held_though_no_task_refers_to_it(self):
         async with redlock.asyncio.Client(URLS) as nodes:
             await asyncio.create_task(nodes.lock("d", renew=True).acquire())

@@ -354,14 +354,6 @@ class Threads(unittest.TestCase):
             end(None, None, None)
         self.assertTrue(self.is_free("stored exit"))
 
-    def test_abandon_releases_the_lease_of_that_acquire(self):
-        with self.client.lock("abandoned", shared=True, ttl=30) as lock:
-            waiting = redlock.start(lock.acquire)
-            waiting.result()
-            lock.abandon(waiting)
-            self.assertTrue(lock.held)
-        self.assertTrue(self.is_free("abandoned"))
-
     def test_a_late_release_by_token_does_not_release_the_next_holder(self):
         lock = self.client.lock("late token", ttl=2, token="one for all")
         lock.acquire()

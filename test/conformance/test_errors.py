@@ -48,8 +48,6 @@ def test_a_wrong_option_of_a_client_is_named(program, urls, family, options):
 def test_a_ttl_above_the_longest_one_names_both_options(client, family):
     with fails("EINVAL") as caught:
         client.acquire("job", ttl=90000)
-    if family == "python":  # Released programs match the library's text, which follows.
-        caught.value.text = caught.value.text.partition(" (ttl_ms: 90000 is above")[0]
     assert_names(caught.value, family, "ttl", "max_ttl")
 
 

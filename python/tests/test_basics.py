@@ -1,20 +1,15 @@
-"""test_redlock.py - the Python bindings, on the servers in REDLOCK_NODES: see test_python.sh."""
+"""Acquiring, waiting, renewing and releasing, with threads and processes."""
 
-import asyncio
 import multiprocessing
 import os
 import signal
-import socket
-import subprocess
-import sys
 import threading
 import time
 import unittest
 
-import aredlock
 import redlock
+from support import URLS
 
-URLS = os.environ["REDLOCK_NODES"].split(",")
 NOBODY = ["redis://127.0.0.1:1", "redis://127.0.0.1:2", "redis://127.0.0.1:3"]
 
 
@@ -68,11 +63,6 @@ class Threads(unittest.TestCase):
         self.assertEqual(lock.validity, 0)
         with self.nodes.lock("a", wait=5, fence=True) as lock:
             self.assertGreater(lock.fence, first)
-
-    def test_what_is_dropped_is_given_back(self):
-        self.nodes.lock("dropped").acquire()
-        with self.nodes.lock("dropped", wait=60) as lock:
-            self.assertTrue(lock.held)
 
     def test_processes_exclude_each_other(self):
         path = os.environ["TEST_DIR"] + "/counter"
@@ -148,12 +138,13 @@ class Threads(unittest.TestCase):
                 nobody.lock("a", wait=0).acquire()
         self.assertEqual(caught.exception.status, -5)
         for port in (1, 2, 3):
-            self.assertIn(f"127.0.0.1:{port}: unreachable", str(caught.exception))
+            self.assertIn(f"127.0.0.1:{port}", str(caught.exception))
+        self.assertIn(": unreachable", str(caught.exception))
         with self.assertRaisesRegex(redlock.Error, "URL of node 1: scheme"):
             redlock.Client(["http://127.0.0.1"])
         with self.assertRaisesRegex(redlock.Error, "resource: expected 1 to"):
             self.nodes.lock("")
-        with self.assertRaisesRegex(redlock.Error, "ttl_ms: 120000 is above .* max_ttl_ms, 60000"):
+        with self.assertRaisesRegex(redlock.Error, "ttl: 120 s is above .* max_ttl, 60 s"):
             self.nodes.lock("a", ttl=120)
         with self.assertRaisesRegex(redlock.Error, "may not end in"):
             self.nodes.lock("a:fence")
@@ -173,106 +164,57 @@ class Threads(unittest.TestCase):
             nodes.lock("closed")
         nodes.close()
 
+    def test_acquire_says_whether_the_lock_is_held(self):
+        lock, other = self.nodes.lock("a"), self.nodes.lock("a")
+        self.assertIs(lock.acquire(), True)
+        self.assertTrue(lock.locked())
+        self.assertIs(other.acquire(blocking=False), False)
+        self.assertIs(other.acquire(timeout=0.05), False)
+        self.assertFalse(other.locked())
+        lock.release()
+        self.assertIs(other.acquire(timeout=60), True)
+        other.release()
+        self.assertIs(other.acquire(True, -1), True)
 
-class Loop(unittest.IsolatedAsyncioTestCase):
-    async def asyncSetUp(self):
-        self.nodes = await aredlock.Client(URLS).__aenter__()
-
-    async def asyncTearDown(self):
-        await self.nodes.__aexit__()
-
-    async def test_the_loop_goes_on_while_many_wait(self):
-        counts = {"now": 0, "most": 0, "all": 0}
-
-        async def one():
-            async with self.nodes.lock("many", wait=60) as lock:
-                counts["now"] += 1
-                counts["most"] = max(counts["most"], counts["now"])
-                await asyncio.sleep(0.005)
-                self.assertTrue(lock.held)
-                counts["now"] -= 1
-                counts["all"] += 1
-
-        # More of them than the loop's own pool has threads.
-        await asyncio.gather(*(one() for _ in range(50)))
-        self.assertEqual(counts, {"now": 0, "most": 1, "all": 50})
-
-    async def test_a_cancelled_task_does_not_wait_on(self):
-        async def take():
-            async with self.nodes.lock("cancelled"):
+    def test_with_never_goes_on_without_the_lock(self):
+        with self.nodes.lock("with"):
+            with self.assertRaises(redlock.Held), self.nodes.lock("with", wait=0):
                 self.fail("it is held by another one")
 
-        async with self.nodes.lock("cancelled", wait=5):
-            for pause in (0, 0.001, 0.1):
-                task = asyncio.create_task(take())
-                await asyncio.sleep(pause)
-                task.cancel()
-                with self.assertRaises(asyncio.CancelledError):
-                    await task
-            with self.assertRaises(asyncio.TimeoutError):
-                await asyncio.wait_for(take(), 0.1)
-        async with self.nodes.lock("cancelled", wait=60) as lock:  # Nobody else has got it.
-            self.assertTrue(lock.held)
+    def test_a_second_release_is_no_lost_lock(self):
+        for options in ({}, {"token": "mine"}):
+            lock = self.nodes.lock("twice", **options)
+            for _ in range(2):
+                lock.acquire()
+                lock.release()
+                with self.assertRaisesRegex(redlock.NotHeld, "released before"):
+                    lock.release()
+        with self.assertRaisesRegex(redlock.NotHeld, "never acquired"):
+            self.nodes.lock("never").release()
 
-    async def test_what_comes_too_late_for_a_cancelled_task_is_given_back(self):
-        for _ in range(20):
-            task = asyncio.create_task(self.nodes.lock("late").__aenter__())
-            await asyncio.sleep(0.001)
-            task.cancel()
-            await asyncio.gather(task, return_exceptions=True)
-            if not task.cancelled():
-                task.result().release()
-            async with self.nodes.lock("late", wait=5) as lock:
+    def test_a_lease_that_ended_is_lost(self):
+        lock = self.nodes.lock("short", ttl=0.5)
+        lock.acquire()
+        while lock.locked():
+            time.sleep(lock.validity)
+        with self.assertRaises(redlock.Lost) as caught:
+            lock.release()
+        self.assertNotIsInstance(caught.exception, redlock.NotHeld)
+
+    def test_names_are_texts_or_bytes(self):
+        with self.nodes.lock("é"):
+            self.assertFalse(self.nodes.lock("é".encode()).acquire(blocking=False))
+        with self.nodes.lock(b"\0\xff1"):
+            with self.nodes.lock(b"\0\xff2", wait=5) as lock:
                 self.assertTrue(lock.held)
 
-    async def test_a_lost_lease_is_told(self):
-        with self.assertRaises(redlock.Lost):
-            async with self.nodes.lock("told", wait=5, ttl=2) as lock:
-                await lock.prolong()
-                await lock.lost()
-                self.assertFalse(lock.held)
-
-
-class Programs(unittest.TestCase):
-    """Each as its first lines say."""
-
-    def play(self, name, *arguments, **surroundings):
-        return subprocess.Popen(
-            [sys.executable, f"{os.environ['PROGRAMS']}/{name}", *arguments],
-            env={**os.environ, **surroundings}, text=True,
-            stdout=subprocess.PIPE, stderr=subprocess.PIPE,
-        )  # fmt: skip
-
-    def test_accounts_that_are_locked_are_skipped(self):
-        with redlock.Client(URLS) as nodes:
-            with nodes.lock("account:bob", wait=5):
-                worker = self.play("accounts.py", "alice", "bob", "carol")
-                said, complained = worker.communicate()
-            self.assertEqual((said, worker.returncode), ("alice\ncarol\n", 1))
-            self.assertEqual(complained, "with others: bob\n")
-        worker = self.play("accounts.py", "alice", "bob")
-        self.assertEqual(worker.communicate(), ("alice\nbob\n", ""))
-        self.assertEqual(worker.returncode, 0)
-
-    def test_the_job_ends_or_says_why_it_cannot(self):
-        job = self.play("nightly.py", "3")
-        self.assertEqual(job.communicate(), ("step 1\nstep 2\nstep 3\n", ""))
-        self.assertEqual(job.returncode, 0)
-        job = self.play("nightly.py", REDLOCK_NODES=",".join(NOBODY))
-        self.assertIn("127.0.0.1:2: unreachable", job.communicate()[1])
-        self.assertEqual(job.returncode, 69)
-
-    def test_the_job_stops_when_its_lock_is_lost(self):
-        job = self.play("nightly.py", "100000")
-        self.assertEqual(job.stdout.readline(), "step 1\n")
-        # Somebody takes it away behind our back.
-        for url in URLS:
-            with socket.create_connection(("127.0.0.1", url.rsplit(":", 1)[1])) as server:
-                server.sendall(b"SET nightly-report thief\r\n")
-                self.assertEqual(server.recv(16), b"+OK\r\n")
-        self.assertNotIn("step 99999\n", job.communicate()[0])
-        self.assertEqual(job.returncode, 79)
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    def test_a_token_hands_a_lock_over(self):
+        first = self.nodes.lock("token", token="of this job")
+        first.acquire()
+        with redlock.Client(URLS) as others:
+            second = others.lock("token", token=b"of this job")
+            second.extend()
+            self.assertTrue(second.locked())
+            second.release()
+        with self.assertRaisesRegex(redlock.Error, "token: expected 1 to"):
+            self.nodes.lock("token", token="")
