@@ -21,15 +21,12 @@ absent   ci       cannot run
     echo no such server; exit 77
 crashed  nightly  fails after its tests have passed
     echo passed 2 tests >$REDLOCK_TALLY; exit 1
-old      alias    counted
 """
 
 
-def test_each_row_has_a_run_and_commands_or_is_an_alias():
+def test_each_row_has_a_run_and_commands():
     checks = re.findall(r"(?m)^([a-z]\S+) +(?:ci|nightly) .*\n    \S", TABLE)
-    aliases = dict(re.findall(r"(?m)^([a-z]\S+) +alias +(\S+)$", TABLE))
-    assert sorted({*checks, *aliases}) == sorted(re.findall(r"(?m)^[^# \n]+", TABLE))
-    assert set(aliases.values()) <= set(checks)
+    assert sorted(set(checks)) == sorted(re.findall(r"(?m)^[^# \n]+", TABLE))
     for script in re.findall(r"tools/[\w/.]+\w", TABLE.replace("./dev ", "tools/verbs/")):
         assert os.access(ROOT / script, os.X_OK), script
 
@@ -66,8 +63,8 @@ def test_the_nightly_run_includes_ci(run_checks):
     assert run_checks("nightly").stdout.endswith("\n8 passed, 2 failed, 1 skipped\n")
 
 
-def test_checks_are_selected_by_name_or_alias(run_checks):
-    done = run_checks("nightly", "old", "counted")
+def test_checks_are_selected_by_name(run_checks):
+    done = run_checks("nightly", "counted", "counted")
     assert done.returncode == 0 and done.stdout.endswith("\n5 passed, 0 failed\n")
     done = run_checks("nightly", "counted", "count")
     assert done.returncode == 1 and not done.stdout and "no check 'count'" in done.stderr

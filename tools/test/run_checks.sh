@@ -14,12 +14,6 @@ checks_of()
 	awk -v run="$1" '/^[a-z]/ && ($2 == "ci" || $2 == run) { print $1 }' $table
 }
 
-# current_name CHECK - print nothing if there is no such check.
-current_name()
-{
-	awk -v name="$1" '/^[a-z]/ && $1 == name { print ($2 == "alias" ? $3 : $1) }' $table
-}
-
 # commands_of CHECK - print one command per line.
 commands_of()
 {
@@ -51,10 +45,10 @@ if [ "$1" = list ]; then
 	exit
 fi
 run=$1 checks=()
+mapfile -t known < <(checks_of nightly)
 for name in "${@:2}"; do
-	check=$(current_name "$name")
-	[ -n "$check" ] || die "there is no check '$name': ./dev help nightly lists them"
-	contains "$check" "${checks[@]}" || checks+=("$check")
+	contains "$name" "${known[@]}" || die "there is no check '$name': ./dev help nightly lists them"
+	contains "$name" "${checks[@]}" || checks+=("$name")
 done
 [ ${#checks[@]} -gt 0 ] || mapfile -t checks < <(checks_of "$run")
 # Tests must not use this machine's settings.
