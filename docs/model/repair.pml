@@ -17,9 +17,6 @@
  *
  * Parameters, and switches that break a rule or add a hazard:
  *   TTL=n, T=n     ticks that a key lives; tokens are 1 to n
- *   OLD=c          client c is of version 0.3.0. Its script refuses a repair below the stored
- *                  token. It then repairs under that token, and the key *blocks*: it is no vote
- *                  until a quorum has advanced to a *bid* that is at least as great
  *   LOSERS         further attempts leave greater tokens on nodes without a key
  *   REFUSE         a repair below the stored token is refused
  *   LOWER          ... or replaces that token
@@ -29,18 +26,14 @@
  *   GUARD=n        ... and for n ticks, it votes only for a lease whose key it had
  *   ANY_REPAIR     ... or for any lease that repairs it
  *
- * These fail if the search reaches the case that they name, which shows that it is covered:
- *   SEE_REPAIR     a renewal of client 0 needs a node that has stored a greater token
- *   SEE_BID        the old client wins back a node by a bid, after a lease of the other client */
+ * This fails if the search reaches the case that it names, which shows that it is covered:
+ *   SEE_REPAIR     a renewal of client 0 needs a node that has stored a greater token */
 #define N 3
 #ifndef TTL
 #define TTL 2
 #endif
 #ifndef T
 #define T 3
-#endif
-#ifndef OLD
-#define OLD 2 /* Neither. */
 #endif
 #ifndef GUARD
 #define GUARD TTL
@@ -66,12 +59,7 @@ byte plain;             /* The nodes that would have voted if client 0's lease w
 byte sure[2];           /* Ticks for which the client knows that node 0 must keep its key. */
 byte last;              /* The token of the last winner. */
 
-/* The old client. */
-byte blocks[N];         /* The token under which its key only blocks, or 0. */
-byte bid, agreed;
-bit bid_won;
-
-hidden byte i, sent;
+hidden byte i;
 
 #define IS_OVER(c) (token[c] > 0 && valid[c] == 0 && round[c] == 0)
 #define STORED(n) (n == 0 && forgot -> 0 : fence[n])
@@ -83,9 +71,9 @@ hidden byte i, sent;
 #define MAY_VOTE(c, n) (round[c] > 0 && (!IS_GUARDED(n) || sure[c] > 0))
 #endif
 #ifdef REFUSE
-#define REFUSES(c) true
+#define REFUSES true
 #else
-#define REFUSES(c) (c == OLD)
+#define REFUSES false
 #endif
 
 #define CHECK(fact, text) if :: !(fact) -> printf(text); assert(false) :: else fi
@@ -114,7 +102,7 @@ inline store(n, t) {
 
 inline vote(c, n, heard) {
 	if
-	:: heard && MAY_VOTE(c, n) && !(c == OLD && blocks[n] > 0) ->
+	:: heard && MAY_VOTE(c, n) ->
 		yes[c] = yes[c] | BIT(n);
 #ifdef CRASH
 		sure[c] = (n == 0 -> round[c] : sure[c])
@@ -145,30 +133,18 @@ inline run_extend(c, n, heard) {
 	vote(c, n, heard)
 }
 
-/* The repair carries the token in the variable sent. */
 inline run_repair(c, n, heard) {
 	vote_plain(c, n, heard);
 	if
-	:: REFUSES(c) && sent < STORED(n) ->
-		printf("node %d refuses the repair of client %d: it has %d\n", n, c, fence[n]);
-		if :: c == OLD && heard && valid[c] > 0 -> blocks[n] = fence[n] :: else fi
+	:: REFUSES && token[c] < STORED(n) ->
+		printf("node %d refuses the repair of client %d: it has %d\n", n, c, fence[n])
 	:: else ->
-		printf("node %d has %d, and client %d repairs it under %d\n", n, fence[n], c, sent);
+		printf("node %d has %d, and client %d repairs it\n", n, fence[n], c);
 		set_key(c, n);
-		store(n, sent);
+		store(n, token[c]);
 		vote(c, n, heard)
 	fi
 }
-
-inline run_bid(c, n) {
-	printf("node %d advances to the bid\n", n);
-	set_key(c, n);
-	store(n, bid);
-	if :: valid[c] > 0 && !bid_won && blocks[n] == 0 -> agreed = agreed | BIT(n) :: else fi
-}
-
-#define REPAIR_TOKEN(c, n) \
-	(c != OLD -> token[c] : (blocks[n] > 0 -> blocks[n] : (bid_won -> bid : token[c])))
 
 /* What node n does for client c. */
 proctype Serve(byte c; byte n) {
@@ -176,16 +152,8 @@ end:	do
 	:: d_step { owner[n] == 0 && token[c] > fence[n] && !IS_GUARDED(n) -> run_acquire(c, n) }
 	:: d_step { won[c] && owner[n] == c + 1 -> run_extend(c, n, true) }
 	:: d_step { won[c] && owner[n] == c + 1 -> run_extend(c, n, false) }
-	:: d_step { won[c] && MAY_SET(c, n) ->
-		sent = REPAIR_TOKEN(c, n); run_repair(c, n, true) }
-	:: d_step { won[c] && MAY_SET(c, n) ->
-		sent = token[c]; run_repair(c, n, false) }
-	/* A late repair of the old client may carry its bid, or a token that the node has named. */
-	:: d_step { c == OLD && won[c] && MAY_SET(c, n) ->
-		sent = fence[n]; run_repair(c, n, false) }
-	:: d_step { c == OLD && bid_won && MAY_SET(c, n) ->
-		sent = bid; run_repair(c, n, false) }
-	:: d_step { c == OLD && owner[n] == c + 1 && bid > fence[n] -> run_bid(c, n) }
+	:: d_step { won[c] && MAY_SET(c, n) -> run_repair(c, n, true) }
+	:: d_step { won[c] && MAY_SET(c, n) -> run_repair(c, n, false) }
 	:: d_step { IS_OVER(c) && owner[n] == c + 1 ->
 		drop_key(n); printf("node %d releases the key of client %d\n", n, c) }
 #ifdef LOSERS
@@ -206,8 +174,7 @@ inline close_round(c) {
 inline finish(c) {
 	close_round(c);
 	valid[c] = 0;
-	sure[c] = 0;
-	if :: c == OLD -> blocks[0] = 0; blocks[1] = 0; blocks[2] = 0; agreed = 0 :: else fi
+	sure[c] = 0
 }
 
 inline decide(c) {
@@ -227,21 +194,6 @@ inline decide(c) {
 	last = token[c];
 	valid[c] = round[c];
 	close_round(c)
-}
-
-#define GREATEST_BLOCK MAX(blocks[0], MAX(blocks[1], blocks[2]))
-
-inline win_bid() {
-	printf("a quorum has agreed to the bid\n");
-#ifdef SEE_BID
-	CHECK(!won[1 - OLD], "REACHED\n");
-#endif
-	bid_won = 1;
-	agreed = 0;
-	for (i : 0 .. N - 1) {
-		blocks[i] = (blocks[i] <= bid -> 0 : blocks[i])
-	}
-	i = 0
 }
 
 inline raise(t) {
@@ -265,9 +217,6 @@ end:	do
 	:: d_step { !IS_OVER(c) -> finish(c); printf("client %d gives up or releases\n", c) }
 	:: d_step { c == 0 && IS_QUORUM(plain) ->
 		CHECK(IS_QUORUM(yes[c]), "VIOLATION: a plain lease would be renewed\n") }
-	:: atomic { c == OLD && bid == 0 && GREATEST_BLOCK > 0 ->
-		bid = GREATEST_BLOCK; raise(bid); printf("client %d bids %d\n", c, bid) }
-	:: d_step { c == OLD && IS_QUORUM(agreed) -> win_bid() }
 	od
 }
 
