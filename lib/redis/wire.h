@@ -23,7 +23,7 @@
 /* lua/README.md has the parts of a ticket. */
 #define RLK_TICKET_LEN (RLK_TOKEN_LEN + 12 + 4 + 8 + 8)
 /* In a reader's ticket, this replaces the first digit of seq, which is 0. It is no digit, because
- * older clients use all 32 bits. */
+ * the wire format lets seq use all 32 bits. */
 #define RLK_TICKET_READER 'r'
 
 /* Bytes to send; grows as needed, kept for the next command. */

@@ -27,7 +27,7 @@ def test_new_nodes_vote_from_then_on(three):
     for _ in range(2):
         assert redlock("admit").code == 0
         assert redlock(TAKE).code == 0
-    # Older clients read an id, a time and a mark.
+    # Wire format 1 has an id, a time and a mark.
     script = "return string.match(redis.call('GET', KEYS[1]), '^%x+:%d+:[01]$') and 1 or 0"
     for server in three:
         assert server.ask("EVAL", script, 1, "redlock:incarnation") == 1

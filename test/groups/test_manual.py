@@ -13,16 +13,6 @@ PAGE = "docs/sentinel-and-cluster.md"
 ACL = manual.block("docs/operations.md", containing="ACL SETUSER lock")
 USUAL_RULES = re.findall("ACL SETUSER lock .*", ACL)
 CLUSTER_RULE, SENTINEL_RULE = manual.blocks(PAGE, containing="ACL SETUSER lock")
-# The same rules in the manual of 0.3.0, which must remain sufficient.
-RELEASED_RULE = """ACL SETUSER lock
-    on >PASSWORD resetkeys ~lock:* resetchannels -@all +select +set +get +del +pttl +pexpire
-    +time +eval +evalsha +info +config|get +ping +scan +strlen +type &redlock:wake:* +subscribe
-    +publish +zadd +zrem +zrank +zrange +zpopmin +psetex +zadd +zrem +zscore +zrange
-    +zremrangebyscore +pexpireat"""
-RELEASED_CLUSTER_RULE = "ACL SETUSER lock +cluster|nodes +setrange +object|encoding"
-RELEASED_SENTINEL_RULE = """ACL SETUSER lock on >PASSWORD -@all
-    +sentinel|myid +sentinel|master +sentinel|get-master-addr-by-name +sentinel|sentinels"""
-each_manual = pytest.mark.parametrize("released", [False, True], ids=["current", "0.3.0"])
 
 
 @pytest.fixture
@@ -58,25 +48,22 @@ def use_every_kind_of_lock(group, queue):
     assert waiter.wait().code == 0 and redlock("status").code == 0
 
 
-@each_manual
-def test_the_permissions_for_sentinel_are_enough(released, new_sentinels, configure):
+def test_the_permissions_for_sentinel_are_enough(new_sentinels, configure):
     group = new_sentinels(password="admin", sentinel_password="admin")
-    grant(group.servers, *([RELEASED_RULE] if released else USUAL_RULES))
-    grant(group.sentinels, RELEASED_SENTINEL_RULE if released else SENTINEL_RULE)
+    grant(group.servers, *USUAL_RULES)
+    grant(group.sentinels, SENTINEL_RULE)
     url = group.url(login="lock:PASSWORD", sentinel_password=None)
     configure(f"nodes = {url}", "key-format = lock:%s")
     use_every_kind_of_lock(group, "lock:job:line")
 
 
-@each_manual
 @pytest.mark.parametrize("voters", [None, 3])
-def test_the_permissions_for_a_cluster_are_needed_and_enough(
-        released, voters, new_cluster, configure):
+def test_the_permissions_for_a_cluster_are_needed_and_enough(voters, new_cluster, configure):
     group = new_cluster(password="admin")
-    grant(group.servers, *([RELEASED_RULE] if released else USUAL_RULES))
+    grant(group.servers, *USUAL_RULES)
     configure(f"nodes = {group.url(login='lock:PASSWORD', voters=voters)}", "key-format = lock:%s")
     assert "+cluster|nodes" in redlock("run -n job true").err
-    grant(group.servers, RELEASED_CLUSTER_RULE if released else CLUSTER_RULE)
+    grant(group.servers, CLUSTER_RULE)
     use_every_kind_of_lock(group, "lock:{redlock}job:line")
     hold("-w 20s resharding")
     group.move_slot(group.master(), "{c}")  # From the second shard.

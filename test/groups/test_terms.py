@@ -99,7 +99,6 @@ def test_a_cluster_master_that_wins_a_tie_of_epochs_begins_a_term(network, new_c
     cluster.vote_at_once()
     commands = Commands(cluster.url(), 60, wrapper=network.entrance(network.add_host()))
     assert commands.run("run -n job true").code == 0
-    old.ask("SETRANGE", f"{TAGS[0]}{TERM}:here", 0, 1)  # As version 0.3.0 does.
     network.cut_off([old.host])
     old.ask("CLUSTER", "BUMPEPOCH")  # As an arriving slot does. Valkey would wait for its replica.
     new.ask("CLUSTER", "FAILOVER", "TAKEOVER")

@@ -222,7 +222,7 @@ static void get_recent_data(struct scene *scene)
 }
 
 /* Such a client writes the incarnation, and no history. */
-static void meet_older_client(struct scene *scene)
+static void meet_client_without_scripts(struct scene *scene)
 {
 	long long born_us = server_now_us(scene->server);
 
@@ -384,7 +384,7 @@ static const struct row rows[] = {
 	{"another process's recent born", false, get_recent_data, NULL, NULL, NULL},
 	{"a client has heard another process", false, replace_other, NULL, NULL, NULL},
 	{"that client comes second", false, log_in_and_replace_other, NULL, NULL, NULL},
-	{"an older client came first", false, meet_older_client, NULL, NULL, NULL},
+	{"a client without scripts came first", false, meet_client_without_scripts, NULL, NULL, NULL},
 	{"the user of the manual", true, be_user_of_manual, NULL, NULL, add_user_of_manual},
 	{"no permission for the key", false, be_user_and_never_refused, NULL, USER OLD_KEYS, NULL},
 	{"permission only to write it", false, be_user_and_never_refused, NULL,

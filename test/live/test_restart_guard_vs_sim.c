@@ -78,8 +78,8 @@ static void restore(void)
 	model = model_saved;
 }
 
-/* Clients of earlier versions know the first key alone. Its time may be old, or in the future. */
-static void write_as_older_client(void)
+/* Such a client writes the first key alone. Its time may be old, or in the future. */
+static void write_without_scripts(void)
 {
 	unsigned process = (unsigned)dice_between(&dice, 1, 3);
 	uint64_t born_us = wall_us() - AGE_US + dice_between(&dice, 0, 2) * AGE_US;
@@ -207,7 +207,7 @@ static void step(void)
 		restore();
 		break;
 	case 3:
-		write_as_older_client();
+		write_without_scripts();
 		break;
 	case 4:
 	case 5:

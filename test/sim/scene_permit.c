@@ -93,7 +93,7 @@ TEST(every_slot_is_tried_before_the_wait_times_out)
 	ck_assert_ptr_eq(permit->held, permit->locks[last_slot(permit)]);
 }
 
-/* A client of version 0.2.0 joins the queue of every slot at once. */
+/* The later waiter is in the queue of a slot before the permit has reached that slot. */
 TEST(a_waiter_is_ahead_of_later_ones_in_a_queue_that_it_joins_after_them)
 {
 	struct sim_permit *permit;

@@ -3,8 +3,8 @@
 -- them, and lib/core/history.c evaluates them. docs/protocol.md describes each number.
 --
 -- Only the login that resets born can gather a history, because it overwrites the evidence. It
--- stores "<run_id>:<born> <history>" in KEYS[1]:ran for later logins. A born that an older client
--- has set has no history.
+-- stores "<run_id>:<born> <history>" in KEYS[1]:ran for later logins. A born that was set without
+-- this script has no history.
 --
 -- Needs: parts/incarnation.lua
 
