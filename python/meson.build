@@ -18,3 +18,10 @@ foreach folder, env : {'frameworks/': package_env, '': strict_env}
     endif
   endforeach
 endforeach
+
+# The samples in the manual of the latest release that the docs suite does not run.
+foreach name : ['test_leader', 'test_testing_page', 'frameworks/test_starlette']
+  test('released manual python ' + name, pytest, suite: 'released',
+    args: files('tests' / name + '.py'), env: package_env + released_manual, depends: redlock_tool,
+    timeout: 90)
+endforeach

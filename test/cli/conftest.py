@@ -7,26 +7,11 @@ import time
 
 import pytest
 
-import earlier_releases
 import sanitizers
 from project import COMMAND, ROOT, has
 from servers import running
 
-os.environ.update(REDLOCK_BUILT=str(COMMAND), REDLOCK_RELEASES=str(earlier_releases.DIRECTORY))
-
-
-def pytest_collectstart(collector):
-    """test_released.py lists the directories of the releases when it is imported."""
-    if collector.name.endswith("test_released.py"):
-        for version in earlier_releases.COMMITS:
-            (earlier_releases.DIRECTORY / version).mkdir(parents=True, exist_ok=True)
-
-
-@pytest.fixture(scope="module", autouse=True)
-def built_releases(request):
-    """Builds the RELEASES of a test file, if it has any."""
-    for version in getattr(request.module, "RELEASES", ()):
-        earlier_releases.build(version)
+os.environ.update(REDLOCK_BUILT=str(COMMAND))
 
 
 @pytest.fixture(scope="session", autouse=has("sanitizers"))

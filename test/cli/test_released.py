@@ -1,8 +1,9 @@
-"""Each earlier release beside the current code, on the same servers.
+"""The latest release beside the current code, on the same servers.
 
-Its sample programs run unchanged on the current library and packages, and exclude and are excluded
-by the other version. Its `redlock` command also runs beside the current one during the restart
-guard, with fencing tokens, and across a restart of the servers. conftest.py builds the releases.
+Its example programs build from source, run unchanged on the current library and packages, and
+exclude and are excluded by the other version. Its `redlock` command also runs beside the current
+one during the restart guard and with fencing tokens. Stored data is tested with earlier releases
+too, because their keys may still be on servers.
 """
 
 import itertools
@@ -20,10 +21,12 @@ from typing import NamedTuple
 
 import pytest
 
+import earlier_releases
+import project
 from free_ports import free_ports
 from groups import Cluster, SentinelGroup
 from processes import PATIENCE_S, Program, read, until
-from servers import DURABLE, INCARNATION, Server, renewed, running
+from servers import DURABLE, INCARNATION, Server, running
 
 MAX_TTL_S = 4
 # Logs when it begins and ends, with its fencing token.
@@ -40,29 +43,20 @@ class Version(NamedTuple):
     def with_library(self) -> Command:
         """Runs a program on this library. Meson has put the current one on the path."""
         lib = self.build / "lib"
-        return ["env", f"LD_LIBRARY_PATH={lib}", f"REDLOCK_LIBRARY={lib}/libredlock.so.0"]
+        return ["env", f"LD_LIBRARY_PATH={lib}", f"REDLOCK_LIBRARY={lib}/libredlock.so"]
 
     @property
     def command(self) -> Command:
         return [*self.with_library, str(self.build / "cli/redlock")]
 
 
-RELEASES = {
-    room.name: Version(room / "tree", room / "build")
-    for room in sorted(pathlib.Path(os.environ["REDLOCK_RELEASES"]).iterdir())
-}
-FIRST = RELEASES["0.1.0"]
-# Its holders outbid a loser's higher token.
-OUTBIDDING = RELEASES["0.3.0"]
-CURRENT = Version(
-    pathlib.Path(__file__).resolve().parents[2],
-    pathlib.Path(os.environ["REDLOCK_BUILT"]).parents[1],
-)
+CURRENT = Version(project.ROOT, project.BUILD)
 
 
-@pytest.fixture(params=RELEASES)
+@pytest.fixture
 def release(request: pytest.FixtureRequest) -> Version:
-    return RELEASES[request.param]
+    version = getattr(request, "param", earlier_releases.LATEST)
+    return Version(earlier_releases.sources(version), earlier_releases.build(version))
 
 
 @pytest.fixture(params=["released-first", "current-first"])
@@ -77,8 +71,7 @@ class Setup(NamedTuple):
     """How a sample of a release is built and run."""
 
     release: Version
-    interface: Version  # Whose headers or package it uses.
-    library: Version
+    library: Version  # Whose headers, library and packages it uses.
 
     @property
     def rival(self) -> Command:
@@ -86,17 +79,9 @@ class Setup(NamedTuple):
         return (self.release if self.library == CURRENT else CURRENT).command
 
 
-def rebuilt(release: Version) -> Setup:
-    return Setup(release, CURRENT, CURRENT)
-
-
-@pytest.fixture(name="setup", params=["rebuilt", "library-upgraded", "not-upgraded"])
+@pytest.fixture(name="setup", params=["rebuilt", "not-upgraded"])
 def each_setup(request: pytest.FixtureRequest, release: Version) -> Setup:
-    return {
-        "rebuilt": rebuilt(release),
-        "library-upgraded": Setup(release, release, CURRENT),
-        "not-upgraded": Setup(release, release, release),
-    }[request.param]
+    return Setup(release, CURRENT if request.param == "rebuilt" else release)
 
 
 def needs(program: str) -> None:
@@ -104,12 +89,12 @@ def needs(program: str) -> None:
         pytest.skip(f"{program} is not installed")
 
 
-def compile_sample(source: pathlib.Path, interface: Version) -> Command:
+def compile_sample(source: pathlib.Path, library: Version) -> Command:
     compiler = ["c++", "-std=c++11"] if source.suffix == ".cpp" else ["cc"]
     needs(compiler[0])
     flags = subprocess.check_output(
         ["pkg-config", "--cflags", "--libs", "redlock", "libuv", "hiredis"],
-        env={**os.environ, "PKG_CONFIG_PATH": str(interface.build / "meson-uninstalled")},
+        env={**os.environ, "PKG_CONFIG_PATH": str(library.build / "meson-uninstalled")},
         text=True,
     )
     command = [*compiler, source, "-o", "sample", *shlex.split(flags), "-pthread"]
@@ -117,21 +102,22 @@ def compile_sample(source: pathlib.Path, interface: Version) -> Command:
     return ["stdbuf", "-oL", "./sample"]
 
 
-def install_node_sample(source: pathlib.Path, interface: Version) -> Command:
-    package = interface.build / "nodejs"
-    if not (package / "package.json").exists():
+def install_node_sample(source: pathlib.Path, library: Version) -> Command:
+    if not project.has("nodejs"):
         pytest.skip("the package for Node.js is not built")
+    if library != CURRENT:
+        earlier_releases.build_nodejs(earlier_releases.LATEST)
     shutil.copy(source, ".")
     os.mkdir("node_modules")
-    os.symlink(package, "node_modules/libredlock")
+    os.symlink(library.build / "nodejs", "node_modules/libredlock")
     return ["node", source.name]
 
 
-def compile_go_sample(source: pathlib.Path, interface: Version) -> Command:
+def compile_go_sample(source: pathlib.Path, library: Version) -> Command:
     needs("go")
     shutil.copy(source, ".")
     module = "module sample\ngo 1.19\nrequire redlock v0.0.0\n"
-    module += f'replace redlock => "{interface.tree}/go"\n'
+    module += f'replace redlock => "{library.tree}/go"\n'
     pathlib.Path("go.mod").write_text(module, encoding="utf-8")
     offline = ["env", "CGO_ENABLED=0", "GOTOOLCHAIN=local", "GOPROXY=off"]
     subprocess.run([*offline, "go", "build", "-buildvcs=false", "-o", "sample"], check=True)
@@ -142,10 +128,10 @@ def prepare(name: str, setup: Setup) -> Command:
     """Build a sample of the release in the current directory, and return its command."""
     source = setup.release.tree / name
     if source.suffix == ".py":
-        words = [f"PYTHONPATH={setup.interface.tree}/python", "python3", "-B", str(source)]
+        words = [f"PYTHONPATH={setup.library.tree}/python", "python3", "-B", str(source)]
     else:
         builders = {".mjs": install_node_sample, ".go": compile_go_sample}
-        words = builders.get(source.suffix, compile_sample)(source, setup.interface)
+        words = builders.get(source.suffix, compile_sample)(source, setup.library)
     return [*setup.library.with_library, *words]
 
 
@@ -187,16 +173,17 @@ ON_THE_LIBRARY = [
     Sample("examples/nightly.cpp", "nightly-report", False, "step 1", "step 5"),
     Sample("examples/python/nightly.py", "nightly-report", False, "step 1", "step 5"),
 ]
-# The first release has this sample in place of async.c.
-EMBEDDING = Sample("examples/embedding.c", "nightly-report", True, "acquired", "work done")
-# These packages contain the library, so they have only one setup.
+# These packages contain the library.
 SELF_CONTAINED = [
     Sample("examples/nodejs/report.mjs", "report", False, "page 1", "page 15"),
     Sample("go/examples/nightly/main.go", "nightly-report", False, "step 1", "step 5"),
 ]
 
 
-def take_turns(sample: Sample, setup: Setup, urls: list[str]) -> None:
+@pytest.mark.parametrize("sample", ON_THE_LIBRARY + SELF_CONTAINED, ids=lambda sample: sample.name)
+def test_a_sample_takes_turns_with_the_other_version(
+    sample: Sample, setup: Setup, urls: list[str]
+) -> None:
     """The sample waits for the other version's command, and then that command waits for it."""
     command = prepare(sample.name, setup)
     holder = hold(setup.rival, sample.lock)
@@ -215,22 +202,6 @@ def take_turns(sample: Sample, setup: Setup, urls: list[str]) -> None:
     assert program.wait().code == 0
 
 
-@pytest.mark.parametrize("sample", ON_THE_LIBRARY, ids=lambda sample: sample.name)
-def test_a_sample_takes_turns_with_the_other_version(
-    sample: Sample, setup: Setup, urls: list[str]
-) -> None:
-    if setup.release == FIRST and sample.name == "examples/async.c":
-        sample = EMBEDDING
-    take_turns(sample, setup, urls)
-
-
-@pytest.mark.parametrize("sample", SELF_CONTAINED, ids=lambda sample: sample.name)
-def test_a_sample_on_the_current_package_takes_turns_with_the_released_command(
-    sample: Sample, release: Version, urls: list[str]
-) -> None:
-    take_turns(sample, rebuilt(release), urls)
-
-
 def test_the_service_waits_for_the_other_version_and_finishes_its_job(
     setup: Setup, urls: list[str]
 ) -> None:
@@ -238,10 +209,9 @@ def test_the_service_waits_for_the_other_version_and_finishes_its_job(
     holder = hold(setup.rival, "job:1")
     service = Program(*command)
     wait_for_queue(service, "job:1")
-    started = "job:1: begun" if setup.release == FIRST else "job:1: started"
-    assert started not in service.out
+    assert "job:1: started" not in service.out
     holder.end()
-    until(lambda: started in service.out)
+    until(lambda: "job:1: started" in service.out)
     assert service.end().code == 0
     assert "job:1: done" in service.out
 
@@ -255,24 +225,18 @@ def test_the_python_worker_skips_the_account_of_the_other_version(
     assert "with others: b" in worker.err
 
 
-# The first release does not have this sample.
-@pytest.mark.parametrize("release", list(RELEASES)[1:], indirect=True)
-def test_the_go_job_runs_only_if_the_released_command_does_not_hold_it(
-    release: Version, urls: list[str]
+def test_the_go_job_runs_only_if_the_other_version_does_not_hold_it(
+    setup: Setup, urls: list[str]
 ) -> None:
-    command = prepare("go/examples/once/main.go", rebuilt(release))
-    if release != RELEASES["0.2.0"]:
-        command.append("-head-start=0s")  # By default, it waits for a minute.
-    holder = hold(release.command, "nightly")
+    command = [*prepare("go/examples/once/main.go", setup), "-head-start=0s"]
+    holder = hold(setup.rival, "nightly")
     skipped = Program(*command).wait()
     assert (skipped.code, skipped.out) == (0, "")
     holder.end()
     assert Program(*command).wait().out == "The job runs.\n"
-    assert Program(*release.command, "run", "-n", "nightly", "true").wait().code == 75
+    assert Program(*setup.rival, "run", "-n", "nightly", "true").wait().code == 75
 
 
-# The first two releases do not support Clusters.
-@pytest.mark.parametrize("release", list(RELEASES)[2:], indirect=True)
 def test_the_sharded_sample_waits_for_the_other_version_in_a_cluster(
     setup: Setup, settings: Callable[..., None]
 ) -> None:
@@ -289,8 +253,6 @@ def test_the_sharded_sample_waits_for_the_other_version_in_a_cluster(
         assert (program.wait().code, program.out) == (0, "working on account:1\n")
 
 
-# The first three releases have neither this sample nor the next.
-@pytest.mark.parametrize("release", list(RELEASES)[3:], indirect=True)
 def test_the_transfer_waits_for_an_account_of_the_other_version(
     setup: Setup, urls: list[str]
 ) -> None:
@@ -302,7 +264,6 @@ def test_the_transfer_waits_for_an_account_of_the_other_version(
     assert (program.wait().code, program.out) == (0, "working on account:a account:b\n")
 
 
-@pytest.mark.parametrize("release", list(RELEASES)[3:], indirect=True)
 def test_a_request_to_the_server_waits_for_the_other_version(setup: Setup, urls: list[str]) -> None:
     command, port = prepare("examples/server.c", setup), free_ports(1)
     holder = hold(setup.rival, "account/alice")
@@ -321,32 +282,74 @@ def test_a_request_to_the_server_waits_for_the_other_version(setup: Setup, urls:
 def test_sellers_on_both_libraries_sell_each_item_once(
     release: Version, nodes: list[Server], urls: list[str]
 ) -> None:
-    shop = [prepare("examples/oversell.c", Setup(release, release, release))[-1], nodes[0].address]
-    assert Program(*CURRENT.with_library, *shop, "fill", "200").wait().code == 0
-    versions = [release, CURRENT] * 2
-    sellers = [Program(*version.with_library, *shop, "sell", *urls) for version in versions]
+    def shop(library: Version) -> Command:
+        *command, program = prepare("examples/oversell.c", Setup(release, library))
+        name = "./current" if library == CURRENT else "./released"
+        os.rename(program, name)
+        return [*command, name, nodes[0].address]
+
+    released, current = shop(release), shop(CURRENT)
+    assert Program(*current, "fill", "200").wait().code == 0
+    sellers = [Program(*command, "sell", *urls) for command in [released, current] * 2]
     assert [seller.wait().code for seller in sellers] == [0] * 4
-    count = Program(*CURRENT.with_library, *shop, "count").wait()
-    assert count.out == "200 sales, 200 items sold, 0 left\n"
+    assert Program(*current, "count").wait().out == "200 sales, 200 items sold, 0 left\n"
 
 
-# Later releases do not have this sample.
-@pytest.mark.parametrize("release", list(RELEASES)[:4], indirect=True)
-def test_the_handover_script_passes_a_lease_between_the_versions(
-    release: Version, pair: tuple[Version, Version], urls: list[str]
+# ---- Passing a lease on --------------------------------------------------------------------------
+
+
+def call(version: Version, line: str, *words: str) -> Program:
+    return Program(*version.command, *line.split(), *words).wait()
+
+
+def python(version: Version, code: str, *arguments: str) -> Program:
+    interpreter = [f"PYTHONPATH={version.tree}/python", "python3", "-B", "-c"]
+    return Program(*version.with_library, *interpreter, code, *arguments)
+
+
+def test_the_command_passes_a_lease_to_the_other_version(
+    pair: tuple[Version, Version], urls: list[str]
 ) -> None:
     one, other = pair
+    token = call(one, "lock --ttl 60s deploy").out.strip()
+    assert call(other, "run -n deploy true").code == 75
+    assert call(other, "extend deploy", token).code == 0
+    assert call(one, "run -n deploy true").code == 75
+    assert call(other, "unlock deploy", token).code == 0
+    assert call(one, "run -w 10s deploy true").code == 0
 
-    def step(version: Version, verb: str) -> int | None:
-        script = release.tree / "examples/handover.sh"
-        words = [f"REDLOCK={version.command[-1]}", str(script), verb, "deploy"]
-        return Program(*version.with_library, *words).wait().code
 
-    def try_lock(version: Version) -> int | None:
-        return Program(*version.command, "run", "-n", "deploy", "true").wait().code
+SENDER = """
+import redlock
+with redlock.Client() as client:
+    lock = client.lock("import", ttl=60)
+    lock.acquire()
+    token = lock.token
+    lock.leave()
+print(token.hex())
+"""
+RECEIVER = """
+import os, sys, time, redlock
+with redlock.Client() as client:
+    lock = client.lock("import", ttl=60, token=bytes.fromhex(sys.argv[1]))
+    lock.extend()
+    print("adopted", flush=True)
+    while not os.path.exists("stop"):
+        time.sleep(0.05)
+    lock.release()
+"""
 
-    assert [step(one, "begin"), try_lock(other), step(other, "check")] == [0, 75, 0]
-    assert [try_lock(one), step(other, "end"), try_lock(one)] == [75, 0, 0]
+
+def test_a_program_passes_a_lease_to_the_other_version(
+    pair: tuple[Version, Version], urls: list[str]
+) -> None:
+    one, other = pair
+    receiver = python(other, RECEIVER, python(one, SENDER).wait().out)
+    until(lambda: receiver.out or receiver.code is not None)
+    assert call(one, "run -n import true").code == 75
+    pathlib.Path("stop").touch()
+    assert receiver.wait().code == 0
+    assert call(one, "run -w 10s import true").code == 0
 
 
 # ---- Semaphores ----------------------------------------------------------------------------------
@@ -369,19 +372,15 @@ def test_waiters_of_both_versions_get_their_turn_at_a_saturated_semaphore(
 ) -> None:
     many, few = pair
 
-    def start(version: Version, number: int) -> Program:
-        python = [f"PYTHONPATH={version.tree}/python", "python3", "-B", "-c"]
-        return Program(*version.with_library, *python, PERMIT_WORKER, str(number))
-
     def wait_for_turns(count: int) -> None:
         """No worker stops meanwhile, so none gets its turn only because the others are done."""
         begin = len(read("log"))
         lines = [f"in {number}\n" for number in range(len(workers))]
         until(lambda: min(map(read("log")[begin:].count, lines)) >= count)
 
-    workers = [start(many, number) for number in range(2 * PERMITS)]
+    workers = [python(many, PERMIT_WORKER, str(number)) for number in range(2 * PERMITS)]
     wait_for_turns(1)
-    workers += [start(few, 2 * PERMITS + number) for number in range(2)]
+    workers += [python(few, PERMIT_WORKER, str(2 * PERMITS + number)) for number in range(2)]
     wait_for_turns(3)
     pathlib.Path("stop").touch()
     assert {worker.wait().code for worker in workers} == {0}
@@ -400,8 +399,7 @@ def test_readers_and_writers_of_both_versions_take_turns(
     release: Version, writers: str, urls: list[str]
 ) -> None:
     def start(version: Version, name: str) -> Program:
-        python = [f"PYTHONPATH={version.tree}/python", "python3", "-B", "-c"]
-        return Program(*version.with_library, *python, CATALOG_WORKER, name)
+        return python(version, CATALOG_WORKER, name)
 
     def wait_for_turns(*names: str) -> None:
         begin = len(read("log"))
@@ -413,7 +411,7 @@ def test_readers_and_writers_of_both_versions_take_turns(
     workers.append(start(release if writers == "released" else CURRENT, "w2"))
     wait_for_turns("w1", "w2")
     workers += [start(CURRENT, "r1"), start(CURRENT, "r2")]
-    wait_for_turns("w1", "w2", "r1", "r2")  # The released reader polls, and may still starve.
+    wait_for_turns("w1", "w2", "r-old", "r1", "r2")
     pathlib.Path("stop").touch()
     assert {worker.wait().code for worker in workers} == {0}
     inside: set[str] = set()
@@ -463,12 +461,6 @@ def test_an_overdue_writer_of_a_release_keeps_its_place(
 # ---- The command, and early votes ----------------------------------------------------------------
 
 
-@pytest.fixture
-def released() -> Command:
-    """A release without early votes."""
-    return FIRST.command
-
-
 @pytest.fixture(scope="module")
 def servers() -> Iterator[list[Server]]:
     with running(3) as three:
@@ -491,11 +483,6 @@ class Keys:
     def run(self, program: Command, seconds: float, *options: str) -> Program:
         job = ["job", "sh", "-c", JOB, str(seconds)]
         return self.start(program, "run", "--fence", "--ttl", f"{MAX_TTL_S}s", *options, *job)
-
-    def guard_end_us(self) -> int:
-        """When the second of the three servers begins to vote in the ordinary way."""
-        texts = [server.ask("GET", f"{self.prefix}redlock:incarnation") for server in self.servers]
-        return sorted(int(text.split(":")[1]) for text in texts)[1] + MAX_TTL_S * 1_000_000
 
 
 @pytest.fixture
@@ -540,23 +527,6 @@ def test_an_early_lease_excludes_the_released_command_and_then_both_take_turns(
     assert len(turns()) == 10
 
 
-def test_the_released_command_waits_out_its_guard_while_todays_votes_early(
-    released: Command, today: Command, keys: Keys
-) -> None:
-    assert keys.run(today, 0, "-n").wait().code == 0
-    assert keys.run(released, 0).wait().code == 0
-    assert turns()[1] >= keys.guard_end_us()
-
-
-def test_all_wait_if_the_released_command_logs_in_first(
-    released: Command, today: Command, keys: Keys
-) -> None:
-    keys.start(released, "status").wait()
-    jobs = [keys.run(program, 0) for program in (today, released)]
-    assert [job.wait().code for job in jobs] == [0, 0]
-    assert turns()[0] >= keys.guard_end_us()
-
-
 # ---- Fenced repairs ------------------------------------------------------------------------------
 
 
@@ -572,7 +542,6 @@ def stored_fence(server: Server) -> int:
     return int(server.ask("GET", "job:fence") or 0)
 
 
-@pytest.mark.parametrize("release", [OUTBIDDING], ids=["0.3.0"])
 def test_a_fenced_holder_repairs_a_server_where_the_other_version_left_a_higher_token(
     pair: tuple[Version, Version], new_nodes: Callable[..., list[Server]], place: pathlib.Path
 ) -> None:
@@ -590,14 +559,9 @@ def test_a_fenced_holder_repairs_a_server_where_the_other_version_left_a_higher_
 
     higher = until(lose)
     assert higher > fence
-    if one == CURRENT:
-        first.end()
+    first.end()
     link.symlink_to(third.path)
     until(lambda: third.ask("GET", "job") == owner)
-    if one == OUTBIDDING:  # It needs both of its servers for that.
-        until(lambda: min(stored_fence(first), stored_fence(second)) > higher)
-        assert renewed(first, "job")
-        first.end()
     assert stored_fence(third) >= higher
 
     waiters = [run_fenced(version, urls) for version in pair * 2]
@@ -611,12 +575,7 @@ def test_a_fenced_holder_repairs_a_server_where_the_other_version_left_a_higher_
 
 # ---- Stored data, after a restart of the servers -------------------------------------------------
 
-# The first three releases do not store every kind of data.
-since_records = pytest.mark.parametrize("release", list(RELEASES)[3:], indirect=True)
-
-
-def call(version: Version, line: str, *words: str) -> Program:
-    return Program(*version.command, *line.split(), *words).wait()
+each_release = pytest.mark.parametrize("release", earlier_releases.COMMITS, indirect=True)
 
 
 @pytest.fixture
@@ -641,7 +600,7 @@ def restart(servers: list[Server], *clients: Program) -> None:
         server.restart()
 
 
-@since_records
+@each_release
 def test_a_stored_lock_and_its_queue_pass_to_the_other_version(
     pair: tuple[Version, Version], durable: list[Server]
 ) -> None:
@@ -666,7 +625,7 @@ def test_a_stored_lock_and_its_queue_pass_to_the_other_version(
     assert read("log").split() == ["1", "2"]
 
 
-@since_records
+@each_release
 def test_a_stored_reader_outlasts_a_reader_of_the_other_version(
     pair: tuple[Version, Version], durable: list[Server]
 ) -> None:
@@ -676,7 +635,7 @@ def test_a_stored_reader_outlasts_a_reader_of_the_other_version(
     assert call(other, "run -n job true").code == 75
 
 
-@since_records
+@each_release
 def test_a_stored_permit_counts_for_the_other_version(
     pair: tuple[Version, Version], durable: list[Server]
 ) -> None:
@@ -686,7 +645,7 @@ def test_a_stored_permit_counts_for_the_other_version(
     assert call(other, "run -n --permits=2 pool true").code == 75
 
 
-@since_records
+@each_release
 def test_a_stored_record_makes_the_other_version_skip_the_job(
     pair: tuple[Version, Version], durable: list[Server]
 ) -> None:
@@ -698,7 +657,7 @@ def test_a_stored_record_makes_the_other_version_skip_the_job(
     assert (skipped.code, skipped.out) == (0, "")
 
 
-@since_records
+@each_release
 def test_the_other_version_exceeds_a_stored_fencing_token(
     pair: tuple[Version, Version], durable: list[Server]
 ) -> None:
@@ -714,7 +673,7 @@ def test_the_other_version_exceeds_a_stored_fencing_token(
     assert fence(pair[1]) > stored > ahead
 
 
-@since_records
+@each_release
 @pytest.mark.parametrize("kind", [SentinelGroup, Cluster])
 def test_both_versions_share_a_term_until_the_master_restarts(
     pair: tuple[Version, Version], settings: Callable[..., None], kind: type

@@ -1,4 +1,4 @@
-"""Release 0.3.0, the first with groups, beside the current code."""
+"""The latest release beside the current code, under Sentinel and in a Cluster."""
 
 import signal
 
@@ -19,7 +19,7 @@ def group(request, new_sentinels, new_cluster):
 
 
 def both_versions(group, ttl_s):
-    build = earlier_releases.build("0.3.0")
+    build = earlier_releases.build(earlier_releases.LATEST)
     library = ["env", f"LD_LIBRARY_PATH={build}/lib"]  # Meson has put the current one there.
     released = Commands(group.url(), ttl_s, wrapper=library, tool=f"{build}/cli/redlock")
     return released, Commands(group.url(), ttl_s)

@@ -17,7 +17,7 @@ executable('consumer', 'consumer.c', dependencies: [dependency('redlock'), depen
 
 
 def test_the_wrap_file_builds_the_version_that_the_manual_names(place):
-    if reason := earlier_releases.obstacle(earlier_releases.COMMITS["1.0.0"]):
+    if reason := earlier_releases.obstacle(earlier_releases.COMMITS[earlier_releases.LATEST]):
         pytest.skip(f"the wrap file needs the git history, but {reason}")
     (version,) = re.findall(r"This revision is version (\S+)\.", manual.text("docs/installing.md"))
     (place / "subprojects").mkdir()

@@ -2,12 +2,22 @@
 
 A page is a path from the root of the source tree, such as "docs/python.md". A label is the text
 after the opening fence, such as "sh" or "c lock.c".
+
+If REDLOCK_RELEASED_MANUAL is set, the pages are those of the latest release, so that the same tests
+run its samples on the current code.
 """
 
+import os
 import re
 from typing import NamedTuple
 
 from project import ROOT
+
+TREE = ROOT
+if os.environ.get("REDLOCK_RELEASED_MANUAL"):
+    import earlier_releases  # It needs pytest, which scripts that use this module do not.
+
+    TREE = earlier_releases.sources(earlier_releases.LATEST)
 
 HEAD_START = re.compile(r"(HEAD_START|headStart) = \d+")
 HEADING_OR_BLOCK = re.compile(
@@ -33,7 +43,7 @@ class Table(NamedTuple):
 
 
 def text(page):
-    return (ROOT / page).read_text(encoding="utf-8")
+    return (TREE / page).read_text(encoding="utf-8")
 
 
 def parse(page):
