@@ -4,30 +4,7 @@
 #include <inttypes.h>
 #include <stddef.h>
 
-/* Length of the well-formed UTF-8 character at @text, or 0. */
-static size_t utf8_length(const unsigned char *text)
-{
-	static const struct {
-		unsigned char lead, mask;
-		uint32_t least;
-	} forms[] = {
-		{0x00, 0x80, 0}, {0xc0, 0xe0, 0x80}, {0xe0, 0xf0, 0x800}, {0xf0, 0xf8, 0x10000}};
-	for (size_t extra = 0; extra < 4; extra++) {
-		if ((text[0] & forms[extra].mask) != forms[extra].lead) {
-			continue;
-		}
-		uint32_t point = text[0] & (unsigned char)~forms[extra].mask;
-		for (size_t i = 1; i <= extra; i++) {
-			if ((text[i] & 0xc0) != 0x80) {
-				return 0;
-			}
-			point = point << 6 | (text[i] & 0x3f);
-		}
-		bool surrogate = point >= 0xd800 && point <= 0xdfff;
-		return point < forms[extra].least || point > 0x10ffff || surrogate ? 0 : extra + 1;
-	}
-	return 0;
-}
+#include "../../lib/text/utf8.h"
 
 /* Names are bytes, JSON is Unicode: what is not UTF-8 becomes U+FFFD. */
 static void write_text(FILE *file, const char *text)
@@ -35,7 +12,7 @@ static void write_text(FILE *file, const char *text)
 	const unsigned char *at = (const unsigned char *)text;
 	fputc('"', file);
 	while (*at != '\0') {
-		size_t length = utf8_length(at);
+		size_t length = rlk_utf8_length((const char *)at);
 		if (length == 0) {
 			fputs("\\ufffd", file);
 			at++;

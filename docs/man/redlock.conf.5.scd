@@ -17,6 +17,9 @@ whitespace, and runs to the end of the line. Quote a value that contains whitesp
 of these characters. The value of *nodes* can continue over several lines, and only *#* starts a
 comment in it. Variables are not expanded, and *//* does not start a comment.
 
+Save this file and the credentials files as UTF-8, with or without a byte-order mark. Any line
+endings are accepted.
+
 If a line is invalid or a setting appears twice, programs fail with an error that gives the file
 and line, and acquire no locks. A program that reads a partly written file would miss settings, so
 write the new version to a separate file and rename it with *mv*(1).

@@ -46,7 +46,8 @@ extern "C" {
  * in docs/operations.md.
  *
  * The library resolves host names on its own threads, using at most one thread per server. A DNS
- * lookup that hangs therefore delays only the node concerned. */
+ * lookup that hangs therefore delays only the node concerned. Host names must be ASCII, so write an
+ * international name in its xn-- form. */
 
 /* The maximum number of nodes per client. */
 #define REDLOCK_NODES_MAX 32
@@ -129,9 +130,9 @@ struct redlock_nodes {
  *
  * The URLs are separated by commas, spaces, quotes or newlines, or are given as a JSON array. A "#"
  * starts a comment that extends to the end of the line. The list may begin with REDLOCK_NODES=, as
- * in the output of "redlock cluster start". Any other text is an error, because a client must never
- * omit a node that other clients use. In this respect the function is stricter than the redlock
- * command, which skips other variables in an environment file and other members of a JSON object.
+ * in the output of "redlock cluster start", or with "export REDLOCK_NODES=". Any other text is an
+ * error, such as another variable or a JSON object, because all clients must use exactly the same
+ * nodes. A file must be in UTF-8, with or without a byte-order mark, and with any line endings.
  *
  * The commas between the hosts of a Sentinel or Cluster URL belong to that URL, and must not be
  * followed by a space or a newline.

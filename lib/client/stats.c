@@ -6,6 +6,7 @@
 
 #include "../core/early_votes.h"
 #include "../core/validity.h"
+#include "../text/utf8.h"
 #include "client.h"
 #include "report.h"
 
@@ -151,35 +152,6 @@ static void put(struct page *page, const char *format, ...)
 	advance(page, n > 0 ? (size_t)n : 0);
 }
 
-/* Bytes of the UTF-8 character here; 0 if there is none. */
-static size_t character(const char *text)
-{
-	static const struct {
-		unsigned char lead, mask;
-		uint32_t least;
-	} forms[] = {
-		{0x00, 0x80, 0}, {0xc0, 0xe0, 0x80}, {0xe0, 0xf0, 0x800}, {0xf0, 0xf8, 0x10000}};
-	const unsigned char *bytes = (const unsigned char *)text;
-	size_t extra = 0, i;
-	uint32_t point;
-
-	while (extra < 4 && (bytes[0] & forms[extra].mask) != forms[extra].lead) {
-		extra++;
-	}
-	if (extra == 4) {
-		return 0;
-	}
-	point = bytes[0] & (unsigned char)~forms[extra].mask;
-	for (i = 1; i <= extra; i++) {
-		if ((bytes[i] & 0xc0) != 0x80) {
-			return 0;
-		}
-		point = point << 6 | (bytes[i] & 0x3f);
-	}
-	return point < forms[extra].least || point > 0x10ffff || (point >> 11) == 0x1b ? 0
-										       : extra + 1;
-}
-
 /* A label's value: quotes, backslashes and newlines have to be marked. One byte that is not UTF-8
  * would make a scraper drop the whole page, so that it is written as \xNN. */
 static void put_value(struct page *page, const char *value)
@@ -192,7 +164,7 @@ static void put_value(struct page *page, const char *value)
 		size_t len;
 
 		while (*value != '\0' && *value != '"' && *value != '\\' && *value != '\n' &&
-		       (len = character(value)) > 0) {
+		       (len = rlk_utf8_length(value)) > 0) {
 			value += len;
 		}
 		put_bytes(page, plain, (size_t)(value - plain));

@@ -16,4 +16,10 @@ static inline uint64_t rlk_hash(uint64_t seed, const char *bytes, size_t len)
 	return hash ^ (hash >> 32);
 }
 
+/* A hash that is never 0, for telling texts apart within one process. */
+static inline uint64_t rlk_digest(const char *text, size_t len)
+{
+	return rlk_hash(UINT64_C(0xcbf29ce484222325), text, len) | 1;
+}
+
 #endif

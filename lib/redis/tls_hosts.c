@@ -6,9 +6,9 @@
  * URL, must match as usual. */
 #include "tls_hosts.h"
 
+#include <stdio.h>
 #include <string.h>
 
-#include "../text/idna.h"
 #include "platform.h"
 
 struct rlk_tls_hosts rlk_tls_hosts_of(const struct rlk_url *url, const char *host, unsigned port)
@@ -23,9 +23,7 @@ bool rlk_tls_name(const char *host, char name[RLK_HOST_MAX])
 {
 	size_t len;
 
-	if (!rlk_idna(host, name, RLK_HOST_MAX)) {
-		return false;
-	}
+	snprintf(name, RLK_HOST_MAX, "%s", host);
 	if (strchr(name, ':') != NULL) {
 		name[strcspn(name, "%")] = '\0'; /* Remove the scope of an IPv6 address. */
 	}

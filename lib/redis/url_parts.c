@@ -5,8 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../text/idna.h"
-
 #define PORT_DEFAULT 6379
 #define SENTINEL_PORT_DEFAULT 26379
 
@@ -111,7 +109,6 @@ static bool may_have_password(const char *host)
 static const char *parse_host(struct rlk_url *url, struct rlk_url_part *in)
 {
 	struct rlk_url_part host = *in;
-	char ascii[RLK_HOST_MAX];
 	const char *end;
 
 	if (in->len > 0 && in->from[0] == '[') {
@@ -140,8 +137,10 @@ static const char *parse_host(struct rlk_url *url, struct rlk_url_part *in)
 	if (may_have_password(url->host)) {
 		return "host: contains '@', ':' or '='; write a password as :PASSWORD@HOST";
 	}
-	if (!rlk_idna(url->host, ascii, sizeof ascii)) {
-		return "host: too long, or not UTF-8";
+	for (const char *at = url->host; *at != '\0'; at++) {
+		if ((unsigned char)*at >= 0x80) {
+			return "host: not ASCII: write an international name in its xn-- form";
+		}
 	}
 	return rlk_url_is_shown_safely(url->host) && strchr(url->host, ' ') == NULL
 		       ? NULL

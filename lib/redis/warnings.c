@@ -13,7 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../text/digest.h"
+#include "../core/hash.h"
 #include "../text/eviction.h"
 #include "../text/status.h"
 #include "link.h"

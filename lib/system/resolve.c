@@ -22,7 +22,6 @@
 
 #include "../redis/io.h"
 #include "../redis/url.h"
-#include "../text/idna.h"
 #include "fork_gate.h"
 #include "thread.h"
 
@@ -210,10 +209,7 @@ int rlk_lookup_start(struct rlk_lookup **out, struct rlk_resolver *resolver, con
 	if (lookup == NULL) {
 		return ENOMEM;
 	}
-	if (!rlk_idna(host, lookup->host, sizeof lookup->host)) {
-		free(lookup);
-		return ENAMETOOLONG; /* It is UTF-8: see url.c. */
-	}
+	snprintf(lookup->host, sizeof lookup->host, "%s", host);
 	lookup->resolver = resolver;
 	lock_resolver(resolver);
 	resolver->refs++;

@@ -9,7 +9,6 @@
 
 #include "../redis/tls.h"
 #include "../redis/url.h"
-#include "../text/idna.h"
 #include "openssl.h"
 
 /* ---- Whose certificate? ---------------------------------------------------------------------- */
@@ -95,13 +94,11 @@ static void note_certificate_fault(struct rlk_tls_peer *peer, X509_STORE_CTX *st
 {
 	struct rlk_tls_failure *failure = &peer->failure;
 	int error = X509_STORE_CTX_get_error(store);
-	char host[RLK_HOST_MAX];
 
 	failure->cause = (int)certificate_cause(error);
 	if (failure->cause == RLK_TLS_WRONG_NAME) {
-		(void)rlk_idna(peer->hosts.dialed, host, sizeof host); /* tls.c has done it, too. */
 		snprintf(failure->host, sizeof failure->host, "%.*s", (int)sizeof failure->host - 1,
-			 host);
+			 peer->hosts.dialed);
 		list_names(failure, X509_STORE_CTX_get0_cert(store));
 	} else {
 		snprintf(failure->detail, sizeof failure->detail, "%s",

@@ -1,8 +1,8 @@
-/* node_list.c - parses lists of node URLs in the formats that people and programs write.
+/* node_list.c - parses lists of node URLs, in the forms that redlock_nodes_read() documents.
  *
- * Nothing that may be a node is skipped silently: a client that asks fewer nodes than the others
- * has a different quorum, so two clients could hold the same lock. Error messages never show a
- * password.
+ * Only comments are skipped, and anything else is an error: a client that asks fewer or more nodes
+ * than the others has a different quorum, so two clients could hold the same lock. Error messages
+ * never show a password.
  *
  * node_list_scan.c finds the URLs within a line. */
 #include "node_list.h"
@@ -89,6 +89,8 @@ bool rlk_hide_password(char *shown, size_t size, const char *url)
 /* ---- Adding one URL -------------------------------------------------------------------------- */
 
 #define BOTH_SIDES "expected nodes on both sides of '|'"
+#define ONE_ARRAY "expected one JSON array with all URLs"
+#define ONLY_URLS "a list has only URLs, separated by commas, spaces, plain quotes or newlines"
 
 struct reader {
 	struct rlk_node_list *list;
@@ -171,14 +173,32 @@ static const char *store(struct reader *reader, char *url)
 
 static const char *add_bar(struct reader *reader)
 {
-	const struct rlk_node_list *list = reader->list;
+	struct rlk_node_list *list = reader->list;
 	if (list->count == 0) {
 		return fail(reader, BOTH_SIDES);
 	}
 	if (find_bar(list) < list->count) {
 		return fail(reader, "more than one '|': expected OLD NODES | NEW NODES");
 	}
+	if (list->array == RLK_ARRAY_CLOSED) {
+		list->array = RLK_ARRAY_NONE;
+	}
 	return store(reader, strdup(RLK_NODE_LIST_BAR));
+}
+
+/* An array is the whole list, or one side of the '|'. */
+static const char *add_bracket(struct reader *reader, char bracket)
+{
+	struct rlk_node_list *list = reader->list;
+	bool at_start = list->count == reader->initial_count ||
+			rlk_node_list_is_bar(list->urls[list->count - 1]);
+
+	if (bracket == '[' ? list->array != RLK_ARRAY_NONE || !at_start
+			   : list->array != RLK_ARRAY_OPEN) {
+		return fail(reader, "unexpected '%c': " ONE_ARRAY, bracket);
+	}
+	list->array = bracket == '[' ? RLK_ARRAY_OPEN : RLK_ARRAY_CLOSED;
+	return NULL;
 }
 
 static const char *refuse_word(struct reader *reader, const char *word)
@@ -188,19 +208,36 @@ static const char *refuse_word(struct reader *reader, const char *word)
 	if (advice != NULL) {
 		return fail(reader, "%s", advice);
 	}
-	return rlk_hide_password(shown, sizeof shown, word)
+	if (*word == '{') {
+		return fail(reader, "a JSON object is not a list of nodes: give only the array of "
+				    "URLs, for example with jq .nodes");
+	}
+	return strstr(word, "://") == NULL && rlk_hide_password(shown, sizeof shown, word)
 		       ? fail(reader, "'%s' is not a URL: expected redis://HOST:PORT", shown)
-		       : fail(reader, "expected a URL: redis://HOST:PORT");
+		       : fail(reader, "expected a URL such as redis://HOST:PORT: " ONLY_URLS);
 }
 
 /* Checks only that @url is one whole entry. The client parses it. */
 static const char *check_url(struct reader *reader, const char *url)
 {
+	const char *after_scheme = url + strspn(url, LETTERS DIGITS "+-._");
+
 	if (rlk_node_list_ends_in_group(reader->list) && !rlk_starts_url(url)) {
 		return fail(reader, RLK_GROUP_URL_TORN);
 	}
-	if (strstr(url, "://") == NULL) {
+	if (!isalpha((unsigned char)*url) || strncmp(after_scheme, "://", 3) != 0) {
 		return refuse_word(reader, url);
+	}
+	/* In "redis://:p@a;redis://:p@b", the first node would pass for part of a password. */
+	if (strstr(after_scheme + 3, "://") != NULL ||
+	    strchr(";\\", url[strlen(url) - 1]) != NULL) {
+		/* Other clients write their Sentinels as "sentinel://a;sentinel://b". */
+		return strncmp(url, "sentinel:", 9) == 0
+			       ? fail(reader, "%s", rlk_advice_for_scheme(url))
+			       : fail(reader, "unexpected text after a URL: " ONLY_URLS);
+	}
+	if (reader->list->array == RLK_ARRAY_CLOSED) {
+		return fail(reader, "a URL after the ']': " ONE_ARRAY);
 	}
 	return rlk_group_scheme(url) == 0 && has_two_hosts(url)
 		       ? fail(reader, "%s", rlk_advice_for_hosts(url))
@@ -232,63 +269,7 @@ static const char *add_url(struct reader *reader, const char *text, size_t lengt
 
 /* ---- Lines ----------------------------------------------------------------------------------- */
 
-/* Returns the text after "@name=", "@name:" or "\"@name\":" in @line, or NULL unless one of these
- * precedes the first URL. */
-static const char *value_after(const char *line, const char *name)
-{
-	const char *urls = strstr(line, "://");
-	const char *at = line;
-	while ((at = strstr(at, name)) != NULL && (urls == NULL || at < urls)) {
-		bool starts = at == line || (!isalnum((unsigned char)at[-1]) && at[-1] != '_');
-		at += strlen(name);
-		const char *delimiter = at + strspn(at, " \t\"'");
-		if (starts && (*delimiter == '=' || *delimiter == ':')) {
-			return delimiter + 1 +
-			       (*delimiter == ':' ? rlk_yaml_indicator(delimiter + 1) : 0);
-		}
-	}
-	return NULL;
-}
-
-static size_t word_length(const char *text)
-{
-	return strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_");
-}
-
-/* Returns true if @text, which follows an opening quote, is the name of a JSON object's member. */
-static bool is_member(const char *text)
-{
-	size_t length = word_length(text);
-	return length > 0 && strncmp(text + length, "\":", 2) == 0;
-}
-
-/* Returns true if every JSON array that is opened after @from is closed before @to. */
-static bool is_closed(const char *from, const char *to)
-{
-	int open = 0;
-	for (; from < to; from++) {
-		open += (*from == '[') - (*from == ']');
-	}
-	return open == 0;
-}
-
-/* Returns true for a Markdown code fence such as "```sh", which was copied along with the list. */
-static bool is_fence(const char *line)
-{
-	line += strspn(line, " \t");
-	return strncmp(line, "```", 3) == 0 && line[3 + word_length(line + 3)] == '\0';
-}
-
-/* Returns true for another variable of an environment file, or another member of a JSON object. */
-static bool is_other_setting(const char *line)
-{
-	line += strspn(line, " \t{,");
-	line += strncmp(line, "export ", 7) == 0 ? 7 : 0;
-	return *line == '"' ? is_member(line + 1)
-			    : word_length(line) > 0 && line[word_length(line)] == '=';
-}
-
-/* Add the URLs up to the end of the line, a comment, or the next member of a JSON object. */
+/* Add the URLs up to the end of the line or a comment. */
 static const char *add_urls(struct reader *reader, const char *from)
 {
 	const char *problem = NULL;
@@ -296,33 +277,51 @@ static const char *add_urls(struct reader *reader, const char *from)
 	size_t length;
 
 	while (problem == NULL && (length = rlk_node_scan_next(&scan)) > 0) {
-		if (is_member(scan.at) && is_closed(from, scan.at)) {
-			break;
+		if (*scan.at == '|') {
+			problem = add_bar(reader);
+		} else if (*scan.at == '[' || *scan.at == ']') {
+			problem = add_bracket(reader, *scan.at);
+		} else {
+			problem = add_url(reader, scan.at, length);
 		}
-		problem = *scan.at == '|' ? add_bar(reader) : add_url(reader, scan.at, length);
 		scan.at += length;
 	}
 	return problem;
 }
 
+/* A line may begin with "REDLOCK_NODES=" or "export REDLOCK_NODES=". */
 static const char *add_line(struct reader *reader, const char *line)
 {
-	if (is_fence(line)) {
-		return NULL;
+	static const char variable[] = "REDLOCK_NODES";
+	const char *name = rlk_skip_export(rlk_skip_blanks(line));
+	size_t length = strspn(name, LETTERS DIGITS "_");
+	const char *equals = rlk_skip_blanks(name + length);
+
+	if (reader->line > 0 && !rlk_line_is_utf8(line, "#")) {
+		return fail(reader, RLK_NOT_UTF8);
 	}
-	const char *at = value_after(line, "REDLOCK_NODES");
-	at = at != NULL ? at : value_after(line, "nodes");
-	if (at != NULL) {
-		if (reader->named || reader->list->count > reader->initial_count) {
-			return fail(reader, "a second list of nodes begins here: keep one");
-		}
-		reader->named = true;
-	} else if (is_other_setting(line) && reader->list->unfinished) {
-		return fail(reader, RLK_GROUP_URL_TORN);
-	} else if (is_other_setting(line)) {
-		return reader->list->strict ? fail(reader, "expected only URLs") : NULL;
+	if (length == 0 || *equals != '=' || reader->list->unfinished) {
+		return add_urls(reader, line);
 	}
-	return add_urls(reader, at != NULL ? at : line);
+	if (length != strlen(variable) || strncmp(name, variable, length) != 0) {
+		return fail(reader, "a variable other than %s: " ONLY_URLS, variable);
+	}
+	if (reader->named || reader->list->count > reader->initial_count) {
+		return fail(reader, "a second list of nodes begins here: keep one");
+	}
+	reader->named = true;
+	return add_urls(reader, equals + 1);
+}
+
+/* Also sets @reader->line to that of the last entry, for errors about the end of the list. */
+static const char *end_array(struct reader *reader)
+{
+	struct rlk_node_list *list = reader->list;
+	bool open = list->array == RLK_ARRAY_OPEN;
+
+	list->array = RLK_ARRAY_NONE;
+	reader->line = list->count > 0 ? list->lines[list->count - 1] : 0;
+	return open ? fail(reader, "missing ']' at the end of the array") : NULL;
 }
 
 /* @line is the number of the first line, or 0 if the text is not from a file. */
@@ -330,27 +329,18 @@ static const char *add_text(struct rlk_node_list *list, const char *bytes, size_
 			    unsigned line)
 {
 	struct reader reader = {.list = list, .line = line, .initial_count = list->count};
-	const char *problem = NULL;
-	char *text = rlk_file_normalize(bytes, length);
-	char *next = text;
-	if (text == NULL) {
-		return "not a text file: save it as plain text";
+	char *text = NULL;
+	const char *problem = rlk_file_text(&text, bytes, length);
+	if (problem != NULL) {
+		return problem;
 	}
 	size_t size = strlen(text);
-	while (problem == NULL && next != NULL) {
-		char *at = next;
-		next = strchr(at, '\n');
-		if (next != NULL) {
-			*next++ = '\0';
-		}
-		if (at[strspn(at, " \t")] != '#') {
-			problem = add_line(&reader, at);
-		}
-		reader.line += line > 0;
+	for (char *next = text; problem == NULL && next != NULL; reader.line += line > 0) {
+		problem = add_line(&reader, strsep(&next, "\n"));
 	}
 	rlk_wipe(text, size);
 	free(text);
-	return problem;
+	return problem != NULL ? problem : end_array(&reader);
 }
 
 /* ---- Lists ----------------------------------------------------------------------------------- */
@@ -370,13 +360,15 @@ const char *rlk_node_list_add_urls(struct rlk_node_list *list, const char *line)
 const char *rlk_node_list_end(struct rlk_node_list *list)
 {
 	struct reader reader = {.list = list};
+	const char *problem = end_array(&reader);
 
-	if (list->count == 0 ||
-	    (!list->unfinished && !rlk_node_list_is_bar(list->urls[list->count - 1]))) {
-		return NULL;
+	if (problem != NULL || list->count == 0) {
+		return problem;
 	}
-	reader.line = list->lines[list->count - 1];
-	return fail(&reader, list->unfinished ? RLK_GROUP_URL_TORN : BOTH_SIDES);
+	if (list->unfinished) {
+		return fail(&reader, RLK_GROUP_URL_TORN);
+	}
+	return rlk_node_list_is_bar(list->urls[list->count - 1]) ? fail(&reader, BOTH_SIDES) : NULL;
 }
 
 /* Returns the index of node @number, which counts from 1, or list->count if there is no such
@@ -420,6 +412,7 @@ void rlk_node_list_clear(struct rlk_node_list *list)
 		free(list->urls[i]);
 	}
 	list->count = 0;
+	list->array = RLK_ARRAY_NONE;
 	list->unfinished = false;
 }
 

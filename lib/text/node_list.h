@@ -1,4 +1,4 @@
-/* node_list.h - parses lists of node URLs in the formats that people and programs write. */
+/* node_list.h - parses lists of node URLs, in the forms that redlock_nodes_read() documents. */
 #ifndef RLK_TEXT_NODE_LIST_H
 #define RLK_TEXT_NODE_LIST_H
 
@@ -9,27 +9,30 @@
 /* The entry that separates the old nodes from the new ones. It does not count as a node. */
 #define RLK_NODE_LIST_BAR "|"
 
+/* The parser's position relative to a JSON array. */
+enum rlk_array { RLK_ARRAY_NONE, RLK_ARRAY_OPEN, RLK_ARRAY_CLOSED };
+
 struct rlk_node_list {
 	char *urls[REDLOCK_NODES_MAX + 1];
 	unsigned lines[REDLOCK_NODES_MAX + 1]; /* The line of each URL in its file, or 0. */
 	size_t count;
 	const char *source; /* The file or variable that the list comes from, or NULL. */
-	bool strict;	    /* Unrelated lines are errors, instead of being skipped. */
-	bool unfinished;    /* The last URL is a group's, and a comma after it may continue it. */
-	char problem[256];  /* A buffer for formatted error messages. */
+	enum rlk_array array;
+	bool unfinished;   /* The last URL is a group's, and a comma after it may continue it. */
+	char problem[256]; /* A buffer for formatted error messages. */
 };
 
 /* Add the URLs in @text, which are separated by commas, spaces or newlines, and may be quoted. The
- * text may contain '#' comments and one '|', and may be a line REDLOCK_NODES=... or JSON. Returns
- * NULL, or an error message that never quotes anything that may be a password. */
+ * text may contain '#' comments and one '|', and may be a line REDLOCK_NODES=... or a JSON array.
+ * Returns NULL, or an error message that never quotes anything that may be a password. */
 const char *rlk_node_list_add(struct rlk_node_list *list, const char *text);
 /* Like rlk_node_list_add(), from a file that has the whole list. A file without a node is an
  * error. */
 const char *rlk_node_list_read(struct rlk_node_list *list, const char *path);
 /* Like rlk_node_list_add(), from a single line that has only URLs. */
 const char *rlk_node_list_add_urls(struct rlk_node_list *list, const char *line);
-/* Call this after adding all URLs. Returns an error message if the list ends in a '|' or in the
- * comma of a group's URL, and otherwise NULL. */
+/* Call this after adding all URLs. Returns an error message if the list ends in a '|', in the
+ * comma of a group's URL or within an array, and otherwise NULL. */
 const char *rlk_node_list_end(struct rlk_node_list *list);
 
 bool rlk_node_list_is_bar(const char *url);
@@ -61,21 +64,19 @@ struct rlk_node_scan {
 };
 
 /* Move @scan->at to the next word that could be meant as a URL, even an invalid one, and return its
- * length. The "|" between two lists is a separate word. Returns 0 at the end of the line or at a
- * comment. The caller must advance @scan->at past the word to continue. */
+ * length. A "|" and the brackets of an array are separate words. Returns 0 at the end of the line
+ * or at a comment. The caller must advance @scan->at past the word to continue. */
 size_t rlk_node_scan_next(struct rlk_node_scan *scan);
 
 /* Returns true if @text begins with a scheme and "://". */
 bool rlk_starts_url(const char *text);
 
-/* In YAML, a "|" after "name:" means that the value begins on the next line. Returns the number of
- * bytes to skip if @value is such an indicator, and otherwise 0. */
-size_t rlk_yaml_indicator(const char *value);
-
 /* Returns the length in bytes of the whitespace character at @at, or 0. This includes the Unicode
  * spaces and invisible characters that come with text copied from a document. */
 size_t rlk_blank_at(const char *at);
-/* Returns the length in bytes of the quote character at @at, or 0. */
-size_t rlk_quote_at(const char *at);
+/* These return the text after any whitespace, and after a shell's "export ". Like strchr(), they
+ * return a pointer into their argument. */
+char *rlk_skip_blanks(const char *at);
+char *rlk_skip_export(const char *at);
 
 #endif

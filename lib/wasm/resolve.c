@@ -9,7 +9,6 @@
 
 #include "../redis/io.h"
 #include "../redis/url.h"
-#include "../text/idna.h"
 #include "host.h"
 
 struct rlk_resolver {
@@ -65,17 +64,12 @@ void rlk_resolver_close(struct rlk_resolver *resolver)
 int rlk_lookup_start(struct rlk_lookup **out, struct rlk_resolver *resolver, const char *host)
 {
 	struct rlk_lookup *lookup = calloc(1, sizeof *lookup);
-	char name[RLK_HOST_MAX];
 
 	if (lookup == NULL) {
 		return ENOMEM;
 	}
-	if (!rlk_idna(host, name, sizeof name)) {
-		free(lookup);
-		return ENAMETOOLONG; /* The URL parser has already rejected invalid UTF-8. */
-	}
 	lookup->resolver = resolver;
-	host_resolve(name, (int)(intptr_t)lookup);
+	host_resolve(host, (int)(intptr_t)lookup);
 	*out = lookup;
 	return 0;
 }

@@ -29,7 +29,7 @@ def run_with(*names):
     return redlock(f"run -n {options} a echo ran")
 
 
-# Encodings are read as in lists of nodes (test_node_list.c); a token may be longer than a URL.
+# A token may be longer than a URL.
 @pytest.mark.parametrize(
     "data",
     [
@@ -64,7 +64,8 @@ def test_each_node_may_have_a_file_of_its_own(three):
         (None, "login: No such file or directory"),
         ("\n", "login: empty"),
         (f"app\nother\n{FIRST}", "login: more than two lines"),
-        ("ab\0c", "login: not a text file"),
+        (FIRST.encode("utf-16"), "login: not UTF-8 text: save the file as UTF-8"),
+        ("app\ngr\u00fcn".encode("latin-1"), "login: not UTF-8 text: save the file as UTF-8"),
     ],
 )
 def test_a_file_that_cannot_be_used_is_named_with_the_reason(monkeypatch, data, said):

@@ -1,5 +1,4 @@
 /* test_node_list.c - lists of nodes as people, editors and programs write them. */
-#include "text/file.h"
 #include "text/node_list.h"
 
 #include <stdio.h>
@@ -8,6 +7,7 @@
 #include <unistd.h>
 
 #include "suite.h"
+#include "text/file.h"
 
 #define A "redis://a:1"
 #define B "redis://:p,w;d@b:2/3"
@@ -57,36 +57,24 @@ static const char *const lists[] = {
 	A "\n" B "\n" C "\n",
 	A "," B "," C,
 	A " " B "\t" C "  \n\n  \n",
-	A ";" B ";" C ";\n",
 	" " A "," B ", \n," C " ,",
 	"# M\xfcnchen\n" A "\n  # Z\xc3\xbcrich\n" B "\n\n" C " # rack 4, redis://old:1",
 	A "  # redis://x:1\r\n" B "\r\n" C "\r\n",
 	A "\r" B "\r" C "\r",
 	A "\xe2\x80\xa8" B "\xc2\xa0\n\xe2\x80\x8b" C "\x1a",
-	"\"" A "\"\n'" B "'\n`" C "`\n",
+	"\xef\xbb\xbf" A "\r\n" B "\r\n" C "\r\n",
+	"\"" A "\"\n'" B "'\n" C "\n",
 	"\"" A "," B "," C "\"",
-	"\xe2\x80\x9c" A "\xe2\x80\x9d, \xe2\x80\x9e" B "\xe2\x80\x9c, \xc2\xab" C "\xc2\xbb",
-	"<" A ">\n<" B ">,<" C ">",
-	"- " A "\n- '" B "'\n* " C "\n",
-	"1. " A "\n2. " B "\n3. " C "\n",
-	"```\n" A "\n" B "\n" C "\n```\n",
 	/* What `redlock cluster start` prints, and what becomes of it in files for programs. */
 	"REDLOCK_NODES=" A "," B "," C "\n",
 	"export REDLOCK_NODES=\"" A "," B "," C "\"\n",
 	"REDLOCK_NODES='" A "\n" B "\n" C "'\n",
-	"REDLOCK_NODES=" A ",\\\n  " B ",\\\n  " C "\n",
-	"# .env\nDB=redis://db:9/1\nREDLOCK_NODES=" A "," B "," C " # five\nexport OTHER=x\n",
-	"set -x REDLOCK_NODES=" A " " B " " C,
-	"Environment=\"REDLOCK_NODES=" A "," B "," C "\"",
-	"  REDLOCK_NODES: " A "," B "," C "\n",
-	"nodes:\n  - " A "\n  - \"" B "\"\n  - " C "\n",
-	"{\"event\":\"cluster start\",\"exit\":0,\"nodes\":[\"" A "\",\"" B "\",\"" C "\"]}\n",
-	"{\n  \"event\": \"cluster start\",\n  \"nodes\": [\n    \"" A "\",\n    \"" B
-	"\",\n    \"" C "\"\n  ]\n}\n",
-	"{\"nodes\":[\"" A "\",\"" B "\",\"" C "\"],\"event\":\"cluster start\",\"exit\":0}",
-	"```sh\n" A "\n" B "\n" C "\n```\n",
+	"# .env\n REDLOCK_NODES = " A "," B "," C " # three\n",
+	"[\"" A "\",\"" B "\",\"" C "\"]\n",
+	"[\n  \"" A "\",\n  \"" B "\",\n  \"" C "\"\n]\n",
 	"[\"redis:\\/\\/a:1\", \"" B "\", \"rediss:\\/\\/[::1]:3\"]",
 	"[" A ", " B ", " C "]",
+	"REDLOCK_NODES='[\"" A "\",\"" B "\",\"" C "\"]'",
 };
 
 TEST(a_list_may_be_written_in_many_ways)
@@ -95,6 +83,22 @@ TEST(a_list_may_be_written_in_many_ways)
 		expect_three(lists[i], read_file(lists[i], strlen(lists[i])));
 		rlk_node_list_clear(&nodes);
 		expect_three(lists[i], rlk_node_list_add(&nodes, lists[i]));
+	}
+}
+
+TEST(an_array_may_hold_both_lists_or_one_of_them)
+{
+	static const char *const both[] = {
+		"[\"redis://[::1]\", \"|\", \"redis://[::2]\"]",
+		"[redis://[::1]]|[redis://[::2]]",
+		"[\"redis://[::1]\"]\n|\nredis://[::2]",
+	};
+	for (size_t i = 0; i < COUNT(both); i++) {
+		ck_assert_pstr_eq(read_file(both[i], strlen(both[i])), NULL);
+		ck_assert_uint_eq(nodes.count, 3);
+		ck_assert_str_eq(nodes.urls[0], "redis://[::1]");
+		ck_assert_str_eq(nodes.urls[1], "|");
+		ck_assert_str_eq(nodes.urls[2], "redis://[::2]");
 	}
 }
 
@@ -114,7 +118,6 @@ static const struct {
 	size_t mark_size, unit;
 	bool little;
 } encodings[] = {
-	{"\xef\xbb\xbf", 3, 1, true},
 	{"\xff\xfe", 2, 2, true},
 	{"\xfe\xff", 2, 2, false},
 	{"\xff\xfe\0\0", 4, 4, true},
@@ -125,7 +128,7 @@ static const struct {
 	{"", 0, 4, false},
 };
 
-TEST(a_list_may_be_saved_in_any_unicode_encoding)
+TEST(utf16_and_utf32_are_refused_with_the_remedy)
 {
 	for (size_t i = 0; i < COUNT(encodings); i++) {
 		static const char text[] = "REDLOCK_NODES=" A "\r\n" B "\r\n" C "\r\n";
@@ -135,16 +138,15 @@ TEST(a_list_may_be_saved_in_any_unicode_encoding)
 		for (const char *at = text; *at != '\0'; at++, used += unit) {
 			bytes[used + (encodings[i].little ? 0 : unit - 1)] = *at;
 		}
-		expect_three(text, read_file(bytes, used));
+		ck_assert_pstr_eq(read_file(bytes, used), RLK_NOT_UTF8);
 	}
 }
 
 TEST(characters_beyond_ascii_are_kept)
 {
-	/* U+00FC, U+20AC, U+1F512 as a pair. */
-	char *text = rlk_file_normalize("\xff\xfe\xfc\x00\xac\x20\x3d\xd8\x12\xdd\x0d\x00", 12);
-	ck_assert_str_eq(text, "\xc3\xbc\xe2\x82\xac\xf0\x9f\x94\x92\n");
-	free(text);
+	static const char url[] = "redis://:\xc3\xbc\xe2\x82\xac\xf0\x9f\x94\x92@a";
+	ck_assert_pstr_eq(read_file(url, strlen(url)), NULL);
+	ck_assert_str_eq(nodes.urls[0], url);
 }
 
 /* ---- What is refused, and how ---------------------------------------------------------------- */
@@ -154,7 +156,6 @@ static const struct {
 } refused[] = {
 	{"", "no node in this file"},
 	{"# " A "\n", "no node in this file"},
-	{"OTHER=" A "\n", "no node in this file"},
 	{A "\n\n\nlock3.example:6379\n", "line 4: 'lock3.example:6379' is not a URL"},
 	{A "\r\n\r\nlock3 # rack\r\n", "line 3: expected a URL"},
 	{A "\nuser:hunter2@b:1\n", "line 2: '***@b:1' is not a URL"},
@@ -162,7 +163,31 @@ static const struct {
 	{A ",lock2", "line 1: expected redis:// in front of each node"},
 	{"REDLOCK_NODES=" A "\nREDLOCK_NODES=" B "\n", "line 2: a second list of nodes"},
 	{A "\nREDLOCK_NODES=" B "\n", "line 2: a second list of nodes"},
-	{"{\"nodes\":[{\"address\":\"a:1\"}]}", "line 1: "},
+	{A "\nredis://:hunter2\xfc@b\n", "line 2: not UTF-8 text: save the file as UTF-8"},
+	/* Other members and variables may name servers that are not nodes. */
+	{"{\n  \"nodes\": [\n\"" A "\"\n],\n  \"cache\": [\n\"" B "\"\n]\n}\n",
+	 "line 1: a JSON object is not a list of nodes"},
+	{"{\"nodes\":[\"" A "\"]}", "line 1: a JSON object is not a list of nodes"},
+	{"[{\"url\": \"" A "\"}]", "line 1: a JSON object is not a list of nodes"},
+	{"DB=redis://:hunter2@db\nREDLOCK_NODES=" A, "line 1: a variable other than REDLOCK_NODES"},
+	{"REDLOCK_NODES=" A "\nexport hunter2=x", "line 2: a variable other than REDLOCK_NODES"},
+	{"REDLOCK_NODES_OLD=" A, "line 1: a variable other than REDLOCK_NODES"},
+	{"nodes:\n  - " A "\ncache:\n  - " B, "line 1: "},
+	/* An array that was cut off, or that is not alone. */
+	{"[\n\"" A "\",\n\"" B "\",\n", "line 3: missing ']'"},
+	{"[\"" A "\"]\n[\"" B "\"]\n", "line 2: unexpected '['"},
+	{"[[\"" A "\"], [\"" B "\"]]", "line 1: unexpected '['"},
+	{A "\n[\"" B "\"]\n", "line 2: unexpected '['"},
+	{"[\"" A "\"]\n" B, "line 2: a URL after the ']'"},
+	{A "\n]", "line 2: unexpected ']'"},
+	/* Markup, and other separators. */
+	{"```\n" A "\n```\n", "line 1: expected a URL"},
+	{"- " A, "line 1: expected a URL"},
+	{A "\n<redis://:hunter2@b>", "line 2: expected a URL"},
+	{"\xe2\x80\x9c" A "\xe2\x80\x9d", "plain quotes"},
+	{"redis://:hunter2@a;redis://:hunter2@b", "line 1: unexpected text after a URL"},
+	{"unix:///a;\nunix:///b", "line 1: unexpected text after a URL"},
+	{"unix:///a,\\\nunix:///b", "line 1: unexpected text after a URL"},
 };
 
 TEST(what_is_not_understood_is_named_and_never_skipped)
@@ -177,7 +202,7 @@ TEST(what_is_not_understood_is_named_and_never_skipped)
 
 TEST(a_file_that_is_no_text_is_told)
 {
-	ck_assert_ptr_nonnull(strstr(read_file("PK\3\4\0\0\0\0", 8), "plain text"));
+	ck_assert_ptr_nonnull(strstr(read_file("PK\3\4\0\0\0\0", 8), "as UTF-8"));
 	ck_assert_ptr_nonnull(rlk_node_list_read(&nodes, "/"));
 	ck_assert_str_eq(rlk_node_list_read(&nodes, "/dev/zero"),
 			 "too long for a list of nodes: the limit is 1 MB");

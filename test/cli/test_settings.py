@@ -1,5 +1,6 @@
 """The settings file of a machine: what the command line leaves open, and no more."""
 
+import json
 import os
 import pathlib
 
@@ -50,6 +51,15 @@ def test_with_nodes_on_the_command_line_the_file_is_not_read(nodes, settings, mo
     assert redlock("lock -n --nodes-file list here").code == 0
 
 
+def test_a_json_object_is_refused_before_any_of_its_servers_is_asked(nodes):
+    urls = [server.url for server in nodes]
+    text = json.dumps({"nodes": urls[:3], "cache": urls[3:]}, indent=2)
+    pathlib.Path("app.json").write_text(text, encoding="utf-8")
+    result = redlock(f"{LOCK} --nodes-file app.json here")
+    assert result.code == 64 and "app.json: line 1: a JSON object is not a list" in result.err
+    assert not any(keys(server) for server in nodes)
+
+
 ONE_SIDED = "expected nodes on both sides of '|'"
 
 
@@ -72,7 +82,7 @@ def test_two_lists_on_the_command_line_have_nodes_on_both_sides(place, words, sa
 @pytest.mark.parametrize(
     "line, said",
     [
-        ("keyformat = x", "redlock.conf: line 2: keyformat: no such setting: did you mean key-f"),
+        ("keyformat = x", "redlock.conf: line 2: no such setting: the settings are nodes, key-f"),
         ("max-ttl = long", "redlock.conf: line 2: max-ttl: expected a duration"),
         ("credentials-file = /no/x", "redlock.conf: credentials-file: /no/x: No such file"),
         ("nodes = redis://:hunter2@a", "redlock.conf: line 2: nodes: given twice"),

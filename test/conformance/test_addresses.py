@@ -69,6 +69,11 @@ def test_wrong_servers_in_the_environment_are_refused(start, server):
     assert "on both sides of '|'" in invalid(start(REDLOCK_NODES=f"{server.url} |").open)
 
 
+def test_an_international_host_name_is_refused_with_the_form_to_use(program):
+    for url in "redis://b\u00fccher.test", "redis+cluster://127.0.0.1:1,b\u00fccher.test:1":
+        assert "xn--" in invalid(program.open, [url])
+
+
 def test_a_machine_without_servers_is_told_how_to_name_them(program):
     text = invalid(program.open)
     assert "REDLOCK_NODES=URL" in text and "nodes = URL" in text
@@ -78,8 +83,8 @@ def test_a_machine_without_servers_is_told_how_to_name_them(program):
     ("nodes = URL\nkey-format = set:%s\n", "ascii"),
     ("\ufeff# From Windows\r\nnodes = URL\r\nkey-format = set:%s\r\n\r\n", "utf-8"),
     ('  nodes=URL # the only one\n\tkey-format = "set:%s"', "ascii"),
-    ("\ufeff; From Windows\r\nnodes = URL\r\nkey-format = set:%s\r\n", "utf-16-le"),
-], ids=["plain", "byte order mark", "blanks and quotes", "UTF-16"])
+    ("; M\u00fcnchen\rnodes = URL\rkey-format = set:%s\r", "cp1252"),
+], ids=["plain", "byte order mark", "blanks and quotes", "another encoding in a comment"])
 def test_the_settings_file_is_read_as_editors_save_it(start, server, text, encoding):
     path = write("settings", text.replace("URL", server.url).encode(encoding))
     start(REDLOCK_CONFIG=path).open(guard="off", **PERSISTENT).acquire("job", ttl=60000)
@@ -126,7 +131,8 @@ def test_broken_settings_say_what_is_wrong_and_where(start, server, place):
         f"nodes = http://{server.address}\n": "line 1: ",
         "ttl = 5s\n": "nodes",
         "": "nodes",
-        "nodes\0 = a": "save it as plain text",
+        nodes.encode("utf-16"): "save the file as UTF-8",
+        (nodes + "key-format = \u00fc:%s").encode("cp1252"): "line 2: .*save the file as UTF-8",
         "x" * 2000000: "",
     }.items():
         path = write("settings", text)

@@ -42,7 +42,6 @@ TEST(urls_stand_between_commas_blanks_quotes_and_comments)
 		"# ours\nredis://a\r\n\n  redis://b # the second\n",
 		"REDLOCK_NODES=redis://a,redis://b\n",
 		"export REDLOCK_NODES=\"redis://a redis://b\"",
-		"redis://a;redis://b",
 		"[\"redis://a\", \"redis://b\"]",
 		"\xef\xbb\xbfredis://a\rredis://b",
 	};
@@ -70,6 +69,7 @@ TEST(what_may_be_a_node_is_not_left_out)
 		"redis://a\nREDLOCK_NODES=redis://b",
 		"{\"event\": \"start\",\n\"nodes\": [\"redis://a\"]}",
 		"redis://a export",
+		"redis://a;redis://b",
 	};
 	size_t i;
 

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
+#include "../../core/hash.h"
 #include "../../text/append.h"
-#include "../../text/digest.h"
 #include "../../text/next_step.h"
 #include "../link.h"
 #include "group_errors.h"

@@ -96,10 +96,7 @@ static const struct {
 	 {"127.0.0.2", "::2", "::ffff:127.0.0.1", "127.1", "2130706433", "server"}},
 	{"address", {"127.0.0.1", "address"}, {"::1", "localhost"}},
 	{"common", {"localhost"}, {"127.0.0.1", "common"}},
-	/* As it is typed, and as DNS has it. */
-	{"foreign",
-	 {"b\u00fccher.example", "xn--bcher-kva.example", "b\u00fccher\u3002example"},
-	 {"bucher.example", "b\u00fccher", "\xfc"}},
+	{"foreign", {"xn--bcher-kva.example"}, {"bucher.example", "xn--bcher-kva", "\xfc"}},
 };
 
 RIG_TESTS(a_certificate_is_good_for_the_hosts_that_it_names, tls_certs, 0, COUNT(certs))
