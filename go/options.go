@@ -86,6 +86,8 @@ type Options struct {
 	WaitInPauses bool
 	// Ignore the votes of servers whose failovers cannot be detected.
 	RefuseUnseenFailovers bool
+	// Do not warn about servers whose failovers cannot be detected.
+	AcceptUnseenFailovers bool
 	// What to do if other clients use different servers, a different KeyFormat or a different MaxTTL, which can
 	// give a lock two holders. With "tell", the client logs one warning for each mismatch. With "refuse", Lock
 	// returns ErrMismatch while the mismatch lasts. With "ignore", the client neither checks the settings of other

@@ -242,6 +242,8 @@ export interface ClientOptions {
   waitInPauses?: boolean;
   /** Ignore the votes of servers whose failovers cannot be detected. Default false. */
   refuseUnseenFailovers?: boolean;
+  /** Do not warn about servers whose failovers cannot be detected. Default false. */
+  acceptUnseenFailovers?: boolean;
   /**
    * What to do if other clients use different servers, a different `keyFormat` or a different
    * `maxTtl`, which can give a lock two holders. With 'tell', the client logs one warning for each

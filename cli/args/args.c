@@ -305,6 +305,7 @@ int args_read(struct args *args, int argc, char **argv,
 		.args = args, .find_verb = find_verb, .argv = argv, .argc = argc, .at = 1};
 	*args = (struct args){.run.held_code = CODE_HELD};
 	redlock_options_init(&args->client);
+	rlk_options_fill(&args->client, &rlk_option_defaults);
 	int code = take_options(&reader);
 	if (code == 0) {
 		code = take_verb(&reader);

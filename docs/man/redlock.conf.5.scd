@@ -98,8 +98,8 @@ A program that specifies its own servers, for example with *--node* or *--nodes-
 this file nor *REDLOCK_NODES*. It must therefore provide all other settings as well.
 
 Otherwise, *REDLOCK_NODES* overrides the servers in this file, and each option that the program sets
-overrides the corresponding setting. All other settings still apply. In a program that uses the
-library, an option that is set to its default value counts as not set.
+overrides the corresponding setting, even if its value is the default. All other settings still
+apply. In Go, a field with its zero value is not set, so *false* does not override this file.
 
 # ENVIRONMENT
 

@@ -59,9 +59,9 @@ struct redlock_settings {
 	size_t url_count;
 	/* The URL of each node. The URLs may contain passwords. */
 	const char *const *urls;
-	/* The default options, overridden by those in the settings file. You may change the
-	 * members. Pass this pointer itself to redlock_client_new(), because a copy of the
-	 * structure may be too short. */
+	/* The default options, overridden by those in the settings file, so none is "not set". You
+	 * may change the members. Pass this pointer itself to redlock_client_new(), because a copy
+	 * of the structure may be too short. */
 	struct redlock_options *options;
 	/* The path of the settings file, or NULL if there is none. */
 	const char *file;

@@ -54,7 +54,8 @@ const struct redlock_options rlk_option_defaults = {
 #undef OPTION
 };
 
-_Static_assert(SIZE(guard) == sizeof(uint32_t), "enums are read and written as uint32_t");
+_Static_assert(SIZE(guard) == sizeof(uint32_t) && SIZE(node_may_change) == sizeof(uint32_t),
+	       "enums and ints are read and written as uint32_t");
 
 enum rlk_option_id rlk_option_by_setting(const char *name, size_t length)
 {
@@ -143,7 +144,7 @@ const char *rlk_option_parse(enum rlk_option_id id, struct redlock_options *opti
 		return NULL;
 	}
 	problem = parse_value(option, text, max_ms, compare, &value);
-	if (problem == NULL && option->kind == RLK_KIND_FLAG) {
+	if (problem == NULL && option->size == sizeof(bool)) {
 		*(bool *)to = value != 0;
 	} else if (problem == NULL) {
 		memcpy(to, &(uint32_t){(uint32_t)value}, sizeof(uint32_t));
@@ -206,17 +207,57 @@ bool rlk_option_equals(enum rlk_option_id id, const struct redlock_options *a,
 		      option->size) == 0;
 }
 
-bool rlk_option_is_default(enum rlk_option_id id, const struct redlock_options *options)
-{
-	return rlk_option_equals(id, options, &rlk_option_defaults);
-}
-
 void rlk_option_copy(enum rlk_option_id id, struct redlock_options *to,
 		     const struct redlock_options *from)
 {
 	const struct rlk_option *option = &rlk_option_table[id];
 
 	memcpy((char *)to + option->offset, (const char *)from + option->offset, option->size);
+}
+
+/* ---- "Not set" ------------------------------------------------------------------------------- */
+
+/* The other options that the file can set are "not set" when they are 0 or NULL. */
+static const struct redlock_options not_set = {
+	.ttl_ms = REDLOCK_TTL_NOT_SET,
+	.max_ttl_ms = REDLOCK_TTL_NOT_SET,
+	.node_may_change = REDLOCK_FLAG_NOT_SET,
+	.refuse_unseen_failovers = REDLOCK_FLAG_NOT_SET,
+	.accept_unseen_failovers = REDLOCK_FLAG_NOT_SET,
+	.mismatch = REDLOCK_MISMATCH_NOT_SET,
+};
+
+static bool file_can_set(enum rlk_option_id id)
+{
+	return rlk_option_table[id].setting != NULL || id == RLK_OPTION_accept_unseen_failovers;
+}
+
+void rlk_options_unset(struct redlock_options *options)
+{
+	for (enum rlk_option_id id = 0; id < RLK_OPTION_COUNT; id++) {
+		if (file_can_set(id)) {
+			rlk_option_copy(id, options, &not_set);
+		}
+	}
+}
+
+bool rlk_option_is_set(enum rlk_option_id id, const struct redlock_options *options)
+{
+	return !file_can_set(id) || !rlk_option_equals(id, options, &not_set);
+}
+
+void rlk_options_fill(struct redlock_options *options, const struct redlock_options *from)
+{
+	bool has_ttl = rlk_option_is_set(RLK_OPTION_ttl_ms, options);
+
+	for (enum rlk_option_id id = 0; id < RLK_OPTION_COUNT; id++) {
+		if (!rlk_option_is_set(id, options)) {
+			rlk_option_copy(id, options, from);
+		}
+	}
+	if (!has_ttl) {
+		rlk_option_limit_ttl(options);
+	}
 }
 
 /* ---- What an error is about ------------------------------------------------------------------ */

@@ -15,7 +15,7 @@ enum rlk_option_kind {
 	RLK_KIND_NUMBER,      /* uint32_t. */
 	RLK_KIND_MS,	      /* uint32_t. As text, a duration above 0. */
 	RLK_KIND_POSITIVE_MS, /* Like RLK_KIND_MS, but Node.js rejects 0 too. */
-	RLK_KIND_FLAG,	      /* bool. */
+	RLK_KIND_FLAG,	      /* bool, or int if it can be "not set". */
 	RLK_KIND_ENUM,	      /* As text, one of the option's words. */
 	RLK_KIND_TEXT,
 	RLK_KIND_PATH,
@@ -65,9 +65,18 @@ const char *rlk_option_text(enum rlk_option_id id, const struct redlock_options 
 
 bool rlk_option_equals(enum rlk_option_id id, const struct redlock_options *a,
 		       const struct redlock_options *b);
-bool rlk_option_is_default(enum rlk_option_id id, const struct redlock_options *options);
 void rlk_option_copy(enum rlk_option_id id, struct redlock_options *to,
 		     const struct redlock_options *from);
+
+/* ---- "Not set", a value of each option that the settings file can set -------------------------
+ */
+
+/* Set all such options to "not set". */
+void rlk_options_unset(struct redlock_options *options);
+/* Returns false if the option is "not set". */
+bool rlk_option_is_set(enum rlk_option_id id, const struct redlock_options *options);
+/* Copy the options that are "not set" from @from. A TTL that is copied is capped at max_ttl_ms. */
+void rlk_options_fill(struct redlock_options *options, const struct redlock_options *from);
 
 /* ---- What an error is about ------------------------------------------------------------------ */
 

@@ -2,7 +2,7 @@
  * come from text/options.def.
  *
  * The host queries the names once. For each client or lock, it calls begin(), which resets all
- * options to their defaults, and then sets those that the program has given. Strings are not
+ * options, and then sets those that the program has given. Strings are not
  * copied, so they must remain valid until the client or lock has been created. */
 #include "options.h"
 
@@ -158,7 +158,10 @@ EXPORT(setNumber) const char *rlk_option_set_number(size_t which, double value)
 		return value > max ? "a smaller number" : expected(member);
 	}
 	memcpy((char *)&rlk_wasm_options + member->at, &number, member->size); /* Little-endian. */
-	return NULL;
+	return which >= RLK_OPTION_COUNT ||
+			       rlk_option_is_set(which, &rlk_wasm_options.client.options)
+		       ? NULL
+		       : "a smaller number"; /* It is REDLOCK_TTL_NOT_SET. */
 }
 
 static const char *set_bool(const struct member *member, enum kind kind, bool value)
@@ -166,7 +169,8 @@ static const char *set_bool(const struct member *member, enum kind kind, bool va
 	if (member->kind != kind) {
 		return expected(member);
 	}
-	*((bool *)&rlk_wasm_options + member->at) = value;
+	memcpy((char *)&rlk_wasm_options + member->at, &(int){value},
+	       member->size); /* Little-endian. */
 	return NULL;
 }
 

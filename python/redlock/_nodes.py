@@ -23,8 +23,8 @@ CLUSTER_FORM = 'for a Cluster, pass one URL, as in "redis+cluster://HOST:6379"'
 
 _TLS_SCHEMES = (b"rediss://", b"valkeys://", b"rediss+", b"valkeys+")
 
-_DEFAULTS = lib.Options()
-lib.options_init(lib.by(_DEFAULTS), ctypes.sizeof(_DEFAULTS))
+_INITIAL = lib.Options()
+lib.options_init(lib.by(_INITIAL), ctypes.sizeof(_INITIAL))
 
 
 def is_url(value: object) -> bool:
@@ -78,12 +78,12 @@ def _parse(text: bytes) -> List[bytes]:
     return urls
 
 
-def _merged(options: lib.Options, defaults: lib.Options = _DEFAULTS) -> lib.Options:
-    """Return a copy that owns its strings. Options left at their default come from `defaults`."""
+def _merged(options: lib.Options, others: lib.Options = _INITIAL) -> lib.Options:
+    """Return a copy that owns its strings. Options that are not set come from `others`."""
     merged = lib.Options()
     for name, *_ in lib.Options._fields_:
-        is_default = getattr(options, name) == getattr(_DEFAULTS, name)
-        setattr(merged, name, getattr(defaults if is_default else options, name))
+        is_set = getattr(options, name) != getattr(_INITIAL, name)
+        setattr(merged, name, getattr(options if is_set else others, name))
     return merged
 
 
@@ -178,7 +178,7 @@ def open_first(given: Setup, callbacks: Callbacks) -> Tuple[Setup, OpenClient]:
     settings = _Settings()
     setup = Setup(settings.urls, _merged(given.options, settings.options), settings.source)
     # Like the library, limit the default or the file's TTL to max_ttl.
-    if given.options.ttl_ms == _DEFAULTS.ttl_ms:
+    if given.options.ttl_ms == _INITIAL.ttl_ms:
         setup.options.ttl_ms = min(setup.options.ttl_ms, setup.options.max_ttl_ms) or 1
     if settings.is_pipe():
         return setup, setup.open(callbacks)

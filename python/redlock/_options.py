@@ -69,7 +69,7 @@ def wait_ms(seconds: Optional[float], name: str = "wait") -> int:
 
 def option_ms(name: str, seconds: float) -> int:
     """Checks only that the time fits into the C type. The library checks the rest."""
-    if not _is_between(0, seconds, (2**32 - 1) / 1000):
+    if not _is_between(0, seconds, 2**32 // 1000):  # 2**32 - 1 ms means "not set".
         raise Error(_errors.EINVAL, f"{name}: expected a number of seconds, got {_shown(seconds)}")
     return math.ceil(seconds * 1000)
 
@@ -108,7 +108,7 @@ def _to_path(name: str, path: object) -> bytes:
     return encoded
 
 
-# These set a member of the library's options. None leaves its default.
+# These set a member of the library's options. None leaves it as it is.
 
 
 def set_time(options: object, name: str, seconds: Optional[float]) -> None:
@@ -122,7 +122,8 @@ def set_number(options: object, name: str, number: Optional[int]) -> None:
 
 
 def set_flag(options: object, name: str, flag: Optional[bool]) -> None:
-    setattr(options, name, option_flag(name, flag, getattr(options, name)))
+    if flag is not None:
+        setattr(options, name, option_flag(name, flag))
 
 
 def set_word(options: object, name: str, word: Optional[str], words: Sequence[str]) -> None:

@@ -117,6 +117,17 @@ def test_the_program_has_the_last_word(start, server):
     assert server.ask("EXISTS", "job") and lock.validity <= 10000
 
 
+def test_an_option_that_is_set_to_its_default_overrides_the_file(start, server):
+    path = write("settings", f"nodes = {server.url}\nkey-format = set:%s\nmax-ttl = 3s\n")
+    program = start(REDLOCK_CONFIG=path)
+    client = program.open(key_format="%s", ttl=10000, max_ttl=60000, guard="off", **PERSISTENT)
+    assert client.acquire("job").validity > 3000
+    assert server.ask("EXISTS", "job") and not server.ask("EXISTS", "set:job")
+    # The default TTL adapts to the file's maximum, but the same TTL does not if it is set.
+    assert program.open(guard="off", **PERSISTENT).acquire("other").validity <= 3000
+    assert re.search(r"(?i)ttl.*\b10.*max.?ttl", invalid(program.open, ttl=10000))
+
+
 def test_broken_settings_say_what_is_wrong_and_where(start, server, place):
     program = start(REDLOCK_CONFIG=place / "settings")
     nodes = f"nodes = {server.url}\n"

@@ -8,10 +8,11 @@ from program import Failure, Native, fails
 from releases import await_release
 from servers import count, renewed
 
-CLIENT_OPTIONS = """client_name connect_timeout credentials credentials_file drift_ppm guard
-    hand_max key_format max_in_flight max_ttl min_validity_percent mismatch node_may_change
-    node_timeout on_quorum purpose reconnect_max reconnect_min refuse_unseen_failovers retry_max
-    retry_min tls_ca_file tls_cert_file tls_key_file trace ttl wait_in_pauses""".split()
+CLIENT_OPTIONS = """accept_unseen_failovers client_name connect_timeout credentials credentials_file
+    drift_ppm guard hand_max key_format max_in_flight max_ttl min_validity_percent mismatch
+    node_may_change node_timeout on_quorum purpose reconnect_max reconnect_min
+    refuse_unseen_failovers retry_max retry_min tls_ca_file tls_cert_file tls_key_file trace ttl
+    wait_in_pauses""".split()
 LOCK_OPTIONS = """at_risk fence max_hold on_waiting permits quorum_wait renew shared token ttl
     unless_held wait""".split()
 typed = pytest.mark.not_in(c="the compiler checks types", go="the compiler checks types")
@@ -72,6 +73,13 @@ def test_an_option_of_a_lock_with_the_wrong_type_is_refused(client, servers, nam
 def test_a_flag_may_be_0_or_1(connect):
     lock = connect(wait_in_pauses=1, node_may_change=0).acquire("job", fence=1, shared=0)
     assert lock.fence > 0
+
+
+@pytest.mark.not_in(c="this value is REDLOCK_TTL_NOT_SET")
+@pytest.mark.parametrize("name", ["ttl", "max_ttl"])
+def test_the_longest_duration_does_not_pass_for_not_set(program, urls, name):
+    with fails("EINVAL"):
+        program.open(urls, **{name: 2**32 - 1})
 
 
 @pytest.mark.not_in(c="durations are unsigned")

@@ -99,6 +99,13 @@ def test_unseen_failovers_that_the_settings_accept_stay_silent(start, hidden, pl
     assert closed_log(client) == ""
 
 
+def test_unseen_failovers_that_the_program_accepts_stay_silent(program, hidden):
+    client = program.open([hidden.url], guard="durable", node_timeout=5000, wait_in_pauses=True,
+                          accept_unseen_failovers=True)
+    reconnect(client, [hidden.server])
+    assert closed_log(client) == ""
+
+
 def test_an_expiring_key_of_another_type_is_a_holder_and_is_logged_once(
     connect: Callable[..., Client], servers: list[Server]
 ) -> None:
