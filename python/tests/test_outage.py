@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import re
 import sys
 import threading
 import unittest
@@ -18,7 +19,7 @@ class Outage(unittest.TestCase):
         for line, name in zip(log.output, names):
             self.assertRegex(line, f"^WARNING:redlock:lock '{name}': too few nodes can vote")
             for url in NOBODY:
-                self.assertIn(f"{url[len('unix://'):]}: unreachable", line)
+                self.assertRegex(line, f"{re.escape(url[len('unix://'):])}[^;:]*: unreachable")
             self.assertRegex(line, "; waiting for [0-9] s$")
 
     def test_threads(self):

@@ -45,7 +45,7 @@ def test_each_option_is_used_in_a_scenario(language):
     table = (ROOT / "lib/text/options.def").read_text(encoding="utf-8")
     options = re.findall(r"^OPTION\((\w+?)(?:_ms)?,", table, re.MULTILINE)
     text = "".join((HERE / f"test_{topic}.py").read_text(encoding="utf-8")
-                   for topic in ("options", "credentials", "tls"))
+                   for topic in ("options", "credentials", "tls", "danger"))
     assert len(options) > 20
     assert [name for name in options if not re.search(rf'\b{name}(=|":)', text)] == []
 

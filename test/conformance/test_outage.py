@@ -185,7 +185,7 @@ def test_an_outage_is_logged_once_and_other_waits_are_not(program, client, rival
     told.subject.event("waiting", len(told.subject.events("waiting")) + 1)
     line, = program.warnings("lock ")
     assert re.search("lock .job.: too few nodes can vote.*; waiting for [0-9]+ s$", line)
-    assert all(f"{path}: unreachable" in line for path in missing)
+    assert f"{', '.join(missing)}: unreachable" in line
     assert {"nodejs": "RedlockWarning: ", "go": "redlock: "}.get(program.family, "") in line
 
 

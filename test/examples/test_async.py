@@ -62,4 +62,4 @@ def test_without_a_quorum_the_job_stops_when_its_lease_is_at_risk(job, nodes):
 
 def test_without_nodes_the_error_names_each_of_them(nodes):
     stop(nodes)
-    assert_exits(example("async"), 1, "unreachable.*unreachable.*unreachable")
+    assert_exits(example("async"), 1, ", ".join(node.address for node in nodes) + ": unreachable")

@@ -54,7 +54,8 @@ def test_nightly_does_its_work(urls, node_count, monkeypatch):
 def test_nightly_names_each_unreachable_node(nodes):
     stop(nodes)
     nightly = example("nightly").wait()
-    assert nightly.code == 69 and nightly.err.count(": unreachable") == 3
+    assert nightly.code == 69
+    assert ", ".join(node.address for node in nodes) + ": unreachable" in nightly.err
 
 
 def test_the_threads_of_two_processes_take_turns(urls):

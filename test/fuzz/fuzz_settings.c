@@ -7,6 +7,7 @@
 
 #include "config/settings.h"
 #include "fuzz.h"
+#include "text/file.h"
 
 struct result {
 	struct rlk_settings settings;
@@ -18,7 +19,7 @@ struct result {
 static void parse(struct result *result, const char *bytes, size_t size)
 {
 	*result = (struct result){0};
-	redlock_options_init(&result->options);
+	result->options = rlk_option_defaults;
 	result->settings.options = &result->options;
 	result->right = rlk_settings_parse(&result->settings, bytes, size, result->wrong,
 					   sizeof result->wrong);
@@ -57,7 +58,7 @@ static void check_right(const struct result *result)
 
 static void check_wrong(const char *wrong)
 {
-	REQUIRE(strncmp(wrong, "line ", 5) == 0 || strncmp(wrong, "not a text", 10) == 0);
+	REQUIRE(strncmp(wrong, "line ", 5) == 0 || strcmp(wrong, RLK_NOT_UTF8) == 0);
 	for (; *wrong != '\0'; wrong++) {
 		REQUIRE(isprint((unsigned char)*wrong));
 	}

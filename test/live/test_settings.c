@@ -16,7 +16,7 @@ static void rig_settings(void)
 	FILE *file;
 
 	rig_open(3, &(struct server_options){.acl = acl});
-	rig.options.ttl_ms = 10000; /* Not the program's choice. */
+	rig.options.ttl_ms = REDLOCK_TTL_NOT_SET;
 	sandbox_enter();
 	file = fopen(LOGIN, "w");
 	ck_assert_ptr_nonnull(file);
