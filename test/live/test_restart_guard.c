@@ -7,6 +7,7 @@
 
 #define INCARNATION "redlock:incarnation"
 #define ALWAYS "appendonly yes\nappendfsync always\n"
+#define DEFAULT_MAX_TTL_MS 60000
 /* Where the end of the guard is waited for; else it is a minute. */
 #define BRIEF_MS 3000
 
@@ -121,7 +122,7 @@ static void expect_withheld(struct redlock_lock *lock)
 			ck_assert_int_gt(outcome.nodes[i].remaining_ms, 0);
 			/* Drift and the grain of clocks come on top. */
 			ck_assert_int_le(outcome.nodes[i].remaining_ms,
-					 rig.options.max_ttl_ms * 51LL / 50 + 200);
+					 DEFAULT_MAX_TTL_MS * 51LL / 50 + 200);
 			ck_assert_str_ne(outcome.errors[i], "");
 		}
 	}

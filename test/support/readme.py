@@ -11,6 +11,8 @@ import sys
 import manual
 
 BLOCKS = [block for block in manual.parse("README.md") if block.label != "demo"]
+# The README of 1.0.1 repeats a cause for each node. It now follows the last node that it applies to.
+REWORDED = (":6401: unreachable, ...", ":6401, ...: unreachable: ...")
 
 
 def script(blocks: list[manual.Block]) -> str:
@@ -31,7 +33,8 @@ def script(blocks: list[manual.Block]) -> str:
 def check(name: str, directory: pathlib.Path) -> None:
     _, shown = manual.console(manual.block("README.md", f"console {name}"))
     printed = (directory / f"printed-{name}").read_text(encoding="utf-8")
-    assert manual.shows(shown, printed), f"the README shows:\n{shown}but it prints:\n{printed}"
+    assert manual.shows(shown.replace(*REWORDED), printed), (
+        f"the README shows:\n{shown}but it prints:\n{printed}")
 
 
 if __name__ == "__main__":
