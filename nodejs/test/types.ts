@@ -10,7 +10,7 @@ const client: Required<ClientOptions> = {
   tls: { ca: 'PEM', servername: 'lock', rejectUnauthorized: true }, tlsCaFile: 'ca.pem', tlsCertFile: 'cert.pem', tlsKeyFile: 'key.pem',
   clientName: 'types', purpose: 'a test', nodeTimeout: 200, connectTimeout: 2000, retryMin: 5, retryMax: 250,
   reconnectMin: 50, reconnectMax: 5000, driftPpm: 10000, minValidityPercent: 20, maxInFlight: 65536, handMax: 16,
-  nodeMayChange: false, waitInPauses: false, refuseUnseenFailovers: false, mismatch: 'refuse',
+  nodeMayChange: false, waitInPauses: false, refuseUnseenFailovers: false, acceptUnseenFailovers: false, mismatch: 'refuse',
   trace: (line) => console.log(line.length), onQuorum: (why) => console.log(why?.servers), worker: false,
 };
 
