@@ -11,7 +11,7 @@ import sys
 import manual
 
 BLOCKS = [block for block in manual.parse("README.md") if block.label != "demo"]
-# The README of 1.0.1 repeats a cause for each node. It now follows the last node that it applies to.
+# The README of 1.0.1 repeats a cause for each node. It now follows the last of those nodes.
 REWORDED = (":6401: unreachable, ...", ":6401, ...: unreachable: ...")
 
 
