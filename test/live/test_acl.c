@@ -174,8 +174,9 @@ static void expect_named(const struct outcome *outcome, const char *right)
 	for (size_t i = 0; i < 3; i++) {
 		const char *error = outcome->errors[i];
 
-		if (!error[0]) {
-			continue; /* The others had settled it. */
+		/* Once the others have settled it, the last node has only 20 ms to answer. */
+		if (!error[0] || outcome->nodes[i].vote == REDLOCK_VOTE_TIMED_OUT) {
+			continue;
 		}
 		/* The client logs in again if EVAL is refused, and may have excluded this node
 		 * before the others answer. */
