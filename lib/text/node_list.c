@@ -313,7 +313,8 @@ static const char *add_line(struct reader *reader, const char *line)
 	return add_urls(reader, equals + 1);
 }
 
-/* Also sets @reader->line to that of the last entry, for errors about the end of the list. */
+/* Returns an error message if an array is still open. Sets @reader->line to that of the last entry,
+ * for errors about the end of the list. */
 static const char *end_array(struct reader *reader)
 {
 	struct rlk_node_list *list = reader->list;
