@@ -51,6 +51,8 @@ describe('a program that was busy for longer than its lease is told before it go
 
   async function look(t, renew, pause) {
     const client = clientOf(t, servers);
+    // On a busy machine, the client's start-up would use up most of these short leases.
+    await (await client.acquire('start-up')).release();
     const locks = await Promise.all(Object.keys(looks).map((name) =>
       client.acquire(`${name}, ${renew}, ${pause}`, { ttl: 600, renew })));
     const signals = locks.map(({ signal }) => signal);
