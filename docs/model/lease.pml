@@ -34,9 +34,8 @@
  *   CRASHES=n                   so many times a node restarts empty
  *   GUARD=n                     it is not asked for new leases for n ticks then
  *   ANY_REPAIR                  a repair counts in the guard wherever it was made
- *   PROXY, STAMP                a restart does not break connections, so clients
- *                               need not notice; commands carry the incarnation that
- *                               the client knows, and the node refuses another */
+ *   PROXY                       a restart does not break connections, and clients do
+ *                               not check for it as in check.pml */
 #ifndef N
 #define N 3
 #endif
@@ -149,16 +148,10 @@ inline give_key(n, token, ttl) {
 	gained[n] = 0
 }
 
-#ifdef STAMP
-#define KNOWN(a, n) (!(stale[a] & BIT(n)))
-#else
-#define KNOWN(a, n) true
-#endif
-
 inline run_set(a, n) {
 	set[a] = set[a] & ~BIT(n);
 	if
-	:: owner[n] == 0 && KNOWN(a, n) ->
+	:: owner[n] == 0 ->
 		give_key(n, TOKEN(a), TTL);
 		printf("node %d grants attempt %d\n", n, a);
 		if
