@@ -78,15 +78,16 @@ type Options struct {
 	// Maximum number of times that a lease is handed over between this client's own locks before other clients get
 	// a turn. The default is 16, and -1 disables handovers.
 	HandMax int
-	// Set this if the servers are behind a proxy or a failover address. The startup delay then applies even to
-	// servers that have been running for a long time.
+	// Set this if a running server can take over an address, as in the failover of a managed service. The startup
+	// delay then applies even to servers that are durable or have been running for a long time.
 	NodeMayChange bool
 	// Poll for a held lock instead of joining the queue. Set this if another lock library competes for the same
 	// locks.
 	WaitInPauses bool
-	// Ignore the votes of servers whose failovers cannot be detected.
+	// Ignore the votes of servers whose INFO has no run_id.
 	RefuseUnseenFailovers bool
-	// Do not warn about servers whose failovers cannot be detected.
+	// Let servers vote that cannot be checked for lost locks, for example because they deny INFO. Two clients may
+	// then hold one lock.
 	AcceptUnseenFailovers bool
 	// What to do if other clients use different servers, a different KeyFormat or a different MaxTTL, which can
 	// give a lock two holders. With "tell", the client logs one warning for each mismatch. With "refuse", Lock
@@ -120,8 +121,7 @@ type Options struct {
 	//
 	// The client logs a warning if a lock without OnWaiting has waited for two seconds because of the startup delay, or
 	// for three seconds because too few servers can vote for another reason. It logs each of the two at most once a
-	// minute. It also warns once about each of the following: clients with different settings, a server that evicts
-	// keys, a failover that would go unnoticed, and settings that have no effect.
+	// minute. It also warns once about clients with different settings, and about settings that have no effect.
 	Logger *log.Logger
 	// OnQuorum is for health checks. It is called with nil when enough servers can vote, including the first time, and
 	// with an error that explains why when too few can. A server that hangs is noticed only when a lock sends it a

@@ -231,8 +231,9 @@ export interface ClientOptions {
    */
   handMax?: number;
   /**
-   * Set this if the servers are behind a proxy or a failover address. The startup delay then
-   * applies even to servers that have been running for a long time. Default false.
+   * Set this if a running server can take over an address, as in the failover of a managed service.
+   * The startup delay then applies even to servers that are durable or have been running for a long
+   * time. Default false.
    */
   nodeMayChange?: boolean;
   /**
@@ -240,9 +241,12 @@ export interface ClientOptions {
    * for the same locks. Default false.
    */
   waitInPauses?: boolean;
-  /** Ignore the votes of servers whose failovers cannot be detected. Default false. */
+  /** Ignore the votes of servers whose INFO has no run_id. Default false. */
   refuseUnseenFailovers?: boolean;
-  /** Do not warn about servers whose failovers cannot be detected. Default false. */
+  /**
+   * Let servers vote that cannot be checked for lost locks, for example because they deny INFO. Two
+   * clients may then hold one lock. Default false.
+   */
   acceptUnseenFailovers?: boolean;
   /**
    * What to do if other clients use different servers, a different `keyFormat` or a different

@@ -271,10 +271,6 @@ static int check_together(const struct args *args)
 				 "--node and --nodes-file cannot be combined, because clients with "
 				 "different lists of nodes can hold the same lock");
 	}
-	if (args->client.node_may_change && (args->run.shared || args->run.also_count > 0)) {
-		return out_usage(verb,
-				 "--node-may-change cannot be combined with --shared or --also");
-	}
 	if ((args->client.tls_cert_file != NULL) != (args->client.tls_key_file != NULL)) {
 		return out_usage(verb, "--tls-cert and --tls-key must be given together");
 	}
@@ -353,15 +349,6 @@ uint64_t args_wait_ms(const struct args *args)
 		return 0;
 	}
 	return args->wait.limit_set ? args->wait.limit_ms : REDLOCK_WAIT_FOREVER;
-}
-
-bool args_warn_of_failovers(const struct args *args)
-{
-	bool accepted = args->given[RLK_OPTION_refuse_unseen_failovers] ||
-			(args->settings != NULL && args->settings->accepts_unseen_failovers &&
-			 (args->verb->options & OPTIONS_TRUST) != 0);
-	return !accepted && !args->client.refuse_unseen_failovers &&
-	       args->client.guard != REDLOCK_GUARD_OFF;
 }
 
 void args_clear(struct args *args)

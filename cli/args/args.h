@@ -121,10 +121,6 @@ int args_find_nodes(struct args *args);
 /* How long to wait for a lock: -n, -w, or for ever. */
 uint64_t args_wait_ms(const struct args *args);
 
-/* Whether to warn of nodes whose failovers may go unnoticed: the user has made no choice about
- * them, and has not turned the restart guard off. */
-bool args_warn_of_failovers(const struct args *args);
-
 void args_clear(struct args *args);
 
 /* ---- Single options: options.c --------------------------------------------------------------- */

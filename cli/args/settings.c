@@ -68,7 +68,7 @@ static void fill_credentials(struct credentials_files *files, const char *names)
 	}
 }
 
-/* extend and unlock continue a lease, and do not check which server answers. However, every verb
+/* extend and unlock continue a lease, whatever server it is on. However, every verb
  * has to know whether to ignore the settings of other clients. */
 static bool uses_setting(const struct verb *verb, enum rlk_option_id id)
 {
@@ -91,6 +91,7 @@ void settings_fill(struct args *args)
 			rlk_option_copy(id, &args->client, options);
 		}
 	}
+	args->client.accept_unseen_failovers = args->settings->accepts_unseen_failovers;
 	fill_credentials(&args->credentials, options->credentials_file);
 }
 

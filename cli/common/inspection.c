@@ -205,7 +205,7 @@ static void take(struct target target, struct session *session, const char *name
 	}
 	session_run(session, &inspection->done);
 	if (session->args->client.mismatch == REDLOCK_MISMATCH_IGNORE) {
-		inspection->mismatch[0] = '\0'; /* On a Cluster, the client has looked anyway. */
+		inspection->mismatch[0] = '\0'; /* The client has looked anyway. */
 	}
 }
 

@@ -15,11 +15,6 @@
 #define ADMIT_MS 10000
 /* Room for a message of the library and the path of the settings file. */
 #define MESSAGE_MAX 2048
-/* This replaces the library's text, which cannot name the options of the command. */
-#define UNSEEN_FAILOVERS                                                                           \
-	"failovers of some nodes may go unnoticed, and then a second client can get this lock: "   \
-	"'redlock status' names them. Use --unseen-failovers accept to silence this warning, or "  \
-	"--unseen-failovers refuse to ignore their votes"
 
 /* ---- The options of the client --------------------------------------------------------------- */
 
@@ -56,26 +51,18 @@ static void on_trace(struct redlock_client *client, const char *line, void *data
 	fprintf(stderr, "redlock: trace: %s\n", line);
 }
 
-static bool lists_a_cluster(const struct rlk_node_list *nodes)
-{
-	size_t i = 0;
-	while (i < nodes->count && strcasestr(nodes->urls[i], "+cluster://") == NULL) {
-		i++;
-	}
-	return i < nodes->count;
-}
-
 static void choose_options(struct redlock_options *options, const struct args *args)
 {
 	*options = args->client;
 	options->client_name = "redlock";
-	/* Verbs without a TTL acquire no lease, and so are no danger to other clients. On a
-	 * Cluster, even "ignore" would record their number of voters, which could stop those
-	 * clients. */
-	if (!(args->verb->options & OPTIONS_TTL) &&
-	    (options->mismatch != REDLOCK_MISMATCH_IGNORE || lists_a_cluster(&args->nodes))) {
+	/* Verbs without a TTL acquire no lease, and so are no danger to other clients. Even
+	 * "ignore" would leave a record, which could stop those clients. */
+	if (!(args->verb->options & OPTIONS_TTL)) {
 		options->mismatch = REDLOCK_MISMATCH_LOOK;
 	}
+	/* Verbs without that option only use a lease that exists, so the choice has been made. */
+	options->accept_unseen_failovers |= args->given[RLK_OPTION_refuse_unseen_failovers] ||
+					    !(args->verb->options & OPTIONS_TRUST);
 	if (args->vouches) {
 		options->guard = REDLOCK_GUARD_NEW;
 		options->connect_timeout_ms = ADMIT_MS;
@@ -130,7 +117,6 @@ void session_show_warnings(struct session *session)
 	session->postponed_count = 0;
 }
 
-/* The library warns about each unsafe node, but the command prints one line for all of them. */
 static void on_warning(struct redlock_client *client, const struct redlock_warning *warning,
 		       void *data)
 {
@@ -141,21 +127,6 @@ static void on_warning(struct redlock_client *client, const struct redlock_warni
 	case REDLOCK_WARNING_MISMATCH:
 	case REDLOCK_WARNING_WITNESSES:
 		warn_about_lock(session, warning->text);
-		break;
-	case REDLOCK_WARNING_EVICTION:
-		if (!session->warned_of_eviction) {
-			snprintf(text, sizeof text,
-				 "%s, and check the other nodes with 'redlock status'",
-				 warning->text);
-			warn_about_lock(session, text);
-		}
-		session->warned_of_eviction = true;
-		break;
-	case REDLOCK_WARNING_UNSEEN_FAILOVERS:
-		if (!session->warned_of_failovers && args_warn_of_failovers(session->args)) {
-			warn_about_lock(session, UNSEEN_FAILOVERS);
-		}
-		session->warned_of_failovers = true;
 		break;
 	case REDLOCK_WARNING_TLS_UNUSED:
 	case REDLOCK_WARNING_ENVIRONMENT:

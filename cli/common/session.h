@@ -20,7 +20,7 @@ struct session {
 	bool closed;
 	bool is_first; /* No other client was opened before by this process. */
 	/* Warnings that the lock may get a second holder: see session_show_warnings(). */
-	bool shows_warnings, warned_of_eviction, warned_of_failovers;
+	bool shows_warnings;
 	char *postponed[POSTPONED_MAX];
 	size_t postponed_count;
 };

@@ -80,7 +80,7 @@ complete -c redlock -n 'not __fish_seen_subcommand_from cluster help' -l credent
 complete -c redlock -n 'not __fish_seen_subcommand_from cluster help' -l max-ttl -x -d 'longest TTL that any client uses'
 complete -c redlock -n '__fish_seen_subcommand_from run lock extend' -l ttl -x -d 'length of the lease'
 complete -c redlock -n 'not __fish_seen_subcommand_from cluster help' -l node-timeout -x -d 'how long to wait for a server\'s reply'
-complete -c redlock -n '__fish_seen_subcommand_from run lock status' -l node-may-change -d 'check with every vote that the server has not been replaced'
-complete -c redlock -n '__fish_seen_subcommand_from run lock status' -l unseen-failovers -x -a 'accept refuse' -d 'whether to use servers whose failovers cannot be detected'
+complete -c redlock -n '__fish_seen_subcommand_from run lock status' -l node-may-change -d 'expect running servers to take over the addresses'
+complete -c redlock -n '__fish_seen_subcommand_from run lock status' -l unseen-failovers -x -a 'accept refuse' -d 'whether to use servers that cannot be checked for lost locks'
 complete -c redlock -n '__fish_seen_subcommand_from run lock status' -l mismatch -x -a 'tell refuse ignore' -d 'what to do if other clients use different settings'
 # END generated

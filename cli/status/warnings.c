@@ -298,6 +298,12 @@ static void look_at_guard(struct warnings *warnings, const struct inspection_nod
 	if (localtime_r(&until, &parts) != NULL) {
 		strftime(when, sizeof when, "%H:%M:%S", &parts);
 	}
+	if (node->error_code == REDLOCK_NODE_ERROR_GUARD_EVICTED ||
+	    node->error_code == REDLOCK_NODE_ERROR_GUARD_FLUSHED) {
+		add(warnings, node->address, "does not vote until %s (%.1f s): %s", when,
+		    (double)node->guard_ms / 1000, node->error);
+		return;
+	}
 	/* admit has to know the server process. */
 	add(warnings, node->address, "does not vote until %s (%.1f s): %s. Wait%s", when,
 	    (double)node->guard_ms / 1000,
@@ -375,7 +381,9 @@ static bool has_no_config(const struct inspection_node *node)
 static void look_at_eviction(struct warnings *warnings, const struct inspection_node *node)
 {
 	if (rlk_policy_evicts(node->eviction)) {
-		add(warnings, node->address, "maxmemory-policy %s may delete locks: %s",
+		add(warnings, node->address,
+		    "maxmemory-policy %s may delete locks, so it does not vote for a while after "
+		    "any eviction: %s",
 		    node->eviction,
 		    has_no_config(node) ? "choose noeviction in the settings of that service"
 					: "CONFIG SET maxmemory-policy noeviction");
@@ -396,11 +404,9 @@ static void look_at_info(struct warnings *warnings, const struct inspection_node
 	}
 	if (process) {
 		add(warnings, node->address,
-		    "its INFO has no run_id, so clients cannot see a failover, or that it is "
-		    "listed "
-		    "twice, and they see a restart from an old copy only if INFO has "
-		    "uptime_in_seconds. If they miss one of these, two clients may hold one lock: "
-		    "list it once, and let no other server take over its address");
+		    "its INFO has no run_id, so clients cannot see that it is listed twice, and "
+		    "need master_replid or uptime_in_seconds to see a restart or failover: list it "
+		    "once");
 	}
 	if (eviction) {
 		add(warnings, node->address,

@@ -75,14 +75,15 @@ seconds, not milliseconds.
 	is a twentieth of the TTL, but at least 50ms and at most 500ms.
 
 *node-may-change* = *yes*|*no*
-	Set this to *yes* if another server can take over an address, for example behind a proxy. It
-	also disables early votes; see *redlock*(7). It does not make it safe to switch an address
-	to another server that has been used before. The default is *no*.
+	Set this to *yes* if a running server can take over an address, as in the failover of a
+	managed service. It disables early votes and the exception for durable servers; see
+	*redlock*(7). It does not make it safe to switch an address to another server that has been
+	used before. The default is *no*.
 
 *unseen-failovers* = *accept*|*refuse*
-	Whether to use servers whose failovers cannot be detected, because they do not reveal which
-	process is replying. By default, such servers vote and clients warn about them. *accept*
-	silences the warning, and *refuse* ignores their votes.
+	Whether to use servers that cannot be checked for lost locks. By default, a server does not
+	vote if it denies INFO, or can evict keys but does not count them. *accept* lets it vote, at
+	the risk of two holders. *refuse* also excludes servers whose INFO has no run_id.
 
 *mismatch* = *tell*|*refuse*|*ignore*
 	What to do if other clients use different servers, a different *key-format* or a different

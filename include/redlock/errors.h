@@ -42,9 +42,8 @@ extern "C" {
  *   REDLOCK_EBUSY         The lock is already held, or another operation on it is in progress.
  *                         Wait for that operation's callback.
  *   REDLOCK_EINVAL        An argument, URL or option is invalid. The error text identifies it.
- *   REDLOCK_EUNSUPPORTED  A URL begins with rediss:// but OpenSSL is not available, or
- *                         node_may_change is combined with a caller-supplied token, a reader or
- *                         several resources. The error text explains what to install or change.
+ *   REDLOCK_EUNSUPPORTED  A URL begins with rediss:// but OpenSSL is not available. The error text
+ *                         explains what to install.
  *                         redlock_leave() returns this code for a reader or a permit, as does
  *                         redlock_remember().
  *   REDLOCK_ENOMEM        Memory could not be allocated. Handle this like any other allocation

@@ -70,8 +70,7 @@ struct redlock_settings {
 	/* The line number of each element of @urls, including any "|", or 0 if the element did not
 	 * come from a file. */
 	const unsigned *lines;
-	/* True if the file contains unseen-failovers = accept, in which case there is no need to
-	 * warn about nodes whose failovers may go unnoticed. */
+	/* True if the file contains unseen-failovers = accept. */
 	bool accepts_unseen_failovers;
 	/* True if the file contains a password and is readable by all users of the machine. */
 	bool exposed;

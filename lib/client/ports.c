@@ -131,6 +131,18 @@ static void recheck_node(void *world, unsigned node)
 	rlk_recheck_begin(&client->link[node]);
 }
 
+static void check_node(void *world, unsigned node)
+{
+	struct redlock_client *client = world;
+	rlk_link_check(&client->link[node]);
+}
+
+static void review_node(void *world, unsigned node)
+{
+	struct redlock_client *client = world;
+	rlk_login_review(&client->link[node]);
+}
+
 static void listen_to_node(void *world, unsigned node)
 {
 	struct redlock_client *client = world;
@@ -146,8 +158,8 @@ static void trace(void *world, const char *line)
 #define COMMON_PORTS                                                                               \
 	.now_us = now_us, .wall_us = wall_us, .token = token, .alloc = alloc, .free = release,     \
 	.prepare = prepare_node, .connect = connect_node, .disconnect = disconnect_node,           \
-	.send = send_command, .doubt = doubt_node, .recheck = recheck_node,                        \
-	.listen = listen_to_node
+	.send = send_command, .doubt = doubt_node, .recheck = recheck_node, .check = check_node,   \
+	.review = review_node, .listen = listen_to_node
 
 const struct rlk_ports rlk_client_ports = {COMMON_PORTS};
 const struct rlk_ports rlk_client_ports_traced = {COMMON_PORTS, .trace = trace};

@@ -3,9 +3,8 @@
  * A lock is held if one owner has the key on a quorum, and free if no owner can have a quorum,
  * whatever the remaining nodes would answer. With two lists, a majority of either is enough, since
  * the owner may use only that list. A node in its restart guard may have forgotten the key, so it
- * counts as free only with early votes, if all nodes of the list are free. Where a server may be
- * replaced behind a connection, TRY checks that this has not happened. Each answer is judged by the
- * state that its node had when it answered.
+ * counts as free only with early votes, if all nodes of the list are free. Each answer is judged by
+ * the state that its node had when it answered.
  *
  * The nodes do not answer at the same moment, and a lease can move between them:
  *
@@ -53,14 +52,10 @@ uint32_t rlk_holder_nodes(const struct rlk_survey *survey, unsigned node)
 	return nodes;
 }
 
-/* Returns true if the answer came from the server that we logged in to, and that server has not
- * also answered at another address. */
+/* Returns true if the server that gave the answer has not also answered at another address. */
 static bool is_authentic(const struct rlk_survey *survey, unsigned node)
 {
-	const struct rlk_cluster *cluster = survey->cluster;
-
-	return (survey->findings[node].tried || !cluster->config.may_change) &&
-	       cluster->nodes[node].moved_us < survey->start_us;
+	return survey->cluster->nodes[node].moved_us < survey->start_us;
 }
 
 uint32_t rlk_holder_unknown(const struct rlk_survey *survey)
@@ -213,7 +208,7 @@ static bool start_pass(struct rlk_cluster *cluster, struct rlk_name *name,
 	}
 	pass->query = *query;
 	pass->is_second = is_second;
-	pass->survey.tries = query->thorough || cluster->config.may_change;
+	pass->survey.tries = query->thorough;
 	pass->survey.heard = query->thorough ? NULL : heard;
 	pass->survey.done = done;
 	pass->survey.gone = gone;

@@ -11,7 +11,6 @@
 
 struct rlk_finding {
 	bool asked, answered, held;
-	bool tried;	 /* It has answered TRY, so it was still the server that had logged in. */
 	bool failed;	 /* It has answered with an error. */
 	bool other_type; /* The key exists, but is no string, so it has no owner to read. */
 	/* The node's state when it answered. A lost connection or a later log-in says nothing about

@@ -14,7 +14,7 @@
  * other clients may have used the previous one until then. Switching back counts as another switch.
  * Nothing is written to the server, or one client's stale DNS answer would stop all the others.
  *
- * A group has terms instead (term.c), and a server without a run_id cannot be recognized. */
+ * A group has terms instead (term.c), and a server that cannot be identified is not compared. */
 #include "switch.h"
 
 #include <string.h>
@@ -122,10 +122,10 @@ static uint64_t age_us(const struct rlk_enrolment *enrolment)
 	return data_us > enrolment->ran_us ? data_us : enrolment->ran_us;
 }
 
-static bool looks_restarted(const struct rlk_node *node, const struct rlk_enrolment *enrolment,
-			    uint64_t now_us)
+/* The absence ends when the login was sent. Its reply may be late, but the age in it is fixed. */
+static bool looks_restarted(const struct rlk_node *node, const struct rlk_enrolment *enrolment)
 {
-	uint64_t away_us = rlk_until(now_us, node->lost_us);
+	uint64_t away_us = rlk_until(enrolment->asked_us, node->lost_us);
 
 	return age_us(enrolment) <=
 	       away_us + away_us / 1000 * node->cluster->config.drift_ppm / 1000;
@@ -138,7 +138,7 @@ static void raise_to(uint64_t *value, uint64_t least)
 
 static void hold_back(struct rlk_node *node, const struct rlk_occupant *occupant, uint64_t now_us)
 {
-	raise_to(&node->switched_us, occupant->switched_us);
+	raise_to(&node->floor_from_us, occupant->switched_us);
 	if (now_us < occupant->until_us) {
 		raise_to(&node->switch_until_us, occupant->until_us);
 		raise_to(&node->guard_until_us, occupant->until_us);
@@ -171,14 +171,14 @@ void rlk_switch_note(struct rlk_node *node, const struct rlk_enrolment *enrolmen
 {
 	struct rlk_occupant *occupant;
 
-	node->switched_us = node->switch_until_us = 0;
+	node->floor_from_us = node->switch_until_us = 0;
 	if (node->term.group != NULL || !enrolment->enrolled || node->run_id[0] == '\0') {
 		return;
 	}
 	occupant = recognize(node, enrolment);
 	if (occupant == NULL) {
 		occupant = find_replaced(node);
-		if (occupant->run_id[0] != '\0' && !looks_restarted(node, enrolment, now_us)) {
+		if (occupant->run_id[0] != '\0' && !looks_restarted(node, enrolment)) {
 			rlk_trace(node->cluster, "node %u: has passed to a server with other data",
 				  node->index + 1);
 			occupant->switched_us = enrolment->node_now_us;

@@ -453,7 +453,6 @@ static bool start_look(struct rlk_unless_held *check)
 	look->check = check;
 	collect_refusals(look, check->lock);
 	look->has_withdrawn = has_withdrawn(check);
-	look->survey.tries = cluster->config.may_change;
 	look->survey.heard = on_survey_answer;
 	look->survey.done = on_survey_done;
 	look->survey.gone = free_look;

@@ -385,32 +385,12 @@ static int check_resources(const struct redlock_resource *resources, size_t coun
 	return 0;
 }
 
-/* Returns the option that node_may_change does not support, or NULL. With a program's own token, an
- * old copy of the node could have an earlier lease under that token, and vote. The scripts for
- * readers and for several resources do not check that the server is still the same. */
-static const char *find_unsupported(const struct redlock_client *client, size_t count,
-				    const struct redlock_lock_options *options)
-{
-	if (!client->options.node_may_change) {
-		return NULL;
-	}
-	return count > 1		? "several resources"
-	       : options->token != NULL ? "token"
-	       : options->shared	? "shared"
-					: NULL;
-}
-
 static int check(const struct redlock_client *client, const struct redlock_resource *resources,
 		 size_t count, const struct redlock_lock_options *options)
 {
 	uint32_t ttl_ms = ttl_of(client, options);
-	const char *unsupported = find_unsupported(client, count, options);
 	int status = check_resources(resources, count, options->error);
 
-	if (status == 0 && unsupported != NULL) {
-		return rlk_error(options->error, REDLOCK_EUNSUPPORTED,
-				 "%s: not supported by a client with node_may_change", unsupported);
-	}
 	if (status == 0) {
 		status = rlk_lock_ttl_check(&client->options, ttl_ms, options->error);
 	}

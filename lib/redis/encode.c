@@ -105,9 +105,6 @@ enum rlk_script_id rlk_wire_script(const struct rlk_command *command)
 		if (command->fence != 0) {
 			return RLK_SCRIPT_FENCED;
 		}
-		if (command->checked) {
-			return RLK_SCRIPT_CHECKED;
-		}
 		/* A lock that waited in the queue may find the key reserved for it. */
 		return command->ticket.seq != 0 ? RLK_SCRIPT_CONFIRM : RLK_SCRIPTS;
 	case RLK_OP_JOIN:
@@ -124,7 +121,6 @@ enum rlk_script_id rlk_wire_script(const struct rlk_command *command)
 		}
 		return command->name != NULL ? RLK_SCRIPT_INSPECT : RLK_SCRIPTS;
 	case RLK_OP_TRY:
-		return command->checked ? RLK_SCRIPT_CHECKED : RLK_SCRIPTS;
 	case RLK_OP_REMAINING:
 		break;
 	}
@@ -273,8 +269,11 @@ void rlk_encode_args(struct rlk_wire *wire, int argc, const char *const *argv, c
 
 void rlk_encode_get(struct rlk_wire *wire, const char *key, const char *suffix)
 {
-	struct args args = {.helper_at = 1, .suffix = suffix};
+	struct args args; /* Too large to be cleared for every check. */
 
+	args.n = 0;
+	args.helper_at = 1;
+	args.suffix = suffix;
 	add_text(&args, "GET");
 	add_text(&args, key);
 	put_all(wire, &args);
@@ -365,11 +364,8 @@ static void add_script_args(struct args *args, const struct rlk_command *command
 		return;
 	}
 	if (command->op == RLK_OP_EXTEND) {
-		if (command->fence != 0 || command->checked) {
-			add_number(args, command->fence != 0 ? RLK_FENCE_TTL_MS : 0);
-		}
-		if (command->checked) {
-			add_text(args, node->incarnation);
+		if (command->fence != 0) {
+			add_number(args, RLK_FENCE_TTL_MS);
 		}
 		return;
 	}
@@ -380,39 +376,27 @@ static void add_script_args(struct args *args, const struct rlk_command *command
 		}
 		return;
 	}
-	if (command->fence == 0) {
-		add_text(args, node->incarnation);
-		return;
-	}
 	add_number(args, command->fence);
-	add_number(args, node->switched_us != NULL && *node->switched_us > node->born_us
-				 ? *node->switched_us
+	add_number(args, node->floor_from_us != NULL && *node->floor_from_us > node->born_us
+				 ? *node->floor_from_us
 				 : node->born_us);
 	add_number(args, RLK_FENCE_DELTA_US);
 	add_number(args, RLK_FENCE_TTL_MS);
 	add_text(args, command->op == RLK_OP_REPAIR    ? "1"
 		       : command->op == RLK_OP_ADVANCE ? "2"
 						       : "0");
-	if (command->checked) {
-		add_text(args, node->incarnation);
-	}
 }
 
-static void add_keys(struct args *args, const struct rlk_command *command, enum rlk_script_id id,
-		     const struct rlk_wire_node *node)
+static void add_keys(struct args *args, const struct rlk_command *command, enum rlk_script_id id)
 {
 	const char *suffix = rlk_wire_helper(command, id);
-	bool checked = command->checked && rlk_is_vote(command->op);
 
-	add_number(args, 1U + (suffix != NULL) + checked);
+	add_number(args, 1U + (suffix != NULL));
 	add(args, command->name->bytes, command->name->len);
 	if (suffix != NULL) {
 		args->helper_at = args->n;
 		args->suffix = suffix;
 		add(args, command->name->bytes, command->name->len);
-	}
-	if (checked) {
-		add_text(args, node->incarnation_key);
 	}
 }
 
@@ -452,34 +436,17 @@ static bool shares_slot(const char *incarnation_key)
  *
  * However, a slot that is being migrated still serves the keys that exist, and refuses only new
  * ones. So with a hash tag, the trial names a key that never exists. */
-static void encode_trial(struct rlk_wire *wire, enum rlk_script_id id, bool by_digest,
-			 const struct rlk_wire_node *node)
+static void encode_trial(struct rlk_wire *wire, const char *key)
 {
-	const char *key = node->incarnation_key;
 	bool names_new_key = shares_slot(key);
-	struct args args = {.suffix = TRIAL_SUFFIX};
+	struct args args = {.helper_at = names_new_key, .suffix = TRIAL_SUFFIX};
 
-	if (id == RLK_SCRIPTS) {
-		add_text(&args, "SET");
-		args.helper_at = names_new_key ? args.n : 0;
-		add_text(&args, key);
-		add_text(&args, TRIAL);
-		add_text(&args, names_new_key ? "XX" : "NX");
-		add_text(&args, "PX");
-		add_text(&args, "1");
-	} else {
-		add_script(&args, id, by_digest);
-		add_number(&args, 2U + names_new_key);
-		add_text(&args, key);
-		add_text(&args, key);
-		if (names_new_key) {
-			args.helper_at = args.n;
-			add_text(&args, key);
-		}
-		add_text(&args, TRIAL);
-		add_text(&args, "1");
-		add_text(&args, node->incarnation);
-	}
+	add_text(&args, "SET");
+	add_text(&args, key);
+	add_text(&args, TRIAL);
+	add_text(&args, names_new_key ? "XX" : "NX");
+	add_text(&args, "PX");
+	add_text(&args, "1");
 	put_all(wire, &args);
 }
 
@@ -489,8 +456,7 @@ static void encode_trial(struct rlk_wire *wire, enum rlk_script_id id, bool by_d
 static bool is_for_all(const struct rlk_command *command)
 {
 	return command->op == RLK_OP_RELEASE || command->op == RLK_OP_JOIN ||
-	       (rlk_is_vote(command->op) && command->op != RLK_OP_REPAIR && command->fence == 0 &&
-		!command->checked);
+	       (rlk_is_vote(command->op) && command->op != RLK_OP_REPAIR && command->fence == 0);
 }
 
 /* Has the node's connection seen the script? False for RLK_SCRIPTS, which means no script. */
@@ -519,14 +485,14 @@ enum rlk_script_id rlk_encode(struct rlk_wire *wire, const struct rlk_command *c
 	if (command->several) {
 		encode_several(wire, command, id, by_digest);
 	} else if (command->op == RLK_OP_TRY) {
-		encode_trial(wire, id, by_digest, node);
+		encode_trial(wire, node->incarnation_key);
 	} else {
 		args.n = args.helper_at = args.number_count = 0;
 		if (id == RLK_SCRIPTS) {
 			add_plain(&args, command);
 		} else {
 			add_script(&args, id, by_digest);
-			add_keys(&args, command, id, node);
+			add_keys(&args, command, id);
 			add_script_args(&args, command, node);
 		}
 		put_all(wire, &args);
@@ -572,7 +538,7 @@ bool rlk_encode_native(struct rlk_wire *wire, const struct rlk_command *command)
 
 	/* These look at more than one key, which only a script does in one step. */
 	if (command->shared || command->several ||
-	    (rlk_is_vote(command->op) && (command->fence != 0 || command->checked))) {
+	    (rlk_is_vote(command->op) && command->fence != 0)) {
 		return false;
 	}
 	switch (command->op) {

@@ -14,26 +14,30 @@
  * that length and ends in '~' and a digest (FNV-1a, 8 hex digits). A profile contains no password.
  *
  * A Sentinel group or a Cluster is named after the host of its URL that sorts first, as in
- * s1:26379/main or c1:6379/cluster. On a Cluster, three more rules apply:
+ * s1:26379/main or c1:6379/cluster. On a Cluster, two more rules apply:
  *
  *   - The key format includes the hash tag that the library inserts for that voter.
  *   - The name of a third voter has the prefix "voter3/", which does not count towards its length.
- *   - Even a client that ignores mismatches records its profile, but with a leading zero. Only its
- *     number of voters is compared.
+ *
+ * A client that ignores mismatches still records its profile if it uses a Cluster or the restart
+ * guard, but with a leading zero. Only its number of voters is compared.
  *
  * Each client records its profile on every server, and reads the records of the other clients. The
- * login script does this if it receives three optional arguments:
+ * login script does this if it receives four optional arguments:
  *
  *   1. The position of this server in the client's list, starting at 1, then a space and the
  *      profile. If this argument is empty, the script only reads.
  *   2. The client's identity, such as host=web1/pid=4711/... (see identity.h).
  *   3. The key for the records. This is redlock:incarnation:clients for the default user, unless
  *      the server is in cluster mode. If the argument is empty, or the user may not write that key,
- *      the script appends ":clients" to the incarnation key instead.
+ *      the script appends ":clients" to the incarnation key instead. That key gets a record in any
+ *      case, with a leading zero if it is the second one.
+ *   4. 1 if the server can evict keys, and otherwise 0.
  *
- * The key is a string that expires 24 hours after the last write. It holds up to eight records, one
- * per line, with the most recently seen first. Clients with the same position and profile share a
- * record. Its times are in microseconds on the server's clock:
+ * The key is a string that expires 24 hours after the last write, or never if the server can evict
+ * keys. It holds up to eight records, one per line, with the most recently seen first. Clients with
+ * the same position and profile share a record. Its times are in microseconds on the server's
+ * clock:
  *
  *   <first seen> <last seen> <position> <profile> <identity>
  *
@@ -42,7 +46,7 @@
  * that some records may be missing.
  *
  * A connected client refreshes its record with the script "clients" after a third of its maximum
- * TTL, but at least every 20 seconds. That script has the same three arguments, and returns the
+ * TTL, but at least every 20 seconds. That script has the same four arguments, and returns the
  * server's time followed by the same two elements. A record is ignored once it has not been seen
  * for its own maximum TTL, plus the allowance for clock drift.
  *

@@ -14,7 +14,6 @@
 #include <string.h>
 
 #include "../core/hash.h"
-#include "../text/eviction.h"
 #include "../text/status.h"
 #include "link.h"
 #include "server_error.h"
@@ -138,60 +137,6 @@ void rlk_warn(struct rlk_links *all, enum redlock_warning_kind kind, uint64_t ca
 static uint64_t digest_of(const char *text)
 {
 	return rlk_digest(text, strlen(text));
-}
-
-/* ---- Servers --------------------------------------------------------------------------------- */
-
-static void warn_of_eviction(struct rlk_link *link)
-{
-	const char *address = link->url.address;
-	char policy[RLK_WORD_MAX];
-
-	rlk_server_text(link, policy, sizeof policy, link->server.eviction,
-			strlen(link->server.eviction));
-	rlk_warn(link->all, REDLOCK_WARNING_EVICTION, digest_of(address), address,
-		 "%s may evict locks when its memory is full (maxmemory-policy %s), and then two "
-		 "clients may hold one lock. Next: set its maxmemory-policy to noeviction",
-		 address, policy);
-}
-
-static void warn_of_failovers(struct rlk_link *link, const char *why)
-{
-	bool denied = rlk_server_info_unseen_code(link, REDLOCK_NODE_ERROR_NONE) ==
-		      REDLOCK_NODE_ERROR_NOPERM_INFO;
-	const char *address = link->url.address;
-
-	rlk_warn(link->all, REDLOCK_WARNING_UNSEEN_FAILOVERS, digest_of(address), address,
-		 "%s: its %s may go unnoticed: %s. After one, two clients may hold one lock. Next: "
-		 "%s, or accept the risk with 'unseen-failovers = accept' in the settings file",
-		 address, rlk_server_info_unnoticed(link), why,
-		 denied ? "grant +info to its ACL user" : "use a server whose INFO has a run_id");
-}
-
-static void set_bit(uint32_t *nodes, const struct rlk_link *link, bool set)
-{
-	uint32_t bit = UINT32_C(1) << link->node->index;
-
-	*nodes = set ? *nodes | bit : *nodes & ~bit;
-}
-
-void rlk_warn_of_server(struct rlk_link *link)
-{
-	bool votes = !rlk_login_is_excluded(&link->login);
-	bool evicts = votes && rlk_policy_evicts(link->server.eviction);
-	const char *unseen = votes ? rlk_server_info_unseen(link) : NULL;
-
-	set_bit(&link->all->evicting_nodes, link, evicts);
-	set_bit(&link->all->unseen_failovers, link, unseen != NULL);
-	if (evicts) {
-		warn_of_eviction(link);
-	}
-	if (unseen != NULL && link->all->warnings.accepts_unseen) {
-		rlk_trace(link->all->cluster, "node %u: its %s may go unnoticed: %s",
-			  link->node->index + 1, rlk_server_info_unnoticed(link), unseen);
-	} else if (unseen != NULL) {
-		warn_of_failovers(link, unseen);
-	}
 }
 
 /* ---- Locks ----------------------------------------------------------------------------------- */

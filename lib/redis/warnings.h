@@ -30,7 +30,6 @@ struct rlk_warnings {
 	struct redlock_error *error; /* Receives warnings while the client is being created. */
 	bool in_error;		     /* At least one warning was stored there. */
 	bool has_callback;	     /* The program has set on_warning. */
-	bool accepts_unseen;	     /* Suppresses REDLOCK_WARNING_UNSEEN_FAILOVERS. */
 	unsigned tls_reloads;	     /* How often the TLS files have been reloaded. */
 	struct rlk_pending_warning *pending; /* Oldest first. */
 	/* The warnings issued so far. */
@@ -47,9 +46,6 @@ void rlk_warnings_pop(struct rlk_links *all);
 /* Frees all pending warnings, and queues no further ones for on_warning. */
 void rlk_warnings_close(struct rlk_links *all);
 
-/* Called after a login. Records for reports whether the server may evict keys or fail over
- * unnoticed, and warns about that once. */
-void rlk_warn_of_server(struct rlk_link *link);
 /* Warns once about a key that expires but is not a string. @type is "" if it is unknown. */
 void rlk_warn_of_type(struct rlk_link *link, const char *key, size_t key_len, const char *type);
 /* Warns that the TLS files cannot be reloaded, once for each reason until a reload succeeds. */

@@ -40,14 +40,13 @@ struct rlk_wire {
 
 /* What of the node goes into a command. */
 struct rlk_wire_node {
-	uint64_t born_us;	     /* 0: unknown. See lua/enrol.lua. */
-	const uint64_t *switched_us; /* Replaces born if it is later; may be NULL. */
-	unsigned loaded;	     /* Scripts that its connection has seen: bit = id. */
-	bool text_only;		     /* It has no right to EVALSHA. */
-	bool native;		     /* It has no right to scripts, and does without. */
-	bool tagged;		     /* Its keys have a hash tag of their own. */
-	/* For commands that are checked: what the node was when it logged in. */
-	const char *incarnation, *incarnation_key;
+	uint64_t born_us;	       /* 0: unknown. See lua/enrol.lua. */
+	const uint64_t *floor_from_us; /* Replaces born if it is later; may be NULL. */
+	unsigned loaded;	       /* Scripts that its connection has seen: bit = id. */
+	bool text_only;		       /* It has no right to EVALSHA. */
+	bool native;		       /* It has no right to scripts, and does without. */
+	bool tagged;		       /* Its keys have a hash tag of their own. */
+	const char *incarnation_key;   /* For trials. */
 };
 
 /* ---- Encoding -------------------------------------------------------------------------------- */
@@ -85,5 +84,17 @@ bool rlk_decode_native(const struct rlk_command *command, const redisReply *repl
 		       struct rlk_answer *answer);
 /* The number in a string of decimal digits. False, and 0: it is something else, or too large. */
 bool rlk_wire_number(const redisReply *reply, uint64_t *number);
+/* Returns the reply to TIME in microseconds, or 0 for any other reply. */
+uint64_t rlk_wire_time(const redisReply *reply);
+
+/* The value of the incarnation key, <run_id>:<born>:<synced>. */
+struct rlk_incarnation {
+	size_t run_len; /* Of the run_id. */
+	uint64_t born_us;
+	bool synced;
+};
+
+/* Returns false if @text is not a valid incarnation. */
+bool rlk_wire_incarnation(const char *text, struct rlk_incarnation *is);
 
 #endif

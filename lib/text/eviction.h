@@ -5,11 +5,11 @@
 #include <stdbool.h>
 #include <string.h>
 
-/* Locks have an expiry, so the volatile-* policies may evict them, too. */
+/* Servers have different names for their policies. Locks have an expiry, so even the volatile-*
+ * ones may evict them. @policy is empty if it is unknown. */
 static inline bool rlk_policy_evicts(const char *policy)
 {
-	return strncmp(policy, "allkeys-", strlen("allkeys-")) == 0 ||
-	       strncmp(policy, "volatile-", strlen("volatile-")) == 0;
+	return policy[0] != '\0' && strcmp(policy, "noeviction") != 0;
 }
 
 #endif

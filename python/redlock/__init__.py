@@ -61,8 +61,7 @@ Logging
     also reports exceptions that your callbacks raise.
 
     In addition, it warns once about each of the following:
-    - Anything that could give a lock two holders: other clients with conflicting settings, a server
-      that may evict keys, or a server whose failover would go unnoticed.
+    - Other clients with conflicting settings, which could give a lock two holders.
     - A lease that expires or is lost inside a `with` block or a decorated function.
     - Settings that have no effect: TLS settings without a rediss:// server, and environment
       variables that are named like settings.

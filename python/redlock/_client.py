@@ -88,14 +88,14 @@ class BaseClient(Unpicklable, Generic[Kind]):
     max_in_flight: maximum number of unanswered requests per server; default 65536
     hand_max: maximum number of times that a lease is handed over between this client's own locks
         before other clients get a turn; default 16
-    node_may_change: set this if the servers are behind a proxy or a failover address. The startup
-        delay then applies even to servers that have been running for a long time; default False
+    node_may_change: set this if a running server can take over an address, as in the failover of a
+        managed service. The startup delay then applies even to servers that are durable or have
+        been running for a long time; default False
     wait_in_pauses: poll for a held lock instead of joining the queue. Set this if another lock
         library competes for the same locks; default False
-    refuse_unseen_failovers: ignore the votes of servers whose failovers cannot be detected; default
-        False
-    accept_unseen_failovers: do not warn about servers whose failovers cannot be detected; default
-        False
+    refuse_unseen_failovers: ignore the votes of servers whose INFO has no run_id; default False
+    accept_unseen_failovers: let servers vote that cannot be checked for lost locks, for example
+        because they deny INFO. Two clients may then hold one lock; default False
     mismatch: what to do if other clients use different servers, a different key_format or a
         different max_ttl, which can give a lock two holders. With "tell", the client logs one
         warning for each mismatch. With "refuse", acquire() raises Mismatch while the mismatch

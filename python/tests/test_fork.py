@@ -215,17 +215,21 @@ sys.exit(os.wait()[1] != 0)
         server = start_server("blind", "user default on nopass ~* &* +@all -info")
         self.addCleanup(server.end)
         settings = pathlib.Path(os.environ["TEST_DIR"], "blind.conf")
-        for line, warnings in (("", 2), ("unseen-failovers = accept", 0)):
+        for line, output in (("", ""), ("unseen-failovers = accept", "held\nheld\n")):
             settings.write_text(f"nodes = {server.url}\nmax-ttl = 500ms\n{line}\n")
-            status, _, stderr = run_python("""
+            _, stdout, stderr = run_python("""
 import os
 client = redlock.Client()
 child = os.fork()
-with client.lock("blind", wait=30):
-    pass
-sys.exit(child != 0 and os.wait()[1] != 0)
+try:
+    with client.lock("blind", wait=3):
+        os.write(1, b"held\\n")
+finally:
+    if child:
+        os.wait()
 """, REDLOCK_CONFIG=str(settings), REDLOCK_NODES=None)  # fmt: skip
-            self.assertEqual((status, stderr.count("unnoticed")), (0, warnings), stderr)
+            self.assertEqual(stdout, output, stderr)
+            self.assertEqual("+info" in stderr, not output, stderr)
 
     def test_a_thread_that_c_code_has_started_holds_the_lock(self):
         """As those of uWSGI. The module threading does not know it."""

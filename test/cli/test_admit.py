@@ -1,5 +1,4 @@
-"""Servers that may have forgotten locks, or that another may replace unseen: which of them vote,
-and what `redlock admit` changes."""
+"""Servers that may have forgotten locks: which of them vote, and what `redlock admit` changes."""
 
 import json
 
@@ -38,15 +37,12 @@ def test_waiting_clients_get_their_locks_without_connecting_again(three: list[Se
     tools = [start(f"run -vv -w 40s {kind} job{i} true") for i, kind in enumerate(kinds)]
     until(lambda: all(tool.err.count("does not vote for") == 3 for tool in tools))
     assert redlock("admit").code == 0
-    for kind, tool in zip(kinds, tools):
+    for tool in tools:
         tool.wait()
         assert tool.code == 0
         assert "was admitted" in tool.err
         assert "warning" not in tool.err
-        # Two nodes can grant the lock before the client sees the third one's admission. If it then
-        # sends that node its old incarnation, it has to reconnect.
-        excused = kind == "--node-may-change" and ": down: CHANGED" in tool.err
-        assert tool.err.count(": down") == int(excused)
+        assert ": down" not in tool.err
 
 
 def test_an_emptied_node_is_not_vouched_for_while_others_are_in_use(three):
@@ -83,7 +79,8 @@ def test_servers_that_restarted_from_a_snapshot_are_not_admitted(copied, between
     if between:
         assert redlock(between).code == 69
     result = redlock("admit")
-    assert result.code == 69 and result.out.count("was restarted since it was first used") == 3
+    assert result.code == 69
+    assert result.out.count("was restarted or has lost keys since it was first used") == 3
     assert redlock("run -n pay true").code == 69
 
 
@@ -161,65 +158,6 @@ def test_a_user_that_may_not_look_for_locks_admits_no_node(three, right, monkeyp
     assert "unchanged: lacks the permission +" in result.out and right in result.out
 
 
-# ---- Failovers that go unnoticed, as behind a proxy ----------------------------------------------
-
-WARNING = "failovers of some nodes may go unnoticed"
-
-
-@pytest.fixture
-def blind(new_nodes, monkeypatch):
-    servers = new_nodes(3, "user blind on >pw ~* &* +@all -info", old=True)
-    urls = [f"redis://blind:pw@{server.address}" for server in servers]
-    monkeypatch.setenv("REDLOCK_NODES", " ".join(urls))
-
-
-def test_a_lock_whose_failovers_go_unnoticed_is_told_in_one_line_unless_it_is_not_wanted(blind):
-    for times, line in [
-        (1, "run -n a true"),
-        (1, "lock -n b"),
-        (1, "run -n --quiet-if-held a true"),
-        (1, "run -n --permits 2 a true"),
-        (0, "run -n --unseen-failovers accept a true"),
-        (0, "run -n -q a true"),
-        (0, "run -n --no-restart-guard a true"),
-    ]:
-        result = redlock(line)
-        assert result.code == 0
-        assert (result.err.count(WARNING), result.err.count("\n")) == (times, times)
-        assert times == 0 or "--unseen-failovers accept" in result.err
-    result = redlock("run -n --json a true")
-    assert WARNING not in result.err
-    # The third may still be connecting.
-    unseen = [node["unseen_failovers"] for node in json.loads(result.err)["nodes"]]
-    assert unseen.count(True) >= 2
-
-
-def test_servers_that_may_evict_the_lock_are_told_in_one_line(new_nodes):
-    for server in new_nodes(3, old=True):
-        server.ask("CONFIG", "SET", "maxmemory-policy", "volatile-lru")
-    for times, line in [(1, "run -n a true"), (1, "lock -n b"), (0, "run -n -q a true")]:
-        result = redlock(line)
-        assert result.code == 0
-        assert (result.err.count("may evict locks"), result.err.count("\n")) == (times, times)
-    assert json.loads(redlock("run -n --json a true").err)["exit"] == 0
-
-
-def test_such_nodes_have_no_vote_where_they_are_refused(blind):
-    for option, said in [
-        ("--unseen-failovers refuse",
-         "may go unnoticed: no permission for INFO. Next: grant +info to its ACL user"),
-        ("--node-may-change", "no permission for INFO"),
-    ]:
-        result = redlock(f"run -n {option} a true")
-        assert result.code == 69 and said in result.err
-        result = redlock(f"status {option}")
-        assert result.code == 69 and result.out.count("no permission for INFO") == 3
-
-
-def test_a_failover_behind_a_proxy_is_noticed(nodes):
-    assert redlock("run -w 30 --node-may-change a echo checked").out == "checked\n"
-
-
 # ---- Servers that are compatible with Redis, but describe themselves differently -----------------
 
 NO_RUN_ID = {r"run_id:\w+\r\n": ""}
@@ -253,7 +191,6 @@ def test_a_server_without_a_run_id_does_not_vote_after_a_restart(new_nodes, disg
     [server] = new_nodes(1, SNAPSHOTS, old=True)
     server.ask("SAVE")
     take("pay")
-    incarnation = server.ask("GET", "redlock:incarnation")
     server.restart()
     disguise(server, NO_RUN_ID)
     result = redlock("run -n pay true")
@@ -263,8 +200,8 @@ def test_a_server_without_a_run_id_does_not_vote_after_a_restart(new_nodes, disg
     assert "redlock admit" not in result.out
     result = redlock("admit")
     assert result.code == 69 and "unchanged: no run_id in its INFO" in result.out
-    # A client that sees the run_id still finds the sign of the restart.
-    assert server.ask("GET", "redlock:incarnation") == incarnation
+    disguise(server, {})
+    assert redlock(TAKE).code == 69  # Nor does it vote for a client that sees the run_id.
 
 
 def test_without_a_run_id_both_the_process_and_its_data_must_be_old(new_nodes, disguise):

@@ -11,7 +11,7 @@ import manual
 from free_ports import free_ports
 from processes import Program, redlock, until
 from server_faults import with_clock
-from servers import supports, translate, write_clock
+from servers import translate, write_clock
 
 
 def warnings(line="status"):
@@ -96,11 +96,7 @@ def test_a_server_that_grants_no_lock_has_no_vote(
     assert before == [writes(server) for server in three]
     # Those clients write down something else at log-in, so they may get no connection at all.
     checked = redlock(f"status --node-may-change {line}")
-    if said == "NOREPLICAS" and not supports("min-replicas-to-write in scripts"):
-        # They acquire with a script, which such a server still grants.
-        assert checked.code == 0 and said not in checked.out
-    else:
-        assert checked.code == code and said in checked.out and advice in checked.out
+    assert checked.code == code and said in checked.out and advice in checked.out
     result = redlock(f"run -n {line} job true")
     assert result.code == code and (code == 0 or said in result.err and advice in result.err)
 
@@ -190,7 +186,7 @@ ADVICE = [
         'rename-command CONFIG ""\nmaxmemory-policy allkeys-lru',
         "",
         "status",
-        ["may delete locks: choose noeviction in the settings", "has no CONFIG command"],
+        ["after any eviction: choose noeviction in the settings", "has no CONFIG command"],
         ["CONFIG SET", "+config"],
     ),
     (
@@ -198,7 +194,7 @@ ADVICE = [
         "",
         "status",
         [
-            "clients cannot see a failover",
+            "it has no INFO, so it could lose locks unnoticed",
             "make sure that its maxmemory-policy is noeviction",
         ],
         ["+info"],
@@ -220,7 +216,7 @@ ADVICE = [
     (
         "user few on >pw ~* &* +@all -info -config|get",
         "few:pw@",
-        "status",
+        "status --unseen-failovers accept",
         ["its user lacks +info +config|get"],
         [],
     ),

@@ -4,9 +4,9 @@ from collections.abc import Callable
 
 import pytest
 
+from losses import set_limit
 from processes import until
 from program import Client, fails
-from rewriting_proxy import RewritingProxy
 from servers import Server
 
 
@@ -31,15 +31,6 @@ def reconnect(client, servers):
 def closed_log(client):
     client.close()
     return client.program.log
-
-
-@pytest.fixture
-def hidden(new_servers):
-    """A server behind a proxy that does not tell which process answers."""
-    server, = new_servers(1)
-    proxy = RewritingProxy(server, {r"run_id:\w+\r\n": ""}, {})
-    yield proxy
-    proxy.close()
 
 
 def test_nothing_is_logged_while_all_is_well(client, servers, rival):
@@ -72,37 +63,10 @@ def test_a_mismatch_that_is_ignored_stays_silent(connect, servers, rival):
     assert closed_log(client) == ""
 
 
-@pytest.mark.parametrize("policy", ["allkeys-lru", "volatile-ttl"])
-def test_a_server_that_evicts_keys_is_logged_once(connect, servers, policy):
-    servers[1].ask("CONFIG", "SET", "maxmemory-policy", policy)
+def test_a_server_that_could_evict_keys_is_not_logged(connect, servers):
+    set_limit(servers[1], 2**30, "allkeys-lru")
     client = connect()
-    assert "noeviction" in logged(client, servers[1].address, policy)[0]
     reconnect(client, servers)
-    client.close()
-    assert len(client.program.warnings("evict")) == 1
-
-
-def test_a_failover_that_would_go_unnoticed_is_logged_once(program, hidden):
-    client = program.open([hidden.url], guard="durable", node_timeout=5000, wait_in_pauses=True)
-    logged(client, hidden.address, "unnoticed")
-    reconnect(client, [hidden.server])
-    client.close()
-    assert len(program.warnings("unnoticed")) == 1
-
-
-def test_unseen_failovers_that_the_settings_accept_stay_silent(start, hidden, place):
-    (place / "settings").write_text(
-        f"node = {hidden.url}\nunseen-failovers = accept\n", encoding="ascii")
-    program = start(REDLOCK_CONFIG=place / "settings")
-    client = program.open(guard="durable", node_timeout=5000, wait_in_pauses=True)
-    reconnect(client, [hidden.server])
-    assert closed_log(client) == ""
-
-
-def test_unseen_failovers_that_the_program_accepts_stay_silent(program, hidden):
-    client = program.open([hidden.url], guard="durable", node_timeout=5000, wait_in_pauses=True,
-                          accept_unseen_failovers=True)
-    reconnect(client, [hidden.server])
     assert closed_log(client) == ""
 
 

@@ -10,7 +10,6 @@ from languages import HERE
 from processes import until
 from program import fails
 from project import ROOT
-from test_errors import spelled
 
 
 @pytest.fixture
@@ -45,7 +44,7 @@ def test_each_option_is_used_in_a_scenario(language):
     table = (ROOT / "lib/text/options.def").read_text(encoding="utf-8")
     options = re.findall(r"^OPTION\((\w+?)(?:_ms)?,", table, re.MULTILINE)
     text = "".join((HERE / f"test_{topic}.py").read_text(encoding="utf-8")
-                   for topic in ("options", "credentials", "tls", "danger"))
+                   for topic in ("options", "credentials", "tls", "unchecked_servers"))
     assert len(options) > 20
     assert [name for name in options if not re.search(rf'\b{name}(=|":)', text)] == []
 
@@ -178,14 +177,12 @@ def test_a_client_hands_a_lease_to_its_own_waiters_first(connected, server, limi
     assert second.result().held
 
 
-def test_servers_that_may_change_have_only_plain_locks(connected, family):
+def test_servers_that_may_change_have_every_kind_of_lock(connected):
     client = connected(node_may_change=True)
     assert_works(client)
-    for name, value in {"shared": True, "token": "mine"}.items():
-        with fails("EUNSUPPORTED") as caught:
-            client.acquire("job", **{name: value})
-        assert spelled(name, family) in caught.value.text
-        assert spelled("node_may_change", family) in caught.value.text
+    assert client.acquire("read", shared=True).held
+    assert client.acquire("own", token="mine").held
+    assert client.acquire(["a", "b"]).held
 
 
 def test_servers_whose_failover_would_go_unnoticed_can_be_refused(program, new_servers):

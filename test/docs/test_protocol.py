@@ -4,7 +4,7 @@ this file, which plays the server.
 
 A conversation is a command line ("$ redlock ... = EXIT CODE"), then what the tool sends
 ("> WORD...") and what it is answered ("< +OK", :1, nil, "text", [...], -ERR text). "> (logs in)"
-stands for the first conversation's log-in without a password, "(input ends)" for the end of the
+and the other keys of STEPS stand for several such lines, "(input ends)" for the end of the
 tool's standard input. ">>" and "<<" are the same on a second connection, which is made when it is
 spoken of first; "(polls until it is subscribed)" stands for more attempts that are refused. Among
 the words, and in replies, <name> is any token, number or text that is the same wherever it stands,
@@ -30,26 +30,36 @@ CONVERSATIONS = [
     *manual.blocks("test/docs/conversations.md", "conversation"),
 ]
 PATIENCE_S = 30
-LOGIN = [
-    "> HELLO 2 SETNAME redlock<identity>",
-    '< ["server" "redis" "version" "7.0.15" "proto" :2 "id" :7 "mode" "standalone"'
-    ' "role" "master" "modules" []]',
-    "> INFO server",
-    "> INFO memory",
-    "> INFO replication",
-    "> INFO persistence",
-    "> INFO errorstats",
-    "> CONFIG GET *append*",
-    '< "run_id:0f3a9c\\r\\n"',
-    '< "maxmemory_policy:noeviction\\r\\n"',
-    '< "role:master\\r\\n"',
-    '< ""',
-    '< ""',
-    '< ["appendonly" "yes" "appendfsync" "always"]',
-    '> EVAL <text of enrol> 1 redlock:incarnation 0f3a9c 1 0 "" ""'
-    " <used> <client> redlock:incarnation:clients",
-    '< ["1" "1790000000000000"]',
-]
+BOTH = '< "role:master\\r\\nmaster_replid:77e1b0\\r\\nevicted_keys:0\\r\\n"'
+STEPS = {
+    "> (logs in)": [
+        "> (asks about the server)",
+        '> EVAL <text of enrol> 1 redlock:incarnation 0f3a9c 0 0 "" "" 0 0 "" ""'
+        " <used> <client> redlock:incarnation:clients 0",
+        '< ["1" "1790000000000000"]',
+    ],
+    "> (asks about the server)": [
+        "> HELLO 2 SETNAME redlock<identity>",
+        '< ["server" "redis" "version" "7.0.15" "proto" :2 "id" :7 "mode" "standalone"'
+        ' "role" "master" "modules" []]',
+        "> (asks again)",
+    ],
+    "> (asks again)": [
+        *(f"> INFO {section}" for section in (
+            "server", "memory", "replication", "persistence", "errorstats", "stats",
+            "replication stats")),
+        "> CONFIG GET *append*",
+        '< "run_id:0f3a9c\\r\\n"',
+        '< "maxmemory_policy:noeviction\\r\\n"',
+        '< "role:master\\r\\nmaster_replid:77e1b0\\r\\n"',
+        '< ""',
+        '< ""',
+        '< "evicted_keys:0\\r\\n"',
+        BOTH,
+        '< ["appendonly" "no"]',
+    ],
+    "(check)": ["> INFO replication stats", "> GET redlock:incarnation", BOTH, '< "0f3a9c:1:0"'],
+}
 NAMED = {
     "token": rb"[g-v]{32}",
     "T": rb"[1-9][0-9]{15}",
@@ -203,6 +213,7 @@ class Server:
             sent = read_command(self.stream(0))
             if sent and sent[0] == b"SET":
                 self.say("nil", 0)
+                self.play(["(check)"])
             elif sent and sent[0] == b"PTTL":
                 self.say(":7000", 0)
             else:
@@ -216,8 +227,8 @@ class Server:
                 self.tool.stdin.close()
             elif line == "(polls until it is subscribed)":
                 sent = self.refuse()
-            elif line == "> (logs in)":
-                self.play(LOGIN)
+            elif line in STEPS:
+                self.play(STEPS[line])
             elif what in (">", ">>"):
                 self.hear(rest, what == ">>", sent)
                 sent = None

@@ -72,10 +72,8 @@ static bool says(const redisReply *answer, const char *text)
 /* The uptime in the history of a log-in, with which the node may vote early; 0: there is none. */
 static unsigned long long uptime_ms(const redisReply *answer)
 {
-	const redisReply *last = answer->element[answer->elements - 1];
-
-	return (answer->elements == 4 || answer->elements == 6) && last->type == REDIS_REPLY_STRING
-		       ? strtoull(last->str, NULL, 10) * 1000
+	return answer->elements > 5 && answer->element[5]->type == REDIS_REPLY_STRING
+		       ? strtoull(answer->element[5]->str, NULL, 10) * 1000
 		       : 0;
 }
 
@@ -97,8 +95,7 @@ static bool says_old_enough(const redisReply *answer, const char *text)
 static void check_granted(void)
 {
 	unsigned votes =
-		session.fence ? ASKED(RLK_SCRIPT_FENCED)
-			      : ASKED_SET | ASKED(RLK_SCRIPT_CHECKED) | ASKED(RLK_SCRIPT_CONFIRM);
+		session.fence ? ASKED(RLK_SCRIPT_FENCED) : ASKED_SET | ASKED(RLK_SCRIPT_CONFIRM);
 
 	REQUIRE(server_answered(&server, votes, says, "+OK") ||
 		server_answered(&server, votes, says, "*1"));

@@ -136,11 +136,8 @@ static const char *welcome(const redisReply *command, unsigned kind)
 			return words[i][1];
 		}
 	}
-	if (kind == ASKED(RLK_SCRIPT_ENROL)) {
-		return "*2\r\n$1\r\n1\r\n$16\r\n1700000000000000\r\n";
-	}
-	/* May a script ask which server this is? */
-	return kind == ASKED(RLK_SCRIPT_EXTEND) && is(command->element[5], "?") ? ":0\r\n" : NULL;
+	return kind == ASKED(RLK_SCRIPT_ENROL) ? "*2\r\n$1\r\n1\r\n$16\r\n1700000000000000\r\n"
+					       : NULL;
 }
 
 static void subscribe(struct server *server, const char *channel)

@@ -131,6 +131,7 @@ def test_one_address_is_enough_for_three_sentinels_but_one_sentinel_is_not(new_s
     for sentinel in others:
         sentinel.end()
     first.ask("SENTINEL", "RESET", "main")
+    until(lambda: group.view(first)["runid"])
     assert "1 of 3 Sentinels" in attempt(group.url([first])).err
 
 

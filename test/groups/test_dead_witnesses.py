@@ -4,9 +4,10 @@ import json
 
 import pytest
 
+import manual
 from command import HELD, NO_QUORUM, attempt, hold, start, status
 from groups import alive
-from processes import until
+from processes import shell, until
 
 
 class Watcher:
@@ -25,8 +26,9 @@ class Watcher:
 
 
 def reset_sentinels(group):
+    script = manual.block("docs/sentinel-and-cluster.md", containing="ask RESET")
     for sentinel in group.sentinels:
-        sentinel.ask("SENTINEL", "RESET", group.name)
+        assert shell(f"SENTINEL_URL={sentinel.url}\n{script}").wait().code == 0
         until(lambda: group.view(sentinel)["num-other-sentinels"] == "2")
 
 

@@ -5,6 +5,7 @@ watching can tell the difference."""
 import pytest
 from groups import TAGS, accepts
 from processes import hold, redlock, until
+from servers import renewed
 
 KEY = "{redlock}job"
 UNAVAILABLE = 69
@@ -44,6 +45,21 @@ def test_a_slot_that_lost_a_lock_on_another_shard_has_a_startup_delay(new_cluste
     assert_guarded(lock("job"))
     redlock(f"admit --node {cluster.url()}")
     assert_guarded(redlock(f"lock --node {cluster.url()} -w 4s job"))
+
+
+def test_a_holder_renews_while_its_key_is_the_last_to_leave_the_slot(new_cluster):
+    cluster = new_cluster(3)
+    admitted(cluster)
+    slot, home, away = cluster.slot(KEY), cluster.master(), cluster.master(TAGS[1])
+    holder = hold(f"--node {cluster.url()} --ttl 3s job")
+    away.ask("CLUSTER", "SETSLOT", slot, "IMPORTING", home.id)
+    home.ask("CLUSTER", "SETSLOT", slot, "MIGRATING", away.id)
+    others = set(home.ask("CLUSTER", "GETKEYSINSLOT", slot, 100)) - {KEY}
+    migrate = ("MIGRATE", away.host, away.port, "", 0, 5000, "AUTH2", "keeper", "any")
+    home.ask(*migrate, "KEYS", *others)
+    for _ in range(4):
+        assert renewed(home, KEY)
+    assert holder.code is None
 
 
 def test_other_slots_may_come_and_go_while_a_client_is_active(new_cluster):

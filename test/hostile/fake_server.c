@@ -160,7 +160,7 @@ static enum fake_at which_script(const redisReply *command)
 	const char *second = strrchr(command->element[4]->str, ':');
 
 	if (is(command, 3, "redlock:incarnation")) {
-		return keys == 1 ? AT_ENROL : AT_CHECK;
+		return AT_ENROL;
 	}
 	if (keys == 1) {
 		return args == 1 || is_ticket(command, 5) ? AT_RELEASE : AT_EXTEND;

@@ -17,7 +17,6 @@ enum fake_at {
 	AT_ROLE, /* INFO of the replication. */
 	AT_CONFIG,
 	AT_ENROL,
-	AT_CHECK, /* At log-in: may a script ask which server this is? */
 	AT_SET,
 	AT_TRY,	   /* Would it grant a lock? */
 	AT_FENCED, /* The script that sets with a fencing token. */

@@ -145,14 +145,7 @@ TEST(nothing_is_sent_again_on_a_connection_that_is_given_up)
 /* ---- A server that does not let the client see which process answers, as behind proxies ------ */
 
 static const struct fake_cue no_run_id = {.at = AT_INFO,
-					  SAYS("$29\r\n# Server\r\nredis_version:7.4.0\r\n")};
-static bool traced;
-
-static void hear(struct redlock_client *from, const char *line, void *data)
-{
-	(void)from, (void)data;
-	traced |= strstr(line, "failovers may go unnoticed: no run_id in its INFO") != NULL;
-}
+					  SAYS("$31\r\n# Server\r\nuptime_in_seconds:999\r\n")};
 
 /* A vote of one real node and one that says little. */
 static int vote(struct outcome *outcome)
@@ -164,15 +157,13 @@ static int vote(struct outcome *outcome)
 	return status;
 }
 
-TEST(a_lock_on_nodes_whose_failovers_go_unnoticed_says_so)
+TEST(a_report_shows_the_nodes_that_vote_without_a_run_id)
 {
 	struct outcome outcome;
 
-	rig.options.trace = hear;
 	company_up(1, 1, &no_run_id);
 	ck_assert_int_eq(vote(&outcome), REDLOCK_OK);
 	ck_assert_uint_eq(outcome.report.unseen_failovers, 1U << 1);
-	ck_assert(traced);
 }
 
 TEST(a_run_id_of_any_bytes_is_only_a_name)
@@ -209,21 +200,15 @@ TEST(such_a_node_has_no_vote_where_the_program_refuses_it)
 	expect_no_vote(&no_run_id, "failovers may go unnoticed: no run_id in its INFO");
 }
 
-/* Each vote would be refused; so the node says it before there is one. */
-TEST(a_server_whose_scripts_cannot_ask_info_says_that_votes_cannot_be_checked)
+TEST(a_server_whose_info_does_not_identify_it_has_no_vote)
 {
-	static const struct fake_cue no_info = {
-		.at = AT_CHECK,
-		.also_at = AT_EXTEND,
-		SAYS("-ERR This Redis command is not allowed from script script: 9f, on "
-		     "@user_script:2.\r\n")};
-	/* A proxy may answer INFO by itself. */
-	static const struct fake_cue another = {.at = AT_CHECK,
-						SAYS("-CHANGED another server answers here\r\n")};
+	static const struct fake_cue cue = {.at = AT_INFO,
+					    .also_at = AT_ROLE,
+					    SAYS("$29\r\n# Server\r\nredis_version:7.4.0\r\n")};
 
-	rig.options.node_may_change = true;
-	expect_no_vote(&no_info, "node_may_change: no INFO in scripts: ERR This Redis");
-	expect_no_vote(&another, "node_may_change: INFO in scripts is about another server");
+	rig.options.guard = REDLOCK_GUARD_ON;
+	server_make_old(&rig.servers.at[0]);
+	expect_no_vote(&cue, "no run_id in its INFO, so it could lose locks unnoticed");
 }
 
 /* ---- What a node says of the lock ------------------------------------------------------------ */

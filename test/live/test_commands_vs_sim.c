@@ -111,7 +111,7 @@ static void draw_sequence(struct twin_step steps[STEPS], struct sim_dice dice, b
 	theme.reads = !native && dice_chance(&dice, 30);
 	for (unsigned i = 0; i < TWIN_KINDS && theme.reads; i++) {
 		const struct twin_kind *kind = &twin_kinds[i];
-		bool fits = kind->shared || (kind->queued && !kind->fenced && !kind->checked);
+		bool fits = kind->shared || (kind->queued && !kind->fenced);
 
 		theme.kinds = fits ? theme.kinds | 1U << i : theme.kinds & ~(1U << i);
 	}
@@ -154,9 +154,6 @@ static void tell_step(const struct twin_step *step)
 	static const char *const logins[TWIN_LOGINS] = {
 		[TWIN_TO_THIS] = "",
 		[TWIN_UNTOLD] = ", not told its age",
-		[TWIN_TO_PAST] = ", logged in before it was a replica",
-		[TWIN_TO_ANOTHER] = ", logged in to another server",
-		[TWIN_TO_ORIGINAL] = ", logged in to the original",
 	};
 	const struct twin_kind *kind = &twin_kinds[step->kind];
 
@@ -170,7 +167,7 @@ static void tell_step(const struct twin_step *step)
 	if (kind->fenced) {
 		(void)printf(", fencing token %u at bound %u", step->beside, step->fence);
 	}
-	(void)printf("%s\n", kind->checked || kind->fenced ? logins[step->login] : "");
+	(void)printf("%s\n", kind->fenced ? logins[step->login] : "");
 }
 
 static void tell(struct twin_step *steps, size_t count, bool native, unsigned seed)

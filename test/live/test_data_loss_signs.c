@@ -158,7 +158,7 @@ static void log_in_and_evict(struct scene *scene)
 /* The log-in of a client that passes these arguments. */
 static void enrol(struct scene *scene, const char *promotion, const char *life)
 {
-	server_do(scene->server, "EVAL %s 1 " INCARNATION " %s 0 0 %s %s",
+	server_do(scene->server, "EVAL %s 1 " INCARNATION " %s 0 0 %s %s 0 0 - -",
 		  rlk_scripts[RLK_SCRIPT_ENROL].text, info_text(scene->server, "run_id"), promotion,
 		  life);
 }
@@ -326,7 +326,7 @@ static void enrol_as_user(struct scene *scene)
 
 	(void)snprintf(run_id, sizeof run_id, "%s", info_text(scene->server, "run_id"));
 	server_do(scene->server, "AUTH lock PASSWORD");
-	server_do(scene->server, "EVAL %s 1 " INCARNATION " %s 0 0 %s %s",
+	server_do(scene->server, "EVAL %s 1 " INCARNATION " %s 0 0 %s %s 0 0 - -",
 		  rlk_scripts[RLK_SCRIPT_ENROL].text, run_id, "", "");
 	server_do(scene->server, "AUTH keeper any");
 	expect_no_refusal(scene->server);
@@ -424,6 +424,7 @@ RIG_TEST(the_wait_counts_from_the_start_of_a_server_unless_it_shows_a_sign_of_lo
 
 	rig_open(1, &(struct server_options){.acl = "repl-diskless-sync-delay 0"});
 	rig.options.guard = REDLOCK_GUARD_ON;
+	rig.options.accept_unseen_failovers = true; /* For the users without INFO. */
 	for (size_t i = 0; i < COUNT(rows); i++) {
 		if (!skips(&rows[i])) {
 			start(&scenes[i], &rows[i]);

@@ -143,6 +143,16 @@ static void describe(const struct rlk_enrolment *found, char text[TEXT_MAX])
 		       history->other_us);
 }
 
+static unsigned long long evicted_keys(void)
+{
+	redisReply *info = server_command(server, "INFO stats");
+	unsigned long long count = strtoull(
+		strstr(info->str, "\nevicted_keys:") + strlen("\nevicted_keys:"), NULL, 10);
+
+	freeReplyObject(info);
+	return count;
+}
+
 static struct rlk_enrolment run_script(struct client *client, uint64_t ago_us)
 {
 	struct sim_facts facts = sim_server_facts(node);
@@ -156,14 +166,14 @@ static struct rlk_enrolment run_script(struct client *client, uint64_t ago_us)
 	if (client->life[0] != '\0') {
 		(void)snprintf(last, sizeof last, "%s %" PRIu64, client->life, ago_us);
 	}
-	reply = server_command(server, "EVAL %s 1 " INCARNATION " %s %d %d %s %s",
+	reply = server_command(server, "EVAL %s 1 " INCARNATION " %s %d %d %s %s 0 %llu - %s",
 			       rlk_scripts[RLK_SCRIPT_ENROL].text, facts.run_id, facts.synced,
-			       facts.loaded_all, promotion, last);
+			       facts.loaded_all, promotion, last, evicted_keys(), "");
 	found.born_us = strtoull(reply->element[0]->str, NULL, 10);
 	found.node_now_us = strtoull(reply->element[1]->str, NULL, 10);
 	(void)snprintf(client->life, sizeof client->life, "%s", reply->element[2]->str);
-	if (reply->elements == 4) {
-		found.history = rlk_restart_guard_read_history(reply->element[3]);
+	if (reply->element[5]->len > 0) {
+		found.history = rlk_restart_guard_read_history(reply->element[5]);
 		histories++;
 	}
 	freeReplyObject(reply);

@@ -186,7 +186,6 @@ RIG_TESTS(a_server_that_took_over_unseen_does_not_vote, NULL, 0, 2)
 
 	rig_guarded("");
 	rig.options.ttl_ms = rig.options.max_ttl_ms = BRIEF_MS;
-	rig.options.node_may_change = true;
 	for (size_t i = 0; i < 3; i++) {
 		server_make_old(&rig.servers.at[i]);
 		(void)rig_proxy(i);
@@ -202,11 +201,8 @@ RIG_TESTS(a_server_that_took_over_unseen_does_not_vote, NULL, 0, 2)
 	proxy_lead_to(rig.proxies[0], spare.at[0].port);
 	proxy_lead_to(rig.proxies[1], spare.at[1].port);
 	ck_assert_int_ne(acquire_sync(&rig.loop, second, 0, &outcome), REDLOCK_OK);
-	ck_assert_uint_ge(outcome_votes(&outcome, REDLOCK_VOTE_ERROR), 1);
 	for (size_t i = 0; i < 2; i++) {
 		ck_assert(outcome.nodes[i].vote != REDLOCK_VOTE_GRANTED);
-		ck_assert(outcome.nodes[i].vote != REDLOCK_VOTE_ERROR ||
-			  strstr(outcome.nodes[i].error, "CHANGED"));
 	}
 	/* And they withhold their votes until the first lease is over. */
 	ck_assert_int_eq(acquire_sync(&rig.loop, second, 60000, &outcome), REDLOCK_OK);

@@ -3,7 +3,8 @@
  *
  * The simulator decides with server_restart_guard.c since when a node has been remembering, a real
  * server with the scripts enrol.lua and admit.lua. Here both hear the same of processes,
- * promotions and old files, as several clients log in, and have to come to the same end. */
+ * promotions, evictions and old files, as several clients log in, and have to come to the same end.
+ */
 #include "../sim/sim.h"
 #include "redis/script.h"
 #include "twin_scripts.h"
@@ -20,6 +21,8 @@
 #define CLIENTS 3
 #define INCARNATION "redlock:incarnation"
 #define LIVES INCARNATION ":lives"
+#define RAN INCARNATION ":ran"
+#define RECORDS INCARNATION ":clients"
 #define SECOND_US UINT64_C(1000000)
 /* What the simulated node is told of the time is a little older than what the server finds. */
 #define SLACK_US (8 * SECOND_US)
@@ -30,7 +33,7 @@ static struct server *server;
 static struct sim_data model, model_saved;
 static struct sim_seen seen[CLIENTS]; /* By the simulated node... */
 static char told[CLIENTS][64];	      /* ...and by the server. */
-static char saved[2][256];
+static char saved[3][256];
 static struct sim_dice dice;
 static uint64_t seed;
 
@@ -59,7 +62,7 @@ static void put(const char *key, const char *text)
 
 static void forget(void)
 {
-	server_do(server, "DEL " INCARNATION " " LIVES);
+	server_do(server, "DEL " INCARNATION " " LIVES " " RAN);
 	memset(&model, 0, sizeof model);
 }
 
@@ -67,6 +70,7 @@ static void save(void)
 {
 	get(INCARNATION, saved[0], sizeof saved[0]);
 	get(LIVES, saved[1], sizeof saved[1]);
+	get(RAN, saved[2], sizeof saved[2]);
 	model_saved = model;
 }
 
@@ -75,6 +79,7 @@ static void restore(void)
 {
 	put(INCARNATION, saved[0]);
 	put(LIVES, saved[1]);
+	put(RAN, saved[2]);
 	model = model_saved;
 }
 
@@ -100,6 +105,9 @@ static struct sim_facts draw_facts(char run_id[16])
 		.synced = dice_chance(&dice, 50),
 		.loaded_all = dice_chance(&dice, 70),
 		.life = {1, (unsigned)dice_between(&dice, 1, 3), 0},
+		.database = dice_chance(&dice, 5),
+		.evictions = dice_chance(&dice, 30) ? dice_between(&dice, 1, 2) : 0,
+		.was_full = dice_chance(&dice, 50),
 	};
 
 	if (dice_chance(&dice, 20)) {
@@ -113,29 +121,31 @@ static redisReply *ask(const char *text, const struct sim_facts *facts, const ch
 		       const struct sim_word_given *word)
 {
 	char promotion[16] = "", life[24], age[24] = "";
+	const char *signs = facts->was_full ? "f" : "";
 
 	if (facts->life.promotion != 0) {
 		(void)snprintf(promotion, sizeof promotion, "+%08u", facts->life.promotion);
 	}
-	if (word == NULL) {
-		return server_command(server, "EVAL %s 1 " INCARNATION " %s %d %d %s %s", text,
-				      facts->run_id, facts->synced, facts->loaded_all, promotion,
-				      last);
+	if (word == NULL) { /* It only reads the records of other clients. */
+		return server_command(
+			server, "EVAL %s 1 " INCARNATION " %s %d %d %s %s %u %u %s - %s me %s 0",
+			text, facts->run_id, facts->synced, facts->loaded_all, promotion, last,
+			facts->database, (unsigned)facts->evictions, signs, "", "");
 	}
 	(void)snprintf(life, sizeof life, "%" PRIu64, word->life_us);
 	if (word->age_us != 0) {
 		(void)snprintf(age, sizeof age, "%" PRIu64, word->age_us);
 	}
-	return server_command(server, "EVAL %s 1 " INCARNATION " %s %d %d %s %s %s %s", text,
-			      facts->run_id, facts->synced, facts->loaded_all, promotion, last,
-			      life, age);
+	return server_command(server, "EVAL %s 1 " INCARNATION " %s %d %d %s %s %u %u %s - %s %s",
+			      text, facts->run_id, facts->synced, facts->loaded_all, promotion,
+			      last, facts->database, (unsigned)facts->evictions, signs, life, age);
 }
 
 /* {born, node time, life}: as the simulated node has it? */
 static void compare(const redisReply *reply, const struct sim_seen *expected, const char *what)
 {
 	uint64_t born_us = strtoull(reply->element[0]->str, NULL, 10);
-	char life[64], first[24], last[24];
+	char life[80], first[24], last[24];
 	const struct sim_life *lives[] = {&expected->first, &expected->last};
 	char *texts[] = {first, last};
 
@@ -151,10 +161,36 @@ static void compare(const redisReply *reply, const struct sim_seen *expected, co
 				       lives[i]->promotion);
 		}
 	}
-	(void)snprintf(life, sizeof life, "%s %u %s", first, expected->number, last);
+	(void)snprintf(life, sizeof life, "%s@%u %u %s", first, model.database, expected->number,
+		       last);
 	ck_assert_msg(strcmp(reply->element[2]->str, life) == 0,
 		      "seed %" PRIu64 ", %s: life '%s', and '%s' by the simulated node", seed, what,
 		      reply->element[2]->str, life);
+}
+
+/* No client has left a record, or one has that is recent, or one that is older than its leases. */
+static void draw_records(void)
+{
+	uint64_t age_us = dice_chance(&dice, 50) ? 80 * SECOND_US : 110 * SECOND_US;
+	char line[128] = "";
+
+	model.busy_until_us = 0;
+	if (dice_chance(&dice, 70)) {
+		(void)snprintf(line, sizeof line, "1 %" PRIu64 " 1 60000 %%25s node who",
+			       wall_us() - age_us);
+		model.busy_until_us = wall_us() - age_us + 98 * SECOND_US;
+	}
+	put(RECORDS, line);
+}
+
+static void compare_time(const redisReply *element, uint64_t *expected_us, const char *what)
+{
+	uint64_t at_us = strtoull(element->str, NULL, 10);
+
+	ck_assert_msg(at_us >= *expected_us && at_us - *expected_us < SLACK_US,
+		      "seed %" PRIu64 ": %s %" PRIu64 ", and %" PRIu64 " by the simulated node",
+		      seed, what, at_us, *expected_us);
+	*expected_us = at_us;
 }
 
 static void log_in(size_t client)
@@ -162,9 +198,14 @@ static void log_in(size_t client)
 	char run_id[16];
 	struct sim_facts facts = draw_facts(run_id);
 	uint64_t now_us = wall_us();
-	redisReply *reply = ask(rlk_scripts[RLK_SCRIPT_ENROL].text, &facts, told[client], NULL);
+	redisReply *reply;
 
-	sim_data_enrol(&model, &facts, &seen[client], now_us);
+	draw_records();
+	reply = ask(rlk_scripts[RLK_SCRIPT_ENROL].text, &facts, told[client], NULL);
+	sim_data_note_evictions(&model, &facts,
+				sim_data_enrol(&model, &facts, &seen[client], now_us), now_us);
+	compare_time(reply->element[6], &model.evictions.times.noticed_us, "noticed");
+	compare_time(reply->element[7], &model.evictions.times.harmful_us, "harmful");
 	compare(reply, &seen[client], "log-in");
 	(void)snprintf(told[client], sizeof told[client], "%s", reply->element[2]->str);
 	freeReplyObject(reply);

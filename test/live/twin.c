@@ -16,7 +16,6 @@ const char *const twin_names[TWIN_NAMES] = {NAME, OTHER};
 
 static struct rlk_name *names[TWIN_NAMES + 1]; /* The last one is of all. */
 static struct rlk_wire wire;
-static char incarnation[2 * RLK_RUN_ID_MAX + 32];
 static redisContext *listeners[TWIN_LISTENERS], *watcher;
 
 #define VOTES RLK_OP_ACQUIRE, RLK_OP_REPAIR, RLK_OP_EXTEND, RLK_OP_RELEASE
@@ -26,16 +25,10 @@ const struct twin_kind twin_kinds[TWIN_KINDS] = {
 	{"several", .several = true, .op_count = 4, .ops = {VOTES}},
 	{"shared", .shared = true, .op_count = 4, .ops = {VOTES}},
 	{"fenced", .fenced = true, .op_count = 5, .ops = {VOTES, RLK_OP_ADVANCE}},
-	{"checked", .checked = true, .op_count = 5, .ops = {VOTES, RLK_OP_TRY}},
-	{"both", .checked = true, .fenced = true, .op_count = 5, .ops = {VOTES, RLK_OP_ADVANCE}},
 	{"queued", .queued = true, .op_count = 5, .ops = {VOTES, RLK_OP_JOIN}},
 	{"queued, shared", .queued = true, .shared = true, .op_count = 5,
 	 .ops = {VOTES, RLK_OP_JOIN}},
 	{"queued, fenced", .queued = true, .fenced = true, .op_count = 5,
-	 .ops = {VOTES, RLK_OP_JOIN}},
-	{"queued, checked", .queued = true, .checked = true, .op_count = 5,
-	 .ops = {VOTES, RLK_OP_JOIN}},
-	{"queued, both", .queued = true, .checked = true, .fenced = true, .op_count = 5,
 	 .ops = {VOTES, RLK_OP_JOIN}},
 };
 
@@ -83,7 +76,6 @@ void twin_open(void)
 	names[1] = name_of(OTHER, NULL);
 	names[2] = name_of(NAME, OTHER);
 	read_id("server", "run_id", twin.run_id);
-	read_id("replication", "master_replid", twin.replication_id);
 }
 
 void twin_close(void)
@@ -142,10 +134,7 @@ redisReply *twin_hear(unsigned listener)
 void twin_log_in(uint64_t born_us)
 {
 	server_do(twin.server, "SET " INCARNATION " %s:%" PRIu64 ":0", twin.run_id, born_us);
-	(void)snprintf(incarnation, sizeof incarnation, "%s:%" PRIu64 ":%s", twin.run_id, born_us,
-		       twin.replication_id);
-	twin.login = (struct rlk_wire_node){
-		.born_us = born_us, .incarnation = incarnation, .incarnation_key = INCARNATION};
+	twin.login = (struct rlk_wire_node){.born_us = born_us, .incarnation_key = INCARNATION};
 }
 
 void twin_begin_anew(uint64_t born_us)
@@ -167,7 +156,6 @@ struct rlk_command twin_command(const struct twin_kind *kind, enum rlk_op op, un
 		.ttl_ms = TWIN_TTL_MS,
 		.longest_ms = TWIN_TTL_MS,
 		.fence = kind->fenced,
-		.checked = kind->checked,
 		.several = kind->several,
 		.shared = kind->shared,
 		.caller = callers[owner],

@@ -17,12 +17,12 @@
  * place in one. */
 struct twin_kind {
 	const char *name;
-	bool is_plain, fenced, checked, shared, several, queued;
+	bool is_plain, fenced, shared, several, queued;
 	size_t op_count;
 	enum rlk_op ops[5];
 };
 
-#define TWIN_KINDS 12
+#define TWIN_KINDS 8
 extern const struct twin_kind twin_kinds[TWIN_KINDS];
 extern const char *const twin_names[TWIN_NAMES];
 
@@ -49,12 +49,9 @@ enum twin_event {
 /* Which server the client has logged in to. */
 enum twin_login {
 	TWIN_TO_THIS,
-	TWIN_UNTOLD,	 /* To this one, which did not say since when it has been remembering. */
-	TWIN_TO_PAST,	 /* It has been a replica since. */
-	TWIN_TO_ANOTHER, /* This one has its address now... */
-	TWIN_TO_ORIGINAL /* ...and has copied all its keys. */
+	TWIN_UNTOLD, /* To this one, which did not say since when it has been remembering. */
 };
-#define TWIN_LOGINS (TWIN_TO_ORIGINAL + 1)
+#define TWIN_LOGINS (TWIN_UNTOLD + 1)
 
 /* All that is left to chance. */
 struct twin_step {
@@ -99,7 +96,7 @@ struct twin {
 	struct server *server;	 /* The real one... */
 	struct sim_server *node; /* ...and the simulated one. */
 	struct rlk_wire_node login;
-	char run_id[RLK_RUN_ID_MAX], replication_id[RLK_RUN_ID_MAX];
+	char run_id[RLK_RUN_ID_MAX];
 	uint64_t start_us;
 	uint64_t aged_us; /* By so much the simulated one's clock is ahead. */
 	char difference[512];

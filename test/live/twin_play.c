@@ -10,7 +10,6 @@
 #include <time.h>
 
 #define SECOND_US UINT64_C(1000000)
-#define ANOTHER "another-process"
 /* Servers read their clock once for a command. */
 #define GRAIN_MS 10
 /* More than that may be forgotten. */
@@ -197,42 +196,6 @@ static uint64_t fence_of(const struct twin_step *step, const char *name)
 	}
 }
 
-/* Does it matter for such a lock? */
-static bool is_mistaken(const struct twin_kind *kind, enum twin_login login)
-{
-	return login == TWIN_UNTOLD ? kind->fenced && !kind->checked
-				    : login != TWIN_TO_THIS && kind->checked;
-}
-
-/* What the client knows of the server is true no more: another one has its address now, which may
- * have copied its keys, so that only the name of the process tells them apart; or the server has
- * been a replica since. */
-static void mistake(enum twin_login login, struct sim_command *asked)
-{
-	static char incarnation[2 * RLK_RUN_ID_MAX + 32];
-
-	if (login == TWIN_UNTOLD) {
-		asked->born_us = twin.login.born_us = 0;
-		return;
-	}
-	asked->promotion = login == TWIN_TO_PAST;
-	asked->run_id = login == TWIN_TO_PAST ? twin.run_id : ANOTHER;
-	(void)snprintf(incarnation, sizeof incarnation, "%s:%" PRIu64 ":%s", asked->run_id,
-		       twin.login.born_us, login == TWIN_TO_PAST ? "past" : twin.replication_id);
-	twin.login.incarnation = incarnation;
-	if (login == TWIN_TO_ORIGINAL) {
-		server_do(twin.server, "SET %s " ANOTHER ":%" PRIu64 ":0",
-			  twin.login.incarnation_key, twin.login.born_us);
-		(void)strcpy(twin.node->data.incarnation, ANOTHER);
-	}
-}
-
-static void correct(uint64_t born_us)
-{
-	twin_log_in(born_us);
-	memcpy(twin.node->data.incarnation, twin.run_id, sizeof twin.run_id);
-}
-
 /* A simulated node never forgets a fencing token. A real one has to remember it for a day, from
  * each grant and renewal on. */
 static bool is_remembered_for_long(const char *name)
@@ -246,7 +209,7 @@ static bool is_remembered_for_long(const char *name)
 static bool answer_alike(const struct twin_step *step, bool native)
 {
 	const struct twin_kind *kind = &twin_kinds[step->kind];
-	struct sim_command asked = {.run_id = twin.run_id};
+	struct sim_command asked = {.op = step->op};
 	struct rlk_command command = twin_command(kind, step->op, step->owner, step->name);
 	uint64_t born_us = twin.login.born_us;
 	struct rlk_answer expected, answer;
@@ -262,16 +225,14 @@ static bool answer_alike(const struct twin_step *step, bool native)
 	if (native && kind->is_plain && command.op == RLK_OP_EXTEND) {
 		asked.ttl_ms = command.longest_ms; /* It cannot look how long the key lives. */
 	}
-	if (is_mistaken(kind, step->login)) {
-		mistake(step->login, &asked);
+	if (kind->fenced && step->login == TWIN_UNTOLD) {
+		asked.born_us = twin.login.born_us = 0;
 	}
 	move_on();
 	sim_server_execute(twin.node, &asked, &expected);
 	expected.fence -= expected.fence > 0 ? twin.aged_us : 0;
 	reply = twin_ask(&command, native, &answer);
-	if (is_mistaken(kind, step->login)) {
-		correct(born_us);
-	}
+	twin.login.born_us = born_us;
 	alike = are_alike(&answer, &expected, command.op);
 	freeReplyObject(reply);
 	if (alike && answer.kind == RLK_YES && kind->fenced && rlk_is_vote(command.op)) {

@@ -15,7 +15,6 @@ static const struct {
 	[RLK_SCRIPT_RELEASE] = {.comparison = TWIN_COMMANDS},
 	[RLK_SCRIPT_EXTEND] = {.comparison = TWIN_COMMANDS},
 	[RLK_SCRIPT_FENCED] = {.comparison = TWIN_COMMANDS},
-	[RLK_SCRIPT_CHECKED] = {.comparison = TWIN_COMMANDS},
 	[RLK_SCRIPT_INSPECT] = {.comparison = TWIN_COMMANDS},
 	[RLK_SCRIPT_JOIN] = {.comparison = TWIN_COMMANDS},
 	[RLK_SCRIPT_CONFIRM] = {.comparison = TWIN_COMMANDS},

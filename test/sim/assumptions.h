@@ -13,8 +13,8 @@
 
 enum sim_assumption {
 	SIM_STEADY_CLOCKS,    /* Clocks run steadily. */
-	SIM_VISIBLE_LOSS,     /* Data is lost only in a visible restart or failover. */
-	SIM_STABLE_ADDRESSES, /* An address changes servers only through a restart. */
+	SIM_VISIBLE_LOSS,     /* Lost data leaves a trace. */
+	SIM_STABLE_ADDRESSES, /* An address does not pass to a running server. */
 	SIM_CLIENTS_AGREE,    /* On the servers, the settings, and who may use a token. */
 	SIM_STEADY_WITNESSES, /* Witnesses never go back. */
 	SIM_ASSUMPTIONS

@@ -45,8 +45,7 @@ void calm_play_race(struct sim_dice *dice)
 	unsigned count = (unsigned)dice_between(dice, 2, 5), new_percent = PICK(dice, 0, 50, 100);
 
 	race = (struct contest){.ttl_ms = calm.ttl_ms};
-	race.kind = (enum contest_kind)dice_between(
-		dice, 0, sim->config.may_change ? CONTEST_FENCED : CONTEST_KINDS - 1);
+	race.kind = (enum contest_kind)dice_between(dice, 0, CONTEST_KINDS - 1);
 	race.wait_ms = race.kind == CONTEST_UNLESS_HELD || dice_chance(dice, 50) ? calm.ttl_ms : 0;
 	sim_run(rlk_us(PICK(dice, 0, 100, 2 * calm.ttl_ms)));
 	for (unsigned i = 0; i < count; i++) {

@@ -205,7 +205,7 @@ static void play_queue(void)
 bool calm_play_turns(struct sim_dice *dice)
 {
 	/* Laws of the API and of polling: these options rule out readers and queues. */
-	if (sim->config.may_change || sim->config.in_pauses) {
+	if (sim->config.in_pauses) {
 		return false;
 	}
 	draw_players(dice);

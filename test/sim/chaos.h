@@ -57,7 +57,8 @@ struct tape_mark *tape_find(struct tape *tape, unsigned actor, uint32_t ordinal)
 	X(SYNC, "nodes that sync at times")                                                        \
 	X(ADMIT, "administrators")                                                                 \
 	X(REPLACE, "servers replaced by old ones")                                                 \
-	X(WIPE, "servers wiped")
+	X(WIPE, "servers wiped")                                                                   \
+	X(ERASE, "flushes, evictions and backups")
 
 #define CHAOS_ENUM(name, text) CHAOS_##name,
 enum chaos_trouble { CHAOS_TROUBLES(CHAOS_ENUM) CHAOS_TROUBLE_KINDS };
@@ -135,7 +136,7 @@ struct chaos {
 	bool may_set_clocks;
 	bool moves;	 /* The nodes are changed. */
 	bool several;	 /* Some locks are for several resources. */
-	bool may_change; /* Votes are checked: servers may take over unseen. */
+	bool may_change; /* Clients expect running servers to take over, and use no early votes. */
 	uint64_t clock_set_us[SIM_NODES_MAX];
 	bool client_rates, client_clocks, uneven;
 	uint32_t replaceable;		   /* Nodes that may be replaced without a trace. */
@@ -204,7 +205,8 @@ void chaos_take_over(unsigned node, struct sim_dice *dice);
 void chaos_hand_back(unsigned node, struct sim_dice *dice);
 void chaos_replace(unsigned node, struct sim_dice *dice);
 void chaos_wipe(unsigned node, struct sim_dice *dice);
-void chaos_switch_syncing(unsigned node);
+void chaos_erase(unsigned node, struct sim_dice *dice);
+void chaos_switch_syncing(unsigned node, struct sim_dice *dice);
 /* An administrator takes nodes that are in use for new ones. */
 void chaos_admit(struct sim_dice *dice);
 /* Draw what the nodes show of their past, and which of them were never used. */

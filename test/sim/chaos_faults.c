@@ -157,12 +157,20 @@ static void on_trade(void *data)
 	free_fault(fault);
 }
 
+/* A renewal that finds its key is not checked. So until the next check, a client cannot tell that
+ * an address leads to the process that has secretly taken over another of its connections. */
+static bool is_settled(unsigned node)
+{
+	return is_long_ago(sim->servers[node].lost_us) &&
+	       is_long_ago(sim->servers[node].taken_over_us);
+}
+
 void chaos_lead_astray(struct sim_client *client, unsigned node, struct sim_dice *dice)
 {
 	unsigned server = (unsigned)dice_between(dice, 0, sim->node_count - 1);
 
-	if ((chaos->crossed >> node & chaos->crossed >> server & 1) != 0 &&
-	    is_long_ago(sim->servers[node].lost_us) && is_long_ago(sim->servers[server].lost_us)) {
+	if ((chaos->crossed >> node & chaos->crossed >> server & 1) != 0 && is_settled(node) &&
+	    is_settled(server)) {
 		lead(client, node, server);
 		if (!chaos->over && dice_chance(dice, 40)) {
 			sim_at(sim->now_us + dice_between(dice, 0, 6 * sim->latency_us), on_trade,
@@ -262,7 +270,7 @@ static void harm_node(struct fault *fault)
 		}
 		break;
 	case CHAOS_SYNC:
-		chaos_switch_syncing(fault->node);
+		chaos_switch_syncing(fault->node, &fault->dice);
 		break;
 	case CHAOS_REPLACE:
 		chaos_replace(fault->node, &fault->dice);
@@ -270,6 +278,11 @@ static void harm_node(struct fault *fault)
 	case CHAOS_WIPE:
 		if (may_lose_data(fault->node)) {
 			chaos_wipe(fault->node, &fault->dice);
+		}
+		break;
+	case CHAOS_ERASE:
+		if (may_lose_data(fault->node)) {
+			chaos_erase(fault->node, &fault->dice);
 		}
 		break;
 	case CHAOS_ADMIT:
@@ -325,7 +338,10 @@ static void on_mend(void *data)
 		}
 		break;
 	case CHAOS_SYNC:
-		chaos_switch_syncing(fault->node);
+		chaos_switch_syncing(fault->node, &fault->dice);
+		break;
+	case CHAOS_ERASE:
+		sim_client_check(fault->client);
 		break;
 	case CHAOS_TWIN:
 		lead(fault->client, fault->node, fault->node);
@@ -377,8 +393,8 @@ static bool aim(struct fault *fault)
 				 1U << CHAOS_REPLACE | 1U << CHAOS_TAKE_OVER;
 	const struct sim_place_use *place = &sim->places[fault->node];
 
-	if (place->group != NULL &&
-	    (fault->kind == CHAOS_NODE_PAUSE || fault->kind == CHAOS_ERRORS)) {
+	if (place->group != NULL && (fault->kind == CHAOS_NODE_PAUSE ||
+				     fault->kind == CHAOS_ERRORS || fault->kind == CHAOS_ERASE)) {
 		fault->node = sim_group_master(place->group, place->slot)->index;
 	}
 	return place->group == NULL || (of_data >> fault->kind & 1) == 0;
@@ -476,6 +492,7 @@ void chaos_heal(void)
 	sim->jitter_us = sim->lazy_us = 0;
 	for (client = sim->clients; client != NULL; client = client->next) {
 		mend_client(client);
+		sim_client_check(client);
 		for (unsigned i = 0; i < sim->node_count; i++) {
 			client->cut_until_us[i][SIM_TO_SERVER] = 0;
 			client->cut_until_us[i][SIM_TO_CLIENT] = 0;

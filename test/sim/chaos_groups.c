@@ -99,6 +99,7 @@ static void draw_servers(struct sim_group *group, struct sim_dice *dice)
 
 			server->clock = clock;
 			server->is_local = true;
+			server->evicts = !syncs && (chaos->trouble >> CHAOS_ERASE & 1) != 0;
 			if (syncs) {
 				sim_sync_writes(server->index);
 			}

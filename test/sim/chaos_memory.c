@@ -27,8 +27,7 @@ void chaos_crash(unsigned node, struct sim_dice *dice)
 	sim_stop(node, keeps_all ? SIM_KEEPS_ALL : memory, dice_chance(dice, 30));
 }
 
-/* Of a replica. If votes are checked, its connections may stay; else they are closed first, as
- * docs/operations.md says. */
+/* Of a replica. Its connections may stay. */
 void chaos_promote(unsigned node, struct sim_dice *dice)
 {
 	/* SIM_CLIENTS_AGREE: another library knows no restart guard. */
@@ -38,7 +37,7 @@ void chaos_promote(unsigned node, struct sim_dice *dice)
 	if (!sim->servers[node].replica || !dice_chance(dice, 50)) {
 		return;
 	}
-	if ((chaos->may_change || !sim_assumes(SIM_VISIBLE_LOSS)) && dice_chance(dice, 50)) {
+	if (dice_chance(dice, 50)) {
 		sim_promote(node, memory);
 	} else {
 		sim_promote_anew(node, memory);
@@ -213,15 +212,42 @@ void chaos_wipe(unsigned node, struct sim_dice *dice)
 	}
 }
 
-/* CONFIG SET appendfsync, and all clients log in again. */
-void chaos_switch_syncing(unsigned node)
+/* No connection breaks. SIM_VISIBLE_LOSS: statistics are not reset while they hide an eviction, and
+ * no swap brings back data that was under this database's number. */
+void chaos_erase(unsigned node, struct sim_dice *dice)
+{
+	const struct sim_server *server = &sim->servers[node];
+	bool is_free = !sim_assumes(SIM_VISIBLE_LOSS);
+	/* SIM_CLIENTS_AGREE: another library knows no restart guard. */
+	bool keeps_all = chaos->durable || chaos->foreign;
+	unsigned way = (unsigned)dice_between(dice, 0, 9);
+
+	if (!server->up || server->replica) {
+		return;
+	}
+	if (way == 0 || keeps_all) {
+		sim_back_up(node);
+	} else if (way == 1 &&
+		   (is_free || (server->statistics.evictions == 0 && server->data.born_us != 0))) {
+		sim_reset_statistics(node);
+	} else if (way == 2) {
+		sim_swap(node, is_free);
+	} else if (way > 4 && server->evicts) {
+		sim_evict(node, (unsigned)dice_between(dice, 0, 7));
+	} else {
+		sim_flush(node);
+	}
+}
+
+/* CONFIG SET appendfsync. Clients may log in again. */
+void chaos_switch_syncing(unsigned node, struct sim_dice *dice)
 {
 	struct sim_server *server = &sim->servers[node];
 	unsigned i;
 
 	server->durable = !server->durable;
 	sim_note("node %u syncs %s", node, server->durable ? "every write" : "at times");
-	for (i = 0; i < chaos->client_count; i++) {
+	for (i = 0; i < chaos->client_count && dice_chance(dice, 50); i++) {
 		sim_break(chaos->clients[i], node);
 	}
 }
@@ -255,14 +281,16 @@ static bool answers(const struct sim_server *server)
 
 /* It comes late. If the server was restarted or promoted meanwhile, the connection is closed, and
  * it does not come at all, unless there is a proxy in between. SIM_VISIBLE_LOSS: no server is wiped
- * meanwhile. */
+ * meanwhile, and no durable one is replaced by an empty one. */
 static void on_word(void *data)
 {
 	struct visit *visit = data;
 	struct sim_server *server = visit->server;
 	bool same = server->runs == visit->runs;
+	bool has_proxy = (chaos->trouble >> CHAOS_TAKE_OVER & 1) != 0 &&
+			 (!visit->facts.synced || !sim_assumes(SIM_VISIBLE_LOSS));
 
-	if (answers(server) && (chaos->may_change || same) && server->wipes == visit->wipes &&
+	if (answers(server) && (has_proxy || same) && server->wipes == visit->wipes &&
 	    ask(visit, RLK_ADMITTED_AGE_US) == SIM_ADMITTED) {
 		sim_note("node %u is vouched for", server->index);
 		server->vouched_us = same && visit->is_true ? sim->now_us : server->vouched_us;

@@ -228,10 +228,10 @@ static uint32_t working_nodes(void)
 	return nodes;
 }
 
-/* Law of loss: a server that has taken over behind an idle connection is yet to begin its guard. */
+/* Law of loss: a server that has lost data behind an idle connection is yet to begin its guard. */
 static uint64_t unseen_guard_ms(const struct sim_client *client)
 {
-	for (unsigned i = 0; sim->config.may_change && i < client->cluster.node_count; i++) {
+	for (unsigned i = 0; i < client->cluster.node_count; i++) {
 		const struct sim_conn *conn = client->links[i].conn;
 
 		if (conn != NULL && conn->run != sim->servers[conn->server].runs) {

@@ -273,6 +273,9 @@ static void check_memory(const struct sim_client *client)
 	     piece = *(void *const *)piece) {
 		spare++;
 	}
+	for (unsigned i = 0; i < client->cluster.node_count; i++) {
+		spare += client->nodes[i].check.held.at != NULL;
+	}
 	sim_fail_if(!client->gone && !client->killed && client->blocks != spare,
 		    "client %u has %ld blocks in use", client->index, client->blocks - spare);
 }
@@ -358,6 +361,10 @@ void chaos_recover(void)
 	 * TTL is long, keys are gone by now only if they were released. */
 	sim_run(chaos_aftermath_us() > 8000000 ? chaos_aftermath_us() : 8000000);
 	check_keys();
+	/* Real clients check periodically. In chaos_heal(), some still awaited an older check. */
+	for (client = sim->clients; client != NULL; client = client->next) {
+		sim_client_check(client);
+	}
 	/* Longer than any guard, and than what may be stray can live. */
 	sim_run(3000 * (uint64_t)sim->config.max_ttl_ms);
 	check_quiet();

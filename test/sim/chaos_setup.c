@@ -107,6 +107,9 @@ static void draw_nodes(void)
 		server->clock.base_us += dice_between(dice, 0, 500000) * clocks;
 		if (chaos->durable || dice_chance(dice, 20)) {
 			sim_sync_writes(i);
+		} else {
+			server->evicts =
+				(chaos->trouble >> CHAOS_ERASE & 1) != 0 && dice_chance(dice, 70);
 		}
 		server->mute = dice_chance(dice, mute);
 		server->no_line = dice_chance(dice, mute);
@@ -260,7 +263,7 @@ static void draw_slots(void)
 	unsigned most = chaos->several ? 3 : dice_chance(dice, 80) ? 1 : 2, i, j, locks;
 	/* Law of the API: see redlock_lock_new(). Law of leftovers: such keys are left on purpose.
 	 */
-	bool own_tokens = !chaos->may_change && !chaos->patient && dice_chance(dice, 35);
+	bool own_tokens = !chaos->patient && dice_chance(dice, 35);
 
 	for (i = 0; i < chaos->client_count; i++) {
 		locks = dice_chance(dice, 60) ? 1
@@ -295,13 +298,10 @@ static void forbid(void)
 	const unsigned losses = 1U << CHAOS_TAKE_OVER | 1U << CHAOS_REPLACE | 1U << CHAOS_WIPE |
 				(chaos->durable ? 0 : 1U << CHAOS_CRASH);
 
-	/* Without that option, a restart has to break the connections. */
-	if (!chaos->may_change && sim_assumes(SIM_VISIBLE_LOSS)) {
-		chaos->trouble &= ~(1U << CHAOS_TAKE_OVER);
-	}
 	/* Clients with this option look for no loss. */
 	if (chaos->durable && sim_assumes(SIM_VISIBLE_LOSS)) {
-		chaos->trouble &= ~(1U << CHAOS_SYNC | 1U << CHAOS_REPLACE | 1U << CHAOS_WIPE);
+		chaos->trouble &= ~(1U << CHAOS_SYNC | 1U << CHAOS_REPLACE | 1U << CHAOS_WIPE |
+				    1U << CHAOS_TAKE_OVER);
 	}
 	/* Law of leftovers. These schedules show that all other keys are released. */
 	if (chaos->patient) {
@@ -366,7 +366,7 @@ void chaos_cast(void)
 	chaos->closes = !chaos->patient && dice_chance(dice, 30);
 	chaos->fenced = dice_chance(dice, 40);
 	chaos->may_change = !chaos->defaults && !chaos->durable && dice_chance(dice, 20);
-	chaos->shared = !chaos->may_change && dice_chance(dice, 40); /* Law of the API. */
+	chaos->shared = dice_chance(dice, 40);
 	/* Few kinds of trouble at a time go deeper than all of them at once. */
 	chaos->trouble = (unsigned)(dice_roll(dice) & dice_roll(dice));
 	if (dice_chance(dice, 20)) {
@@ -391,15 +391,14 @@ void chaos_cast(void)
 		draw_client(i, dice);
 	}
 	/* Law of the API: see redlock_lock_new_all(). */
-	chaos->several = !chaos->may_change && dice_chance(dice, 25);
+	chaos->several = dice_chance(dice, 25);
 	draw_slots();
 	chaos->end_us = sim->now_us + length_us();
 	chaos_draw_histories();
 	if (!chaos->durable && !chaos->foreign && !chaos->groups && dice_chance(dice, 10)) {
 		chaos_new_nodes();
 	}
-	if (!chaos->fenced && !chaos->shared && !chaos->several && !chaos->may_change &&
-	    dice_chance(dice, 25)) {
+	if (!chaos->fenced && !chaos->shared && !chaos->several && dice_chance(dice, 25)) {
 		forbid_scripts();
 	}
 }

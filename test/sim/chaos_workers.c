@@ -143,6 +143,7 @@ static void tally_add(struct sim_tally *tally, const struct sim_tally *more)
 	tally->adoptions += more->adoptions;
 	tally->frees += more->frees;
 	tally->drains += more->drains;
+	tally->reviews += more->reviews;
 	tally->early += more->early;
 	tally->failovers += more->failovers;
 	tally->moved_slots += more->moved_slots;

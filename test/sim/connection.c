@@ -34,6 +34,17 @@ struct sim_message *sim_conn_push(struct sim_conn *conn, struct sim_queue *queue
 	return message;
 }
 
+struct sim_message *sim_conn_append(struct sim_conn *conn, struct sim_queue *queue,
+				    enum sim_message_kind kind, uint64_t latency_us)
+{
+	/* In slow times, even one write may be torn apart. */
+	if (queue->last == NULL || sim->slow_percent > 0) {
+		return sim_conn_push(conn, queue, kind, latency_us);
+	}
+	return sim_queue_append(queue, kind,
+				sim->now_us + latency_us + sim->servers[conn->server].lag_us);
+}
+
 struct sim_message *sim_conn_tell(struct sim_conn *conn, int kind)
 {
 	return sim_conn_push(conn, &conn->to_client, (enum sim_message_kind)kind,
@@ -259,6 +270,33 @@ static void pounce(const struct sim_conn *conn)
 	}
 }
 
+const struct sim_message *sim_queue_ready_check(const struct sim_queue *queue)
+{
+	const struct sim_message *at = queue->first;
+
+	while (at != NULL && (at->kind == SIM_ASK || at->kind == SIM_ANSWER)) {
+		at = at->next;
+	}
+	return at != NULL && at->ready_us <= sim->now_us &&
+			       (at->kind == SIM_CHECK || at->kind == SIM_CHECKED)
+		       ? at
+		       : NULL;
+}
+
+/* A check, or its reply, is read together with what precedes it, if it has arrived. */
+static void deliver_check(struct sim_conn *conn, struct sim_queue *queue)
+{
+	bool to_server = queue == &conn->to_server;
+
+	while (sim_queue_ready_check(queue) != NULL &&
+	       (to_server ? queue->first->kind == SIM_CHECK : !conn->client->paused)) {
+		struct sim_message *message = sim_queue_pop(queue);
+
+		(to_server ? sim_arrive_at_server : sim_arrive_at_client)(conn, message);
+		sim_message_free(message);
+	}
+}
+
 static void pump_to_server(void *data)
 {
 	struct sim_conn *conn = data;
@@ -282,6 +320,7 @@ static void pump_to_server(void *data)
 		sim_arrive_at_server(conn, message);
 	}
 	sim_message_free(message);
+	deliver_check(conn, &conn->to_server);
 	go_on(conn, &conn->to_server);
 }
 
@@ -301,6 +340,7 @@ static void pump_to_client(void *data)
 	}
 	sim_arrive_at_client(conn, message);
 	sim_message_free(message);
+	deliver_check(conn, &conn->to_client);
 	go_on(conn, &conn->to_client);
 }
 
@@ -351,10 +391,10 @@ void sim_command_fill(struct sim_command *to, const struct rlk_command *command,
 	to->ttl_ms = command->ttl_ms;
 	to->longest_ms = command->longest_ms;
 	to->fence = command->fence;
-	to->checked = command->checked;
 	to->shared = command->shared;
 	to->supplied = command->supplied;
 	to->floor_from_us = 0;
+	to->is_stale = false;
 	to->ticket = command->ticket;
 	to->caller = caller;
 	if (command->token_len > 0) {
@@ -369,7 +409,7 @@ void sim_command_fill(struct sim_command *to, const struct rlk_command *command,
 void sim_conn_ask(struct sim_conn *conn, struct rlk_request *request,
 		  const struct rlk_command *command)
 {
-	uint64_t switched_us = conn->client->nodes[conn->node].switched_us;
+	uint64_t floor_us = conn->client->nodes[conn->node].floor_from_us;
 	struct sim_message *message =
 		sim_conn_push(conn, &conn->to_server, SIM_ASK, conn->client->to_us[conn->node]);
 
@@ -378,7 +418,7 @@ void sim_conn_ask(struct sim_conn *conn, struct rlk_request *request,
 	message->request = request;
 	message->looked_us = conn->client->looked_us;
 	sim_command_fill(&message->command, command, conn->client->index);
-	message->command.floor_from_us = switched_us > conn->born_us ? switched_us : conn->born_us;
+	message->command.floor_from_us = floor_us > conn->born_us ? floor_us : conn->born_us;
 }
 
 void sim_conn_recheck(void *world, unsigned node)
@@ -389,4 +429,22 @@ void sim_conn_recheck(void *world, unsigned node)
 	if (!client->killed) {
 		sim_conn_push(conn, &conn->to_server, SIM_RECHECK, client->to_us[node]);
 	}
+}
+
+void sim_conn_check(void *world, unsigned node)
+{
+	struct sim_client *client = world;
+	struct sim_conn *conn = client->links[node].conn;
+
+	if (!client->killed) {
+		sim_conn_append(conn, &conn->to_server, SIM_CHECK, client->to_us[node]);
+	}
+}
+
+void sim_conn_review(void *world, unsigned node)
+{
+	struct sim_client *client = world;
+	struct sim_conn *conn = client->links[node].conn;
+
+	sim_conn_push(conn, &conn->to_server, SIM_REVIEW, client->to_us[node]);
 }

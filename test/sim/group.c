@@ -161,6 +161,7 @@ bool sim_group_admit(struct sim_group *group, unsigned slot)
 		return false;
 	}
 	sim_note("node %u is admitted", server->index);
+	server->erased_us = 0; /* The administrator is right that it had no leases. */
 	sim->tally.admitted += found.term_admitted;
 	return found.term_admitted;
 }

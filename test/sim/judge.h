@@ -30,6 +30,7 @@ void sim_nodes_believed(const struct sim_lock *lock);
 
 /* judge_outage.c */
 /* An answer has arrived: was it in time, and no error? */
+void sim_outage_checked(const struct sim_conn *conn, const struct sim_message *message);
 void sim_outage_answered(const struct sim_conn *conn, const struct sim_message *message);
 /* The release of a supplied token is sent. */
 void sim_outage_releasing(const struct sim_conn *conn);

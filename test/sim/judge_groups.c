@@ -103,6 +103,15 @@ void sim_groups_testified(struct sim_client *client, struct sim_group_link *link
 	}
 }
 
+/* In epoch 0, to which SENTINEL MONITOR returns, an address alone names no master. */
+static bool lacks_run_id(const struct sim_group_link *link, unsigned machine, uint64_t epoch)
+{
+	const struct sim_group *group = link->url->group;
+
+	return group->kind == SIM_SENTINEL && group->epochs[epoch].number == 0 &&
+	       link->said[machine].process == 0;
+}
+
 static bool all_vouch(const struct sim_conn *conn, const struct sim_group_link *link, unsigned slot)
 {
 	uint64_t since_us = sim_client_now(conn->client) - sim_validity_us(conn->client, TRUST_MS);
@@ -110,7 +119,7 @@ static bool all_vouch(const struct sim_conn *conn, const struct sim_group_link *
 	for (unsigned i = 0; i < link->url->group->machines; i++) {
 		if (link->said[i].views[slot].epoch != conn->epoch ||
 		    link->said[i].process != link->said[0].process ||
-		    link->said[i].asked_us <= since_us) {
+		    link->said[i].asked_us <= since_us || lacks_run_id(link, i, conn->epoch)) {
 			return false;
 		}
 	}

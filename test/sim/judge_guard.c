@@ -5,11 +5,13 @@
  *   2. No early vote counts while the server shows a loss of data within that time, or after the
  *      client has seen it take over the address.
  *   3. Only an admission of the same process and data ends a guard sooner.
- *   4. The client waits no longer than what it has seen requires.
+ *   4. The client waits no longer than what it has seen requires. In particular, a review starts no
+ *      guard unless the server has changed its data.
  *
  * The other judges may read a node's guard from the core, because it is checked here. */
 #include "core/validity.h"
 #include "judge.h"
+#include "message.h"
 
 #define TRUST_US UINT64_C(3000000)
 /* Servers report their uptime in whole seconds. */
@@ -95,6 +97,20 @@ static void add_loss(struct sim_conn *conn)
 	}
 }
 
+static void add_erasure(struct sim_conn *conn)
+{
+	const struct sim_server *server = &sim->servers[conn->server];
+	struct sim_standing *standing = &conn->standing;
+
+	/* SIM_STABLE_ADDRESSES: a server that has taken over knows nothing of it. */
+	if (server->erased_us > later(server->vouched_us, server->replaced_us) && !sim->loose) {
+		standing->early_us =
+			later(standing->early_us, server->erased_us + max_ttl_us(conn));
+		standing->ordinary_us =
+			later(standing->ordinary_us, server->erased_us + max_ttl_us(conn));
+	}
+}
+
 void sim_guard_enrolled(struct sim_conn *conn, const struct rlk_enrolment *enrolment)
 {
 	const struct sim_server *server = &sim->servers[conn->server];
@@ -118,6 +134,26 @@ void sim_guard_enrolled(struct sim_conn *conn, const struct rlk_enrolment *enrol
 	} else if (server->group == NULL) {
 		add_loss(conn);
 	}
+	add_erasure(conn);
+}
+
+struct sim_standing sim_guard_reviewing(struct sim_conn *conn,
+					const struct rlk_enrolment *enrolment)
+{
+	struct sim_standing was = conn->standing, is;
+
+	if (conn->epoch == 0 && enrolment->born_us != conn->incarnation_us) {
+		sim_guard_enrolled(conn, enrolment);
+	} else { /* The guard or the term of the login goes on. */
+		conn->standing.login_us = sim->now_us;
+		add_erasure(conn);
+	}
+	is = conn->standing;
+	if (conn->run == sim->servers[conn->server].runs) {
+		is.login_us = was.login_us; /* It also applies to the grants so far. */
+	}
+	conn->standing = was;
+	return is;
 }
 
 static bool waits_until(const struct sim_client *client, uint64_t believed_us, uint64_t due_us)
@@ -166,7 +202,14 @@ static uint64_t latest_us(const struct sim_conn *conn, const struct rlk_enrolmen
 	uint64_t until_us =
 		sim_client_now(client) + (left_us == 0 ? 0 : with_drift_us(conn, left_us));
 	uint64_t changed_us = later(client->links[conn->node].met.changed_us, client->astray_us);
+	uint64_t erased_us =
+		later(enrolment->evictions.harmful_us, client->links[conn->node].met.erased_us);
 
+	if (erased_us != 0) {
+		left_us = rlk_until(erased_us + with_drift_us(conn, max_ttl_us(conn)),
+				    enrolment->node_now_us);
+		until_us = later(until_us, sim_client_now(client) + with_drift_us(conn, left_us));
+	}
 	/* Law of silence: the client's former group may only be cut off. */
 	if (conn->epoch != 0 && sim_conn_link(conn)->has_left) {
 		until_us = later(until_us, sim_client_now(client) + with_drift_us(conn, TRUST_US) +
@@ -199,28 +242,6 @@ static void check_short_enough(const struct sim_conn *conn, const struct rlk_enr
 		    conn->node);
 }
 
-/* SIM_STABLE_ADDRESSES: a used server has taken over, but looks restarted to this client, and its
- * own guard ends too soon. chaos_memory.c avoids that, but cannot foresee a reply that is held up:
- * the client's absence goes on, while the age in the reply stays the same. */
-static bool misses_switch(const struct sim_conn *conn, const struct rlk_enrolment *enrolment)
-{
-	const struct sim_client *client = conn->client;
-	const struct sim_acquaintance *met = &client->links[conn->node].met;
-	const struct sim_server *server = &sim->servers[conn->server];
-	uint64_t age_us =
-		later(rlk_until(enrolment->node_now_us, enrolment->born_us), enrolment->ran_us);
-	uint64_t away_us =
-		rlk_until(sim_client_now(client), sim_clock_at(&client->clock, met->left_us));
-	bool has_switched = server->switches > 0 && server->replaced_us == server->lost_us &&
-			    met->server == conn->server && met->login_us != 0 &&
-			    met->login_us < server->lost_us &&
-			    server->lost_us <= conn->standing.login_us;
-
-	return has_switched && has_guard(conn) && met->left_us != 0 &&
-	       age_us <= with_drift_us(conn, away_us) &&
-	       later(sim->now_us, conn->standing.ordinary_us) < server->lost_us + max_ttl_us(conn);
-}
-
 void sim_guard_logged_in(const struct sim_conn *conn, const struct rlk_enrolment *enrolment)
 {
 	struct sim_client *client = conn->client;
@@ -240,7 +261,6 @@ void sim_guard_logged_in(const struct sim_conn *conn, const struct rlk_enrolment
 	    client->astray_us > met->login_us) {
 		met->changed_us = sim->now_us;
 	}
-	sim->loose = sim->loose || misses_switch(conn, enrolment);
 	met->login_us = conn->standing.login_us;
 	met->left_us = 0;
 	met->server = conn->server;
@@ -249,6 +269,25 @@ void sim_guard_logged_in(const struct sim_conn *conn, const struct rlk_enrolment
 	if (sim_conn_by_group(conn) == conn) { /* Else it may have the guard of that connection. */
 		check_short_enough(conn, enrolment);
 	}
+}
+
+void sim_guard_reviewed(struct sim_conn *conn, const struct sim_message *message,
+			uint64_t guard_was_until_us)
+{
+	const struct rlk_enrolment *enrolment = &message->enrolment;
+	struct sim_client *client = conn->client;
+	struct sim_acquaintance *met = &client->links[conn->node].met;
+	bool is_harmless = message->run == conn->run && met->born_us == enrolment->born_us &&
+			   enrolment->evictions.noticed_us == 0 && !enrolment->evictions.was_full;
+
+	sim_fail_if(is_harmless && client->nodes[conn->node].guard_until_us > guard_was_until_us,
+		    "client %u starts a guard for node %u, which has lost nothing", client->index,
+		    conn->node);
+	sim_votes_reviewed(conn, &message->standing);
+	conn->standing = message->standing;
+	met->login_us = message->sent_us;
+	met->born_us = enrolment->born_us;
+	check_long_enough(conn);
 }
 
 void sim_guard_closed(const struct sim_conn *conn)

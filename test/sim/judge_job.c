@@ -253,7 +253,7 @@ void sim_job_answered(const struct sim_conn *conn, const struct sim_message *mes
 	}
 	if (message->request->op != RLK_OP_INSPECT || message->request->late ||
 	    !message->answer.held || conn->client->nodes[conn->node].barred ||
-	    !sim_reply_is_confirmed(conn)) {
+	    !sim_reply_is_confirmed(conn, message)) {
 		return;
 	}
 	for (job = sim->jobs; job != NULL; job = job->next) {

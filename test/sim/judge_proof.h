@@ -24,6 +24,7 @@ struct sim_acquaintance {
 	bool is_detour; /* The last login, which may have found a replica, reached another address's
 			   server. */
 	uint64_t born_us;
+	uint64_t erased_us; /* The server's clock when a review last found that it had lost data. */
 	uint64_t changed_us; /* When it last found another server, or other data. */
 };
 
@@ -31,6 +32,12 @@ struct sim_acquaintance {
 void sim_guard_enrolled(struct sim_conn *conn, const struct rlk_enrolment *enrolment);
 /* The core has got its result. */
 void sim_guard_logged_in(const struct sim_conn *conn, const struct rlk_enrolment *enrolment);
+/* The server has run a review. Returns the standing that the connection has if it stays. */
+struct sim_standing sim_guard_reviewing(struct sim_conn *conn,
+					const struct rlk_enrolment *enrolment);
+/* The core has got that result, and has kept the connection. */
+void sim_guard_reviewed(struct sim_conn *conn, const struct sim_message *message,
+			uint64_t guard_was_until_us);
 /* The core has got the result of a recheck. */
 void sim_guard_rechecked(struct sim_conn *conn);
 /* The client lets go of a connection. */
@@ -69,6 +76,8 @@ struct sim_past_lists {
 /* The client uses these lists of places from now on. */
 void sim_votes_lists(struct sim_client *client, const struct rlk_lists *lists);
 void sim_votes_answered(const struct sim_conn *conn, const struct sim_message *message);
+/* A review has ended. If it found an admission, that also covers the grants that it held back. */
+void sim_votes_reviewed(const struct sim_conn *conn, const struct sim_standing *standing);
 void sim_votes_release(const struct sim_conn *conn, const struct rlk_command *command);
 /* The client lets go of a connection. Call before the core ends its requests. */
 void sim_votes_closed(const struct sim_conn *conn);

@@ -78,21 +78,33 @@ static bool remembers(const struct sim_conn *conn)
 	return !node->barred && node->young_until_us <= sim_client_now(conn->client);
 }
 
-static void note_read(const struct sim_conn *conn, const struct rlk_name *name,
-		      const struct sim_message *message)
+static void note_read(const struct sim_conn *conn, size_t resource, const struct sim_look *look)
 {
 	uint64_t lost_us = sim->servers[conn->server].lost_us;
 	struct sim_client *client = conn->client;
-	struct sim_read *read = &client->reads[index_of(name->bytes)][conn->node];
+	struct sim_read *read = &client->reads[resource][conn->node];
 
-	/* With this option, the client has to notice that another server answers. */
-	if (sim->config.may_change && lost_us > conn->standing.login_us &&
-	    lost_us < message->run_us) {
+	/* The client has to notice a loss since its login, unless it is too old to matter. */
+	if (!remembers(conn) ||
+	    (sim->config.guard && lost_us > conn->standing.login_us && lost_us < look->run_us &&
+	     lost_us > sim->servers[conn->server].vouched_us &&
+	     sim->now_us < lost_us + 1000 * (uint64_t)sim->config.max_ttl_ms)) {
 		return;
 	}
-	read->early_us = message->looked_us;
+	read->early_us = look->looked_us;
 	if (client->nodes[conn->node].guard_until_us <= sim_client_now(client)) {
-		read->ordinary_us = message->looked_us;
+		read->ordinary_us = look->looked_us;
+	}
+}
+
+void sim_replies_checked(struct sim_conn *conn)
+{
+	for (size_t i = 0; i < SIM_KEYS_MAX && !conn->client->nodes[conn->node].check.reviewing;
+	     i++) {
+		if (conn->unchecked[i].run_us != 0) {
+			note_read(conn, i, &conn->unchecked[i]);
+			conn->unchecked[i].run_us = 0;
+		}
 	}
 }
 
@@ -132,7 +144,7 @@ static void check_rival_is_gone(const struct sim_lock *lock)
 	unsigned i;
 
 	/* Law of one vote: a reply may not count if another server can be behind the address. */
-	if (sim->config.may_change || lock->client->cluster.moved_us >= lock->core->asked_us) {
+	if (lock->client->cluster.moved_us >= lock->core->asked_us) {
 		return;
 	}
 	for (i = 0; i < SIM_NODES_MAX; i++) {
@@ -143,13 +155,29 @@ static void check_rival_is_gone(const struct sim_lock *lock)
 		    lock->client->index, lock->resource);
 }
 
-bool sim_reply_is_confirmed(const struct sim_conn *conn)
+static bool is_checked_at_once(const struct sim_conn *conn, const struct sim_message *message)
+{
+	const struct rlk_check *check = &conn->client->nodes[conn->node].check;
+	const struct sim_message *next = sim_queue_ready_check(&conn->to_client);
+
+	if (!message->request->checked && rlk_answers_count(&check->held) == 0) {
+		return check->failure == NULL;
+	}
+	return next != NULL && !check->reviewing && check->failure == NULL &&
+	       conn->client->fail_percent == 0 && conn->run == sim->servers[conn->server].runs &&
+	       next->enrolment.reading.born_us == check->expected.born_us &&
+	       next->enrolment.reading.master == check->expected.master &&
+	       !next->enrolment.reading.is_replica && !next->enrolment.reading.is_unsynced;
+}
+
+bool sim_reply_is_confirmed(const struct sim_conn *conn, const struct sim_message *message)
 {
 	const struct rlk_node *node = &conn->client->nodes[conn->node];
 	const struct rlk_node *voter = node->term.group != NULL ? node : node->stand_in.principal;
 
-	return voter == NULL ||
-	       sim_client_now(conn->client) < rlk_term_counts_until_us(&voter->term);
+	return is_checked_at_once(conn, message) &&
+	       (voter == NULL ||
+		sim_client_now(conn->client) < rlk_term_counts_until_us(&voter->term));
 }
 
 /* Law of loss: a server that is in its guard after a reconnect may never have had the key. */
@@ -187,7 +215,7 @@ static void note_look(struct sim_lock *lock, const struct sim_conn *conn,
 			replies->key_us != 0 ? replies->key_us : sim_client_now(lock->client);
 	} else if (may_be_replaced(lock, conn)) {
 		replies->empty[conn->node] = 0;
-	} else if (remembers(conn) && sim_reply_is_confirmed(conn)) {
+	} else if (remembers(conn) && sim_reply_is_confirmed(conn, message)) {
 		replies->empty[conn->node]++;
 		check_rival_is_gone(lock);
 	}
@@ -212,14 +240,14 @@ static void note_unless_held(struct sim_lock *lock, const struct sim_conn *conn,
 		note_look(lock, conn, message);
 	} else if (request->op == RLK_OP_ACQUIRE && lock->core->state == RLK_ACQUIRING &&
 		   request->round == lock->core->round.serial && lock->replies.refused_us == 0 &&
-		   sim_reply_is_confirmed(conn)) {
+		   sim_reply_is_confirmed(conn, message)) {
 		lock->replies.refused_us = sim->now_us;
 	}
 }
 
 /* ---- A reply --------------------------------------------------------------------------------- */
 
-void sim_replies_answered(const struct sim_conn *conn, const struct sim_message *message)
+void sim_replies_answered(struct sim_conn *conn, const struct sim_message *message)
 {
 	const struct rlk_answer *answer = &message->answer;
 	enum rlk_op op = (enum rlk_op)message->request->op;
@@ -243,8 +271,12 @@ void sim_replies_answered(const struct sim_conn *conn, const struct sim_message 
 	if (name == NULL || message->request->late) {
 		return;
 	}
-	if (answer->kind == RLK_VALUE && !rlk_is_several(name) && remembers(conn)) {
-		note_read(conn, name, message);
+	if (answer->kind == RLK_VALUE && !rlk_is_several(name)) {
+		conn->unchecked[index_of(name->bytes)] =
+			(struct sim_look){message->looked_us, message->run_us};
+		if (!message->request->checked) {
+			sim_replies_checked(conn);
+		}
 	}
 	for (lock = conn->client->locks; lock != NULL; lock = lock->next_live) {
 		if (lock->unless_held != NULL && rlk_lock_wants(lock->core)) {

@@ -22,10 +22,12 @@ struct sim_replies {
 };
 
 void sim_replies_asked(struct sim_lock *lock);
-void sim_replies_answered(const struct sim_conn *conn, const struct sim_message *message);
-/* Law of silence: a client may have to discard a reply from a master whose trust has lapsed, so no
- * judge may expect it to act on one. */
-bool sim_reply_is_confirmed(const struct sim_conn *conn);
+/* A check has passed, or a review is over. */
+void sim_replies_checked(struct sim_conn *conn);
+void sim_replies_answered(struct sim_conn *conn, const struct sim_message *message);
+/* Law of silence: a client may have to discard a reply from a master whose trust has lapsed, or
+ * one whose check does not pass at once, so no judge may expect it to act on one. */
+bool sim_reply_is_confirmed(const struct sim_conn *conn, const struct sim_message *message);
 /* The lock's lease has begun. */
 void sim_replies_begun(const struct sim_lock *lock);
 /* Check what on_waiting would report now. */

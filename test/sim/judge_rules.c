@@ -190,14 +190,26 @@ void sim_rules_let_go(struct sim_lock *lock)
 	lock->rules.let_go = true;
 }
 
+/* Law of loss: a server that has lost data without a restart looks as if its keys were deleted. */
+static bool has_erasures(void)
+{
+	for (uint32_t left = sim->all_servers; left != 0; left &= left - 1) {
+		if (sim->servers[__builtin_ctz(left)].was_erased) {
+			return true;
+		}
+	}
+	return false;
+}
+
 void sim_rules_ended(const struct sim_lock *lock)
 {
 	const struct sim_client *client = lock->client;
 	/* Law of loss: an address that leads to another server looks like a node whose keys were
 	 * deleted. */
-	bool is_lost = (sim->forgot || sim_was_astray(client, lock->leases[0].since_us -
-								      lock->leases[0].ttl_us)) &&
-		       lock->core->reason == REDLOCK_ELOST;
+	bool is_lost =
+		(sim->forgot || has_erasures() ||
+		 sim_was_astray(client, lock->leases[0].since_us - lock->leases[0].ttl_us)) &&
+		lock->core->reason == REDLOCK_ELOST;
 
 	for (unsigned i = 0; i < lock->about_count; i++) {
 		lock->about[i]->chain.passed_us = sim->now_us;

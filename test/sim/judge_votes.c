@@ -225,6 +225,19 @@ void sim_votes_answered(const struct sim_conn *conn, const struct sim_message *m
 	ledger->until_us = grant->until_us > ledger->until_us ? grant->until_us : ledger->until_us;
 }
 
+void sim_votes_reviewed(const struct sim_conn *conn, const struct sim_standing *standing)
+{
+	for (struct sim_ledger *ledger = conn->client->ledgers; ledger != NULL;
+	     ledger = ledger->next) {
+		struct sim_standing *own = &ledger->grants[conn->node].own;
+
+		if (own->login_us == conn->standing.login_us &&
+		    standing->ordinary_us < own->ordinary_us) {
+			*own = *standing;
+		}
+	}
+}
+
 void sim_votes_release(const struct sim_conn *conn, const struct rlk_command *command)
 {
 	struct sim_ledger *ledger =

@@ -30,11 +30,10 @@ void sim_message_free(struct sim_message *message)
 	sim->spare_messages = message;
 }
 
-struct sim_message *sim_queue_push(struct sim_queue *queue, enum sim_message_kind kind,
-				   uint64_t latency_us)
+struct sim_message *sim_queue_append(struct sim_queue *queue, enum sim_message_kind kind,
+				     uint64_t ready_us)
 {
 	struct sim_message *message = message_new();
-	uint64_t ready_us = sim->now_us + sim_delay_us(&queue->dice, latency_us);
 
 	message->kind = kind;
 	message->sent_us = sim->now_us;
@@ -47,6 +46,12 @@ struct sim_message *sim_queue_push(struct sim_queue *queue, enum sim_message_kin
 	}
 	queue->last = message;
 	return message;
+}
+
+struct sim_message *sim_queue_push(struct sim_queue *queue, enum sim_message_kind kind,
+				   uint64_t latency_us)
+{
+	return sim_queue_append(queue, kind, sim->now_us + sim_delay_us(&queue->dice, latency_us));
 }
 
 struct sim_message *sim_queue_pop(struct sim_queue *queue)

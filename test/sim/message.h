@@ -16,6 +16,11 @@ enum sim_message_kind {
 	SIM_LISTENS,
 	SIM_MAY_NOT,
 	SIM_CALL,
+	SIM_CHECK,
+	SIM_CHECKED,
+	SIM_CHECK_REFUSED,
+	SIM_REVIEW,
+	SIM_REVIEWED,
 	SIM_RECHECK,
 	SIM_RECHECKED,
 	SIM_UNCHANGED, /* The answers of a group's master to SIM_RECHECK. */
@@ -37,6 +42,8 @@ struct sim_message {
 	struct rlk_answer answer;
 	char text[RLK_TOKEN_MAX];
 	struct rlk_enrolment enrolment;
+	struct sim_standing standing; /* As a review has found it. */
+	unsigned run;
 	struct rlk_recheck recheck;
 	struct rlk_notification call;
 	char run_id[RLK_RUN_ID_MAX];
@@ -46,9 +53,16 @@ struct sim_message {
 /* connection.c */
 struct sim_message *sim_conn_push(struct sim_conn *conn, struct sim_queue *queue,
 				  enum sim_message_kind kind, uint64_t latency_us);
+/* The same for a part of the write that the last message is in, which has no jitter of its own. */
+struct sim_message *sim_conn_append(struct sim_conn *conn, struct sim_queue *queue,
+				    enum sim_message_kind kind, uint64_t latency_us);
+/* Returns the check, or its reply, that has arrived behind nothing but requests or answers. */
+const struct sim_message *sim_queue_ready_check(const struct sim_queue *queue);
 /* Nothing comes from the server any more; the client will hear of it. */
 void sim_conn_end(struct sim_conn *conn);
-/* The core's port. */
+/* The core's ports. */
+void sim_conn_check(void *world, unsigned node);
+void sim_conn_review(void *world, unsigned node);
 void sim_conn_recheck(void *world, unsigned node);
 /* deliver.c */
 void sim_arrive_at_server(struct sim_conn *conn, struct sim_message *message);
@@ -58,6 +72,9 @@ void sim_arrive_at_client(struct sim_conn *conn, struct sim_message *message);
 uint64_t sim_delay_us(struct sim_dice *dice, uint64_t latency_us);
 struct sim_message *sim_queue_push(struct sim_queue *queue, enum sim_message_kind kind,
 				   uint64_t latency_us);
+/* It arrives at @ready_us, or right behind the last one. */
+struct sim_message *sim_queue_append(struct sim_queue *queue, enum sim_message_kind kind,
+				     uint64_t ready_us);
 /* Is there anything on its way that would set a key under this token? */
 bool sim_queue_sets(const struct sim_queue *queue, const char *token, size_t token_len);
 struct sim_message *sim_queue_pop(struct sim_queue *queue);

@@ -293,14 +293,26 @@ TEST(a_client_that_returns_to_a_master_in_the_same_epoch_begins_a_new_term)
 	}
 }
 
+TEST(in_epoch_0_a_sentinel_without_the_run_id_vouches_for_no_master)
+{
+	scene_group(SIM_SENTINEL, 3);
+	for (unsigned i = 1; i < 3; i++) {
+		the_group->witnesses[i].blind_until_us = sim->now_us + 8 * S;
+	}
+	sim_run(4 * S);
+	ck_assert_int_eq(scene_try(alice), REDLOCK_ENOQUORUM);
+	sim_run(6 * S);
+	ck_assert_int_eq(scene_try(alice), REDLOCK_OK);
+}
+
 TEST(a_client_that_logs_in_to_another_process_needs_no_run_id_from_the_sentinels)
 {
 	scene_group(SIM_SENTINEL, 3);
+	sim_client_pause(bob);
+	sim_run(20 * S);
 	for (unsigned i = 0; i < 3; i++) {
 		the_group->witnesses[i].blind_until_us = RLK_NEVER;
 	}
-	sim_client_pause(bob);
-	sim_run(20 * S);
 	scene_depose();
 	sim_run(TERM_GUARD_US);
 	sim_group_server(the_group, 0, 0)->data.term.epoch = the_group->epoch;

@@ -96,7 +96,8 @@ TEST(slow_answers_after_a_stall_raise_the_pace_only_slowly)
 	scene_slow_answers(200 * MS, 0);
 	start_burst();
 	scene_until(alice->nodes[0].pace == 10);
-	ck_assert_uint_eq(alice->nodes[0].counts.asked - alice->nodes[0].in_flight, before + 8 + 9);
+	ck_assert_uint_eq(alice->nodes[0].counts.asked - alice->nodes[0].in_flight,
+			  before + 8 + 9 + alice->nodes[0].paced_answers);
 	scene_slow_answers(1 * MS, 0);
 }
 

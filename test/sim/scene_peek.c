@@ -49,7 +49,6 @@ TEST(a_lease_that_moves_between_the_nodes_is_not_free)
 TEST(a_server_that_was_replaced_unseen_does_not_make_a_lock_free)
 {
 	scene_new(1);
-	sim->config.may_change = true;
 	scene_enter();
 	scene_holding(scene_lock(alice));
 	sim_take_over(0, SIM_FORGETS_ALL);

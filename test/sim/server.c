@@ -78,6 +78,7 @@ void sim_server_init(unsigned index)
 	memcpy(server->data.incarnation, server->run_id, sizeof server->run_id);
 	sim_statistics_begin(server, AGE_US);
 	server->statistics.log_ins = 1;
+	server->statistics.commands = 1000;
 	server->data.born_us = server->started_us + index; /* No two are equal. */
 }
 
@@ -336,19 +337,6 @@ static void bury_dead(struct sim_server *server, const struct sim_command *comma
 	}
 }
 
-/* RLK_SCRIPT_CHECKED, and what RLK_SCRIPT_FENCED begins with. */
-static bool is_for_another(const struct sim_server *server, const struct sim_command *command)
-{
-	return command->checked &&
-	       (command->op == RLK_OP_ACQUIRE || command->op == RLK_OP_REPAIR ||
-		command->op == RLK_OP_ADVANCE || command->op == RLK_OP_EXTEND ||
-		command->op == RLK_OP_TRY) &&
-	       (strcmp(server->run_id, command->run_id) != 0 ||
-		server->promotion != command->promotion ||
-		strcmp(server->data.incarnation, command->run_id) != 0 ||
-		server->data.born_us != command->born_us);
-}
-
 static struct rlk_answer error_of(const char *text)
 {
 	return (struct rlk_answer){
@@ -364,10 +352,6 @@ void sim_server_execute(struct sim_server *server, const struct sim_command *com
 	*answer = error_of("");
 	server->asked[command->op]++;
 	server->failed_us = error ? sim->now_us : server->failed_us;
-	if (is_for_another(server, command)) {
-		*answer = error_of("CHANGED another server answers here");
-		return;
-	}
 	if (server->replica && server->group != NULL && server->group->kind == SIM_CLUSTER) {
 		*answer = error_of("MOVED to another server");
 		return;

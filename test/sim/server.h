@@ -55,6 +55,13 @@ struct sim_record {
 	struct rlk_history history;
 };
 
+/* What takes the place of that record after an eviction. */
+struct sim_evictions {
+	unsigned server, process;
+	uint64_t count;
+	struct rlk_evictions times;
+};
+
 /* The key with ":term" behind that of the incarnation. */
 struct sim_term {
 	char run_id[RLK_RUN_ID_MAX];
@@ -70,14 +77,17 @@ struct sim_data {
 	bool synced;				 /* Every write was, then. */
 	struct sim_life first, lives[SIM_LIVES]; /* The last ones are listed, of... */
 	unsigned listed, life_count;
+	unsigned database; /* In which the list began. */
 	struct sim_record record;
+	struct sim_evictions evictions;
+	uint64_t busy_until_us; /* By the records of its clients, no lease lasts longer; or 0. */
 	struct sim_term term;
 };
 
 /* What a client was told at its last log-in; number 0: nothing. */
 struct sim_seen {
 	struct sim_life first, last;
-	unsigned number;
+	unsigned number, database;
 };
 
 /* What a log-in has found. */
@@ -93,6 +103,7 @@ struct sim_log_in {
 struct sim_statistics {
 	uint64_t since_us; /* Its start, by the world's time. */
 	unsigned log_ins, resets, replication, flushes, evictions;
+	uint64_t commands;
 };
 
 /* What a server says of itself. */
@@ -100,6 +111,9 @@ struct sim_facts {
 	const char *run_id;
 	bool synced, loaded_all;
 	struct sim_life life;
+	unsigned database;
+	uint64_t evictions;
+	bool was_full;
 };
 
 /* An administrator's: how old the node may count as. */
@@ -148,12 +162,17 @@ struct sim_server {
 	bool loaded_all;	     /* That was on disk when it started. */
 	bool lost_unseen;	     /* No client has logged in since it lost synced data. */
 	bool up, paused, durable;
-	bool replica;		/* It takes no writes. */
-	bool mute;		/* No client may subscribe there. */
-	bool no_line;		/* No client may wait in its queue. */
-	bool no_scripts;	/* Its users have no right to them. */
-	bool no_looks;		/* Locks work, but the holder cannot be read. */
-	bool is_local;		/* Clients reach it by a loopback address. */
+	bool evicts, was_full; /* It can evict keys, and has been at that limit. */
+	bool was_erased;       /* It has lost data while its process and its connections stayed. */
+	unsigned backups;      /* Each has changed its replication ID. */
+	uint64_t used_us;      /* When it last ran a client's command. */
+	uint64_t erased_us;    /* It has lost what it granted until then, and kept running; or 0. */
+	bool replica;	       /* It takes no writes. */
+	bool mute;	       /* No client may subscribe there. */
+	bool no_line;	       /* No client may wait in its queue. */
+	bool no_scripts;       /* Its users have no right to them. */
+	bool no_looks;	       /* Locks work, but the holder cannot be read. */
+	bool is_local;	       /* Clients reach it by a loopback address. */
 	bool counts_no_wakeups; /* As before Redis 7.2. */
 	bool hides_commands;	/* Its statistics count none. */
 	uint64_t lag_us;	/* Added to the latency, each way. */
@@ -163,8 +182,10 @@ struct sim_server {
 	uint64_t published;  /* Notifications. */
 	uint64_t started_us; /* By its clock. */
 	struct sim_statistics statistics;
-	uint64_t intact_us;   /* By its clock: its start, or the last loss that left a trace. */
-	uint64_t replaced_us; /* When it last lost data without a trace; 0: never. */
+	uint64_t intact_us;	/* By its clock: its start, or the last loss that left a trace. */
+	uint64_t replaced_us;	/* When it last lost data without a trace; 0: never. */
+	uint64_t stepped_us;	/* When its clock was last set; 0: never. */
+	uint64_t taken_over_us; /* When another process last took over its connections, or 0. */
 	unsigned wipes, switches;
 	uint64_t lost_us;			   /* When it last lost data; 0: never. */
 	unsigned lost_run;			   /* Which of its runs ended so. */
@@ -196,10 +217,8 @@ struct sim_command {
 	struct sim_part parts[SIM_PARTS_MAX]; /* Else these are named, one after the other. */
 	bool stray;			      /* It came when its connection had ended. */
 	bool shared;			      /* Of a reader. */
-	bool supplied;			      /* The program may use the token again. */
-	bool checked;			      /* Only by the process that logged in: */
-	const char *run_id;		      /* this one... */
-	unsigned promotion;		      /* ...promoted so often. */
+	bool is_stale; /* The server has lost data since its connection's login or review. */
+	bool supplied; /* The program may use the token again. */
 };
 
 /* server_set.c: set the key, if it may be. */
@@ -322,6 +341,25 @@ enum sim_wipe {
 };
 /* It loses all locks, while no client is connected. */
 void sim_wipe(unsigned node, enum sim_wipe how);
+
+/* server_erasure.c: no connection breaks. */
+struct rlk_reading sim_server_reading(const struct sim_server *server);
+/* Call for every command of a client, and after its login. */
+void sim_server_note_client(struct sim_server *server);
+/* Does the count of evictions differ from the recorded one? */
+bool sim_data_has_evicted(const struct sim_data *data, const struct sim_facts *facts);
+/* @goes_on: born has not begun anew. */
+struct rlk_evictions sim_data_note_evictions(struct sim_data *data, const struct sim_facts *facts,
+					     bool goes_on, uint64_t now_us);
+void sim_flush(unsigned node);
+/* It gets the data of another database that clients have used. With @was_here, they did so under
+ * this database's number, before an earlier swap. */
+void sim_swap(unsigned node, bool was_here);
+/* @what is a set of these. Without any, it evicts only the keys of other programs. */
+enum { SIM_EVICTS_LOCKS = 1, SIM_EVICTS_FENCES = 2, SIM_EVICTS_RECORDS = 4 };
+void sim_evict(unsigned node, unsigned what);
+void sim_reset_statistics(unsigned node);
+void sim_back_up(unsigned node);
 
 /* server_lifecycle.c */
 /* The process goes on, without its data and its connections. */

@@ -4,10 +4,11 @@
 
 #include "sim.h"
 
-/* What may be another's copy is not complete. */
+/* What may be another's copy is not complete, and a restart hides evictions. */
 bool sim_server_durable(const struct sim_server *server)
 {
-	return server->durable && server->promotion == 0 && !sim->config.may_change;
+	return server->durable && server->promotion == 0 && !server->evicts &&
+	       !sim->config.may_change;
 }
 
 void sim_save(unsigned node)
@@ -51,6 +52,7 @@ void sim_take_over(unsigned node, enum sim_memory memory)
 {
 	sim_note("node %u is another one, memory %d", node, (int)memory);
 	forget(&sim->servers[node], memory);
+	sim->servers[node].taken_over_us = sim->now_us;
 	sim_server_name_process(&sim->servers[node]);
 }
 
@@ -58,6 +60,8 @@ void sim_hand_back(unsigned node, enum sim_memory memory)
 {
 	sim_note("node %u is the one before again, memory %d", node, (int)memory);
 	forget(&sim->servers[node], memory);
+	sim->servers[node].was_erased = true;
+	sim->servers[node].taken_over_us = sim->now_us;
 	sim_server_name_past_process(&sim->servers[node]);
 }
 
@@ -89,6 +93,7 @@ void sim_promote(unsigned node, enum sim_memory memory)
 
 	sim_note("node %u is a master again, memory %d", node, (int)memory);
 	forget(server, memory);
+	server->was_erased = true;
 	server->replica = false;
 	server->runs++;
 	server->promotion = server->runs; /* The process is the same, and so is its run id. */
@@ -107,8 +112,11 @@ void sim_end_connections(unsigned node, bool quietly)
 
 void sim_promote_anew(unsigned node, enum sim_memory memory)
 {
+	bool was_erased = sim->servers[node].was_erased;
+
 	sim_end_connections(node, false);
 	sim_promote(node, memory);
+	sim->servers[node].was_erased = was_erased;
 }
 
 void sim_lose_data(unsigned node)
@@ -148,6 +156,7 @@ void sim_set_clock(unsigned node, int64_t by_us)
 {
 	sim_note("node %u: its clock is set by %.3f ms", node, (double)by_us / 1000);
 	sim->servers[node].clock.base_us += (uint64_t)by_us;
+	sim->servers[node].stepped_us = sim->now_us;
 	sim_judge_all();
 }
 

@@ -16,7 +16,8 @@ static bool has_gone_back(const struct sim_data *data, const struct sim_seen *se
 {
 	unsigned ago = data->life_count - seen->number;
 
-	if (seen->number == 0 || data->listed == 0 || !is_same(&seen->first, &data->first)) {
+	if (seen->number == 0 || data->listed == 0 || !is_same(&seen->first, &data->first) ||
+	    seen->database != data->database) {
 		return false; /* It is other data, or new. */
 	}
 	return seen->number > data->life_count ||
@@ -37,6 +38,11 @@ static bool is_another_life(const struct sim_data *data, const struct sim_life *
 static bool was_replaced(const struct sim_data *data, const struct sim_life *life)
 {
 	return life->promotion != 0 && (data->listed == 0 || is_another_life(data, life));
+}
+
+static bool was_swapped(const struct sim_data *data, const struct sim_facts *facts)
+{
+	return data->listed > 0 && data->database != facts->database;
 }
 
 static void list_life(struct sim_data *data, const struct sim_life *life, bool goes_on, bool known)
@@ -66,13 +72,14 @@ static bool judge(struct sim_data *data, const struct sim_facts *facts, const st
 	bool known = data->born_us != 0;
 	bool whole = strcmp(data->incarnation, facts->run_id) == 0 ||
 		     (data->synced && facts->synced && facts->loaded_all);
-	bool goes_on =
-		known && whole && !has_gone_back(data, seen) && !was_replaced(data, &facts->life);
+	bool goes_on = known && whole && !has_gone_back(data, seen) && !was_swapped(data, facts) &&
+		       !was_replaced(data, &facts->life);
 
 	if (!known) {
 		data->listed = data->life_count = 0;
 	}
 	list_life(data, &facts->life, goes_on, known);
+	data->database = facts->database;
 	if (!goes_on || data->born_us > now_us) {
 		data->born_us = now_us;
 	}
@@ -84,7 +91,7 @@ static void remember(struct sim_data *data, const struct sim_facts *facts, struc
 	memset(data->incarnation, 0, sizeof data->incarnation);
 	memcpy(data->incarnation, facts->run_id, strlen(facts->run_id));
 	data->synced = facts->synced;
-	*seen = (struct sim_seen){data->first, facts->life, data->life_count};
+	*seen = (struct sim_seen){data->first, facts->life, data->life_count, data->database};
 }
 
 bool sim_data_enrol(struct sim_data *data, const struct sim_facts *facts, struct sim_seen *seen,
@@ -112,6 +119,9 @@ enum sim_admission sim_data_admit(struct sim_data *data, const struct sim_facts 
 	if (known && judged.born_us + word->life_us <= now_us) {
 		return SIM_VOTES;
 	}
+	if (known && (data->evictions.times.harmful_us != 0 || sim_data_has_evicted(data, facts))) {
+		return SIM_USED;
+	}
 	if ((known && !goes_on) || changed || judged.life_count > judged.listed ||
 	    (!known && data->listed > 0)) {
 		return SIM_USED;
@@ -121,6 +131,7 @@ enum sim_admission sim_data_admit(struct sim_data *data, const struct sim_facts 
 	}
 	*data = judged;
 	data->born_us = now_us - word->age_us;
+	sim_data_note_evictions(data, facts, false, now_us);
 	remember(data, facts, seen);
 	return SIM_ADMITTED;
 }
@@ -137,6 +148,8 @@ struct sim_facts sim_server_facts(const struct sim_server *server)
 		.synced = sim_server_durable(server),
 		.loaded_all = server->loaded_all,
 		.life = {server->index + 1, server->process, server->promotion},
+		.evictions = server->statistics.evictions,
+		.was_full = server->was_full,
 	};
 }
 
@@ -170,7 +183,8 @@ void sim_server_enrol(struct sim_server *server, struct sim_seen *seen, uint64_t
 	bool is_deleted = !known && (data->listed > 0 || data->record.born_us != 0);
 	bool knew_this = seen->number != 0 && is_same(&seen->last, &facts.life);
 	struct sim_log_in log_in = {
-		.is_rewound = is_deleted || has_gone_back(data, seen) || knew_this,
+		.is_rewound = is_deleted || has_gone_back(data, seen) ||
+			      was_swapped(data, &facts) || knew_this,
 		.was_us = born_at(data, now_us),
 		.knew_another = seen->number != 0 && !knew_this,
 		.heard_ago_us = heard_ago_us,
@@ -178,6 +192,10 @@ void sim_server_enrol(struct sim_server *server, struct sim_seen *seen, uint64_t
 
 	log_in.goes_on = sim_data_enrol(data, &facts, seen, now_us);
 	enrolment->history = sim_server_history(server, &log_in);
+	enrolment->evictions = sim_data_note_evictions(data, &facts, log_in.goes_on, now_us);
+	enrolment->evictions.was_full = facts.was_full;
+	enrolment->reading = sim_server_reading(server);
+	enrolment->was_replica = server->promotion != 0;
 	enrolment->node_now_us = now_us;
 	enrolment->born_us = born_at(data, now_us);
 	enrolment->ran_us = now_us - rlk_born_by_uptime(0, now_us, uptime_s);
@@ -187,4 +205,5 @@ void sim_server_enrol(struct sim_server *server, struct sim_seen *seen, uint64_t
 		enrolment->origin = rlk_hash(1, (const char *)&data->first, sizeof data->first);
 	}
 	server->lost_unseen = false;
+	sim_server_note_client(server);
 }

@@ -59,6 +59,11 @@ struct sim_queue {
 	struct sim_dice dice;
 };
 
+/* An answer to a query, with these members of its message. */
+struct sim_look {
+	uint64_t looked_us, run_us;
+};
+
 /* One connection; the next one of the same pair is another. */
 struct sim_conn {
 	struct sim_conn *prev, *next;
@@ -80,6 +85,8 @@ struct sim_conn {
 	bool was_admitted;	     /* Since the login, as a recheck has found. */
 	char run_id[RLK_RUN_ID_MAX]; /* Of the process that it has logged in to. */
 	unsigned promotion, run;
+	struct sim_look unchecked[SIM_KEYS_MAX]; /* In the order of sim->resources. */
+	bool is_durable;			 /* As its last login or review has found. */
 	uint64_t epoch;		     /* In which a group has confirmed the server; else 0. */
 	struct sim_term term;	     /* As its login has left it. */
 	struct rlk_term_claim claim; /* The arguments of its term script. */
@@ -214,6 +221,8 @@ void sim_client_resume(struct sim_client *client);
 void sim_client_close(struct sim_client *client);
 /* If it is closed and has no locks: check that it left nothing, and let go. */
 void sim_client_finish(struct sim_client *client);
+/* It checks its nodes, as a real client does whenever it refreshes its records. */
+void sim_client_check(struct sim_client *client);
 void sim_break(struct sim_client *client, unsigned node);
 /* Only what it listens on. */
 void sim_deafen(struct sim_client *client, unsigned node);
@@ -356,6 +365,7 @@ struct sim_tally {
 	uint64_t adoptions; /* That were reported as failures. */
 	uint64_t frees;	    /* Queries that found a lock free. */
 	uint64_t early;	    /* Leases begun or lengthened with early votes. */
+	uint64_t reviews;   /* That have kept their connection. */
 	uint64_t drains;    /* That ended. */
 
 	uint64_t failovers; /* Of groups. */

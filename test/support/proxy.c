@@ -383,9 +383,7 @@ void proxy_replace(struct proxy *proxy, enum proxy_way way, const char *text)
 		struct flow *flow = &proxy->pairs[i].flow[way];
 
 		if (flow_pending(flow) > 0) {
-			flow_end(flow);
-			*flow = (struct flow){0};
-			flow_push(flow, text, strlen(text), 0);
+			flow_replace_line(flow, text);
 		}
 	}
 	leave(proxy);

@@ -33,7 +33,7 @@ void proxy_welcome(struct proxy *proxy, bool refuses, unsigned jitter_ms);
 void proxy_hold(struct proxy *proxy, enum proxy_way way, bool hold);
 /* Bytes that are held or delayed now. */
 size_t proxy_pending(struct proxy *proxy, enum proxy_way way);
-/* Replace those bytes with @text, on each connection that has some. */
+/* Replace the first line of those bytes with @text, on each connection that has some. */
 void proxy_replace(struct proxy *proxy, enum proxy_way way, const char *text);
 /* Lead to another server from now on; connections that there are stay, and the client hears of
  * nothing. What is on its way is lost. */

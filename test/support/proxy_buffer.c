@@ -41,6 +41,19 @@ void flow_push(struct flow *flow, const char *bytes, size_t len, unsigned delay_
 	flow->last = chunk;
 }
 
+void flow_replace_line(struct flow *flow, const char *text)
+{
+	struct chunk *chunk = flow->first;
+	char *rest = (char *)memchr(chunk->bytes, '\n', chunk->len) + 1;
+	struct flow front = {0};
+
+	chunk->len -= (size_t)(rest - chunk->bytes);
+	memmove(chunk->bytes, rest, chunk->len);
+	flow_push(&front, text, strlen(text), 0);
+	front.first->next = chunk;
+	flow->first = front.first;
+}
+
 static void flow_pop(struct flow *flow)
 {
 	struct chunk *chunk = flow->first;

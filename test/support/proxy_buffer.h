@@ -19,6 +19,8 @@ struct flow {
 
 /* Bytes that may be sent in @delay_ms; copied. */
 void flow_push(struct flow *flow, const char *bytes, size_t len, unsigned delay_ms);
+/* The first line must be whole, and none of it may have been sent. */
+void flow_replace_line(struct flow *flow, const char *text);
 /* Send to @fd all that is due and fits; to NO_FD: drop it. A broken target ends the flow. */
 void flow_send(struct flow *flow, int fd);
 /* Nothing comes any more, and what there was is lost. */

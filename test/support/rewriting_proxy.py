@@ -5,6 +5,9 @@ import re
 import socket
 import threading
 
+from processes import until
+from servers import Connection
+
 
 class RewritingProxy:
     """@edits maps patterns to what replaces them in each string of a reply. @settings is what
@@ -16,6 +19,12 @@ class RewritingProxy:
         self.address = f"127.0.0.1:{self.listener.getsockname()[1]}"
         self.url = f"redis://{self.address}"
         threading.Thread(target=self.accept, daemon=True).start()
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.close()
 
     def close(self):
         self.listener.shutdown(socket.SHUT_RDWR)
@@ -49,6 +58,27 @@ class RewritingProxy:
             if command[:2] == ["CONFIG", "GET"] and name in command:
                 reply += [name, value]
         return reply
+
+
+class HidingProxy(RewritingProxy):
+    """Keeps its clients connected while its server restarts, or is replaced by assigning to
+    `server`. Each command has a connection of its own, so clients must not need to log in."""
+
+    def serve(self, client: socket.socket) -> None:
+        with contextlib.suppress(OSError, EOFError), client, client.makefile("rb") as commands:
+            while True:
+                command = encode(read(commands), {})
+                with until(self.connect) as server:
+                    server.socket.sendall(command)
+                    client.sendall(encode(read(server.file), self.edits))
+
+    def connect(self) -> Connection | None:
+        try:
+            return Connection(self.server.path)
+        except OSError:
+            if self.listener.fileno() < 0:  # The proxy is closed.
+                raise
+            return None
 
 
 def read(stream):

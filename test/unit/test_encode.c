@@ -17,7 +17,7 @@
 	      "0000002a"
 
 /* What a command has besides a key, an owner and a TTL of 500 ms. */
-enum { FENCED = 1, CHECKED = 2, SHARED = 4, SEVERAL = 8, QUEUED = 16, LONGER = 32, HOLDERS = 64 };
+enum { FENCED = 1, SHARED = 2, SEVERAL = 4, QUEUED = 8, LONGER = 16, HOLDERS = 32 };
 
 static struct rlk_wire wire;
 static struct rlk_wire_node node;
@@ -45,13 +45,11 @@ static struct rlk_name *name_of(bool several)
 static void prepare(enum rlk_op op, unsigned how)
 {
 	free((void *)command.name);
-	node = (struct rlk_wire_node){
-		.born_us = 77, .loaded = ~0U, .incarnation = "run:77", .incarnation_key = "inc"};
+	node = (struct rlk_wire_node){.born_us = 77, .loaded = ~0U, .incarnation_key = "inc"};
 	command = (struct rlk_command){.op = op,
 				       .name = name_of(how & SEVERAL),
 				       .several = how & SEVERAL,
 				       .shared = how & SHARED,
-				       .checked = how & CHECKED,
 				       .fence = how & FENCED ? 123 : 0,
 				       .look = how & HOLDERS ? RLK_LOOK_HOLDERS : RLK_LOOK_OWNER,
 				       .token = "t\0k",
@@ -129,11 +127,6 @@ static const struct {
 	{RLK_OP_ADVANCE, FENCED, RLK_SCRIPT_FENCED, "2 a?b a?b:fence t?k " FENCE " 2"},
 	{RLK_OP_EXTEND, FENCED, RLK_SCRIPT_EXTEND, "2 a?b a?b:fence t?k 500 86400000"},
 	{RLK_OP_RELEASE, FENCED, RLK_SCRIPT_RELEASE, "1 a?b t?k"},
-	{RLK_OP_ACQUIRE, CHECKED, RLK_SCRIPT_CHECKED, "2 a?b inc t?k 500 run:77"},
-	{RLK_OP_EXTEND, CHECKED, RLK_SCRIPT_EXTEND, "2 a?b inc t?k 500 0 run:77"},
-	{RLK_OP_RELEASE, CHECKED, RLK_SCRIPT_RELEASE, "1 a?b t?k"},
-	{RLK_OP_REPAIR, CHECKED | FENCED, RLK_SCRIPT_FENCED,
-	 "3 a?b a?b:fence inc t?k " FENCE " 1 run:77"},
 	{RLK_OP_JOIN, QUEUED, RLK_SCRIPT_JOIN, "2 a?b a?b:line " TICKET " 1700000000000000 30000"},
 	{RLK_OP_ACQUIRE, QUEUED, RLK_SCRIPT_CONFIRM, "2 a?b a?b:line " OWNER " 500 " TICKET},
 	/* The node may keep the key for this client by now. */
@@ -181,17 +174,9 @@ TEST(a_script_goes_by_its_digest_to_a_connection_that_has_seen_it)
 /* It is asked what an acquire asks, of the one key that is there. */
 TEST(a_trial_is_an_acquire_of_the_incarnation)
 {
-	static char wanted[8192];
-
 	prepare(RLK_OP_TRY, 0);
 	ck_assert_int_eq(rlk_encode(&wire, &command, &node), RLK_SCRIPTS);
 	expect_words("SET inc redlock:trial NX PX 1");
-	prepare(RLK_OP_TRY, CHECKED);
-	node.loaded = 0;
-	ck_assert_int_eq(rlk_encode(&wire, &command, &node), RLK_SCRIPT_CHECKED);
-	(void)snprintf(wanted, sizeof wanted, "EVAL %s 2 inc inc redlock:trial 1 run:77",
-		       rlk_scripts[RLK_SCRIPT_CHECKED].text);
-	expect_words(wanted);
 }
 
 TEST(a_trial_in_the_slot_of_all_locks_names_a_key_that_does_not_exist)
@@ -316,11 +301,11 @@ TEST(whatever_changes_a_key_names_its_owner)
 
 TEST(what_takes_a_script_is_left_to_it)
 {
-	static const unsigned hows[] = {FENCED, CHECKED, SHARED, SEVERAL};
+	static const unsigned hows[] = {FENCED, SHARED, SEVERAL};
 
 	for (size_t i = 0; i < COUNT(hows); i++) {
 		for (int op = RLK_OP_ACQUIRE; op <= RLK_OP_INSPECT; op++) {
-			bool is_deleted = op == RLK_OP_RELEASE && hows[i] <= CHECKED;
+			bool is_deleted = op == RLK_OP_RELEASE && hows[i] == FENCED;
 
 			prepare((enum rlk_op)op, hows[i]);
 			ck_assert_int_eq(rlk_encode_native(&wire, &command), is_deleted);

@@ -111,6 +111,8 @@ bool rlk_address_same(const struct rlk_address *a, const struct rlk_address *b);
 /* Returns true if @a and @b are the same server, regardless of their epochs. */
 bool rlk_server_same(const struct rlk_master *a, const struct rlk_master *b);
 bool rlk_master_same(const struct rlk_master *a, const struct rlk_master *b);
+/* Returns true if a Sentinel's answer could stand for any server, and so does not count. */
+bool rlk_master_is_vague(const struct rlk_master *master);
 
 static inline void rlk_roster_add(struct rlk_roster *roster, uint64_t id)
 {

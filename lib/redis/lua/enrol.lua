@@ -11,9 +11,17 @@
 --          4 promotion  '+' and 8 digits of master_replid if second_repl_offset is not -1, or ''
 --          5 last life  the life that this script last returned to this client, followed by how
 --                       many us ago the client last had a reply from that server; or ''
---          6, 7, 8      optional: the three arguments of clients.lua
--- Returns  {born in us, the server's time in us, life [, came, others] [, history]}
---          For came and others, see parts/exchange_settings.lua; for history, parts/history.lua.
+--          6 database   its number
+--          7 evicted    evicted_keys from INFO, or '' if the user may not see it
+--          8 signs      'f' if its memory has been at a limit above which it evicts keys, and
+--                       'a' if it reports that it has no append-only file
+--          9 identity   without a run_id: '=' and master_replid, or the uptime in seconds; or ''
+--          10 to 13     optional: the four arguments of clients.lua
+-- Returns  {born in us, the server's time in us, life, came, others, history,
+--           noticed, harmful, unrecorded, unsynced, stale born}; '' is unknown or false
+--          For came and others, see parts/exchange_settings.lua; for history, parts/history.lua;
+--          for the next three, parts/evictions.lua; and for unsynced, parts/incarnation.lua.
+--          The stale born is the one that stays in the key if the server is out of memory.
 --
 -- "loaded" requires that the process still appends to the file that it started with
 -- (aof_last_rewrite_time_sec:-1, and no rewrite is running or scheduled), that preload-file is not
@@ -22,33 +30,36 @@
 
 --#include parts/incarnation.lua
 --#include parts/history.lua
+--#include parts/evictions.lua
+--#include parts/exchange_settings.lua
 
--- Does the work of clients.lua, which saves a command. It has the same complexity limit.
--- luacheck: push max_cyclomatic_complexity 25
-local function exchange_settings(settings, client_name, common_key)
-  local came, others
-  --#define SETTINGS settings
-  --#define CLIENT_NAME client_name
-  --#define COMMON_KEY common_key
-  --#include parts/exchange_settings.lua
-  return came, others
+-- Returns what store() returns, the history, and whether born is new.
+local function update_incarnation(login, old)
+  -- Without an identity, a restart cannot be detected, so an existing incarnation stays as it is.
+  if old.born and login.run_id == '' then return {old.born, shown, ''} end
+
+  local lives = read_lives(old)
+  local verdict = judge(login, old, lives)
+  add_life(login, old, lives, verdict)
+  local history = update_history(login, old, lives, verdict)
+  return store(login, old, lives, verdict.born), history, not verdict.kept
 end
--- luacheck: pop
 
-local came, others = exchange_settings(ARGV[6], ARGV[7], ARGV[8])
-local login, old = read_login(), read_incarnation()
+local came, others, is_idle = '', '', false
+if ARGV[10] then
+  came, others, is_idle = exchange_settings(ARGV[10], ARGV[11], ARGV[12], ARGV[13])
+end
 
--- Without a run_id, a restart cannot be detected, so an existing incarnation stays as it is. The
--- client then counts from the start of the process, if that is later: see lib/core/uptime.h.
-if old.born and login.run_id == '' then return {old.born, shown, '', came, others} end
-
-local lives = read_lives(old)
-local verdict = judge(login, old, lives)
-add_life(login, old, lives, verdict)
-local history = update_history(login, old, lives, verdict)
-
-local reply = store(login, old, lives, verdict.born)
+local old = read_incarnation()
+local login = read_login(old)
+local reply, history, is_new = update_incarnation(login, old)
 if reply.err then return reply end
-if came then reply[4], reply[5] = came, others end
-reply[#reply + 1] = history
-return reply
+
+local evictions, unrecorded = {noticed = '0', harmful = '0'}, false
+if not is_new then
+  evictions, unrecorded = update_evictions(login, is_idle)
+elseif not history then
+  forget_evictions(login)
+end
+return {reply[1], shown, reply[3], came, others, history or '', evictions.noticed,
+  evictions.harmful, unrecorded and '1' or '', login.unsynced and '1' or '', login.stale_born or ''}

@@ -8,13 +8,6 @@
 --
 -- Needs: parts/incarnation.lua
 
--- Returns whether the user may run this command. Trying it is not harmless, because a denied
--- command affects "loaded" in enrol.lua. The check exists since Redis 7, and raises an error for a
--- renamed command.
-local function is_allowed(...)
-  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true
-end
-
 -- Returns the text of INFO, or nil if it is denied, incomplete, or not from the expected process.
 local function read_info(run_id)
   if not is_allowed('INFO') then return nil end
@@ -97,8 +90,15 @@ local function note_other_life(login, history)
   end))
 end
 
--- Returns the history, and stores it for 24 hours if it is new or has changed. Returns nil if there
--- is none, or if it cannot be stored for other clients.
+-- Returns whether the history was stored. It expires after 24 hours, unless parts/evictions.lua
+-- needs its count.
+local function store_history(key, text, login)
+  if (tonumber(login.evicted) or 0) > 0 then return not redis.pcall('SET', key, text).err end
+  return not redis.pcall('SET', key, text, 'PX', 86400000).err
+end
+
+-- Returns the history, and stores it if it is new or has changed. Returns nil if there is none, or
+-- if it cannot be stored for other clients.
 local function update_history(login, old, lives, verdict)
   local key, head = KEYS[1] .. ':ran', login.run_id .. ':' .. verdict.born .. ' '
   if not lives.usable or login.run_id == '' then return nil end
@@ -114,7 +114,5 @@ local function update_history(login, old, lives, verdict)
   if not history then return nil end
 
   history = note_other_life(login, history)
-  if head .. history == stored then return history end
-  if redis.pcall('SET', key, head .. history, 'PX', 86400000).err then return nil end
-  return history
+  if head .. history == stored or store_history(key, head .. history, login) then return history end
 end
