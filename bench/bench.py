@@ -43,6 +43,7 @@ from tables import (
 )  # fmt: skip
 from testbed import (
     BENCH, BUILD, CLUSTER, ROOT, Failure, Testbed, add_tls_ports, given_testbed, local_testbed,
+    restart_guard,
 )  # fmt: skip
 
 CONDITIONS = {
@@ -466,7 +467,8 @@ def report(args: argparse.Namespace, testbed: Testbed, machine: str) -> None:
         print(f"## {title}\n")
         with contextlib.redirect_stdout(results_page.Recorder()) as printed:
             if name in GROUP_MODES:
-                print_tables(args)
+                with restart_guard("off"):
+                    print_tables(args)
             else:
                 print_tables(args, testbed)
         if printed.getvalue():  # Otherwise, it could not be measured here.

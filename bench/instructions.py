@@ -25,7 +25,7 @@ import sys
 import tempfile
 from typing import Any
 
-from testbed import add_tls_ports
+from testbed import add_tls_ports, restart_guard
 from servers import NODES, volatile_servers  # Importing testbed has put it on the path.
 
 # Cycles in flight, and how many of them the short and the long run have.
@@ -54,7 +54,7 @@ def count(bench: str, level: str, cycles: int, tls: bool) -> int:
 
 def per_cycle(bench: str, level: str, tls: bool = False) -> int:
     short, long = LEVELS[level]
-    with concurrent.futures.ThreadPoolExecutor() as both:
+    with restart_guard("on"), concurrent.futures.ThreadPoolExecutor() as both:
         few, many = (both.submit(count, bench, level, cycles, tls) for cycles in (short, long))
         return round((many.result() - few.result()) / (long - short))
 

@@ -215,6 +215,20 @@ class Testbed:
             if dead and node in silent:
                 self.servers.restart(node, False)
             self.servers.ask(node, "FLUSHALL")
+        if self.servers:
+            self.servers.make_old()
+
+
+@contextlib.contextmanager
+def restart_guard(mode: str) -> Iterator[None]:
+    """Set the restart guard of the contenders that start meanwhile to "on" or "off". With it, they
+    check a server behind each vote, as programs do by default."""
+    before = os.environ.get("BENCH_GUARD", "off")
+    os.environ["BENCH_GUARD"] = mode
+    try:
+        yield
+    finally:
+        os.environ["BENCH_GUARD"] = before
 
 
 @contextlib.contextmanager
@@ -229,7 +243,7 @@ def local_testbed(durable: bool = False) -> Iterator[Testbed]:
     """Start five servers on this machine, and yield their testbed."""
     if not program():
         raise Failure("redis-server is not installed")
-    with durable_servers() if durable else volatile_servers() as servers:
+    with durable_servers() if durable else volatile_servers() as servers, restart_guard("on"):
         what = "with appendfsync always" if durable else "without persistence"
         urls = [servers.url(node) for node in range(NODES)]
         yield Testbed(urls, servers, f"on this machine, {what}")

@@ -1,6 +1,8 @@
 #include "library_session.h"
 
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include "clock.h"
 
@@ -10,12 +12,15 @@
 
 void session_options(struct redlock_options *options, const struct plan *plan)
 {
+	const char *guard = getenv("BENCH_GUARD");
+
 	*options = *plan->settings;
 	options->ttl_ms = plan->ttl_ms;
 	if (options->max_ttl_ms < plan->ttl_ms) {
 		options->max_ttl_ms = plan->ttl_ms;
 	}
-	options->guard = REDLOCK_GUARD_OFF;
+	options->guard =
+		guard != NULL && strcmp(guard, "on") == 0 ? REDLOCK_GUARD_ON : REDLOCK_GUARD_OFF;
 	options->mismatch = REDLOCK_MISMATCH_IGNORE;
 	options->node_timeout_ms = plan->node_timeout_ms;
 	/* Under callgrind, TLS handshakes take seconds. Repeating one would spoil the count. */

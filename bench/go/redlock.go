@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"os"
 
 	"redlock"
 )
@@ -16,7 +17,11 @@ func openRedlock(nodes []string) (*redlock.Client, error) {
 	for _, node := range nodes {
 		urls = append(urls, "redis://"+node)
 	}
-	return redlock.Open(urls, &redlock.Options{TTL: ttl, Guard: "off", Mismatch: "ignore"})
+	guard := "off"
+	if os.Getenv("BENCH_GUARD") == "on" {
+		guard = "on"
+	}
+	return redlock.Open(urls, &redlock.Options{TTL: ttl, Guard: guard, Mismatch: "ignore"})
 }
 
 func connectRedlock(nodes []string) (peer, error) {

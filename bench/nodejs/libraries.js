@@ -31,7 +31,8 @@ module.exports = {
   libredlock() {
     const { Redlock } = require(path.resolve(process.env.REDLOCK_PACKAGE));
     const connect = (urls) => {
-      const redlock = new Redlock(urls, { ttl: TTL_MS, guard: 'off', mismatch: 'ignore' });
+      const guard = process.env.BENCH_GUARD ?? 'off';
+      const redlock = new Redlock(urls, { ttl: TTL_MS, guard, mismatch: 'ignore' });
       return {
         acquire: (name) => redlock.acquire(name),
         release: (lock) => lock.release(),

@@ -6,6 +6,7 @@ To run one without bench.py, for example under a profiler, redirect its input fr
 import functools
 import importlib
 import json
+import os
 import sys
 from collections.abc import Callable
 from typing import Any
@@ -38,5 +39,6 @@ def connect(
 
     # Without URLs, the nodes are those of REDLOCK_NODES. c/library_session.h explains the options.
     package = redlock.asyncio if is_async else redlock
-    client = package.Client(urls or None, restart_guard=False, mismatch="ignore")
+    guard = os.environ.get("BENCH_GUARD") == "on"
+    client = package.Client(urls or None, restart_guard=guard, mismatch="ignore")
     return client, functools.partial(client.lock, ttl=lease_s)
