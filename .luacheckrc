@@ -17,8 +17,6 @@ max_cyclomatic_complexity = 10
 local function allow(name, complexity, ignore)
   files['build/lua/' .. name .. '.lua'] = {max_cyclomatic_complexity = complexity, ignore = ignore}
 end
-allow('clients', 25, {'211/history'})
-allow('extend', 11)
 allow('fenced', 22)
 allow('find_locks', 14)
 allow('join', 21)

@@ -55,7 +55,7 @@ restart. See _docs/sentinel-and-cluster.md_.
 
 ## Assumptions
 
-The servers' clocks must not jump, and the servers must not evict keys. For the
+The servers' clocks must not jump, and nobody may delete a lock's key. For the
 complete list of assumptions and limits, see _docs/design.md_, which is
 installed under _/usr/share/doc/redlock-tools_ or
 _/usr/local/share/doc/redlock_.
