@@ -127,7 +127,8 @@ static bool may_lose_data(unsigned node)
 			}
 		}
 	}
-	return is_long_ago(chaos->detour_us[node]);
+	/* Only independent servers have detours. */
+	return sim->servers[node].group != NULL || is_long_ago(chaos->detour_us[node]);
 }
 
 static void lead(struct sim_client *client, unsigned address, unsigned server)
