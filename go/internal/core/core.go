@@ -28,7 +28,7 @@ func New(v0 Xhost, v1 Xwasi_snapshot_preview1) *Module {
 	table_init(m.t0, m.elements[0], i32(1), 0, len(m.elements[0]))
 	m.elements[0] = nil
 	memory_init(m.memory, data0, uint32(i32(1024)), 0, len(data0))
-	m.___stack_pointer = i32(363472)
+	m.___stack_pointer = i32(363024)
 	m.___tls_base = i32(0)
 	if i, ok := any(v0).(interface {
 		Init(any)
@@ -268,7 +268,7 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 		}
 		v2 = i32(0)
 		{
-			t9 := int32(load32(mem, uint64(uint32(i32(0)))+98128))
+			t9 := int32(load32(mem, uint64(uint32(i32(0)))+97680))
 			t10 := m.t0[uint(t9)].(func(int32) int32)(i32(24))
 			mem = m.memory
 			v4 = t10
@@ -278,9 +278,9 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 			store64(mem, uint64(uint32(v4))+8, uint64(i64(0)))
 			store32(mem, uint32(v4), uint32(i32(0)))
 			store64(mem, uint64(uint32(v4))+16, uint64(i64(0)))
-			store32(mem, uint64(uint32(v4))+4, uint32(i32(98148)))
+			store32(mem, uint64(uint32(v4))+4, uint32(i32(97700)))
 			{
-				t11 := int32(load32(mem, uint64(uint32(i32(0)))+98128))
+				t11 := int32(load32(mem, uint64(uint32(i32(0)))+97680))
 				t12 := m.t0[uint(t11)].(func(int32) int32)(i32(24))
 				mem = m.memory
 				v5 = t12
@@ -290,8 +290,8 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 				store64(mem, uint64(uint32(v5))+8, uint64(i64(0)))
 				store32(mem, uint32(v5), uint32(i32(0)))
 				store64(mem, uint64(uint32(v5))+16, uint64(i64(0)))
-				store32(mem, uint64(uint32(v5))+4, uint32(i32(98148)))
-				t13 := int32(load32(mem, uint64(uint32(i32(98128)))+8))
+				store32(mem, uint64(uint32(v5))+4, uint32(i32(97700)))
+				t13 := int32(load32(mem, uint64(uint32(i32(97680)))+8))
 				t14 := m.t0[uint(t13)].(func(int32, int32) int32)(v3, i32(300))
 				mem = m.memory
 				v0 = t14
@@ -390,7 +390,7 @@ func (m *Module) _dictRelease(v0 int32) {
 					mem = m.memory
 				}
 			l3:
-				t13 := int32(load32(mem, uint64(uint32(i32(98128)))+16))
+				t13 := int32(load32(mem, uint64(uint32(i32(97680)))+16))
 				m.t0[uint(t13)].(func(int32))(v4)
 				mem = m.memory
 				t14 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -413,13 +413,13 @@ func (m *Module) _dictRelease(v0 int32) {
 	}
 l0:
 	t17 := int32(load32(mem, uint32(v0)))
-	t18 := int32(load32(mem, uint64(uint32(i32(98128)))+16))
+	t18 := int32(load32(mem, uint64(uint32(i32(97680)))+16))
 	m.t0[uint(t18)].(func(int32))(t17)
 	mem = m.memory
 	store32(mem, uint64(uint32(v0))+16, uint32(i32(0)))
 	store64(mem, uint64(uint32(v0))+8, uint64(i64(0)))
 	store32(mem, uint32(v0), uint32(i32(0)))
-	t19 := int32(load32(mem, uint64(uint32(i32(98128)))+16))
+	t19 := int32(load32(mem, uint64(uint32(i32(97680)))+16))
 	m.t0[uint(t19)].(func(int32))(v0)
 }
 func (m *Module) _redisAsyncConnect(v0, v1 int32) int32 {
@@ -607,7 +607,7 @@ func (m *Module) ___redisAsyncFree(v0 int32) {
 			v2 = t3
 			t4 := int32(load32(mem, uint64(uint32(v1))+4))
 			v3 = t4
-			t5 := int32(load32(mem, uint64(uint32(i32(98128)))+16))
+			t5 := int32(load32(mem, uint64(uint32(i32(97680)))+16))
 			m.t0[uint(t5)].(func(int32))(v1)
 			mem = m.memory
 			{
@@ -652,7 +652,7 @@ l0:
 			v2 = t12
 			t13 := int32(load32(mem, uint64(uint32(v1))+4))
 			v3 = t13
-			t14 := int32(load32(mem, uint64(uint32(i32(98128)))+16))
+			t14 := int32(load32(mem, uint64(uint32(i32(97680)))+16))
 			m.t0[uint(t14)].(func(int32))(v1)
 			mem = m.memory
 			{
@@ -925,17 +925,17 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 									v7 = t27 + v10
 									t29 := v7
 									v9 = v9 - v10
-									t30 := m._strncasecmp(t29, i32(54060), v9)
+									t30 := m._strncasecmp(t29, i32(54104), v9)
 									mem = m.memory
 									if t30 == 0 {
 										goto l13
 									}
-									t31 := m._strncasecmp(v7, i32(53505), v9)
+									t31 := m._strncasecmp(v7, i32(53549), v9)
 									mem = m.memory
 									if t31 == 0 {
 										goto l13
 									}
-									t32 := m._strncasecmp(v7, i32(54058), v9)
+									t32 := m._strncasecmp(v7, i32(54102), v9)
 									mem = m.memory
 									if t32 == 0 {
 										goto l13
@@ -990,7 +990,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										v11 = t44
 										t45 := int32(load32(mem, uint64(uint32(v7))+4))
 										v8 = t45
-										t46 := int32(load32(mem, uint64(uint32(i32(98128)))+16))
+										t46 := int32(load32(mem, uint64(uint32(i32(97680)))+16))
 										m.t0[uint(t46)].(func(int32))(v7)
 										mem = m.memory
 										goto l19
@@ -1003,7 +1003,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										store32(mem, uint64(uint32(v0))+4, uint32(i32(2)))
 										t47 := int32(load32(mem, uint64(uint32(v6))+28))
 										store32(mem, uint32(v1), uint32(t47))
-										_ = m._snprintf(v2, i32(128), i32(42615), v1)
+										_ = m._snprintf(v2, i32(128), i32(42659), v1)
 										mem = m.memory
 										t49 := int32(load32(mem, uint64(uint32(v1))+4))
 										t50 := int32(load32(mem, uint64(uint32(v0))+148))
@@ -1036,10 +1036,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 													store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 												}
 											l23:
-												t58 := int32(load32(mem, uint64(uint32(i32(98128)))+16))
+												t58 := int32(load32(mem, uint64(uint32(i32(97680)))+16))
 												m.t0[uint(t58)].(func(int32))(v6)
 												mem = m.memory
-												m.___assert_fail(i32(60629), i32(57942), i32(436), i32(34977))
+												m.___assert_fail(i32(60591), i32(57904), i32(436), i32(35021))
 												mem = m.memory
 												panic("unreachable")
 											}
@@ -1073,7 +1073,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												t63 := int32(load32(mem, uint64(uint32(v0))+140))
 												v7 = t63
 												if v7&i32(32) == 0 {
-													m.___assert_fail(i32(64578), i32(57942), i32(629), i32(38062))
+													m.___assert_fail(i32(64540), i32(57904), i32(629), i32(38106))
 													mem = m.memory
 													panic("unreachable")
 												}
@@ -1096,7 +1096,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 													v8 = t66
 													t67 := int32(load32(mem, uint32(v8)))
 													if t67 != i32(1) {
-														m.___assert_fail(i32(62720), i32(57942), i32(484), i32(48414))
+														m.___assert_fail(i32(62682), i32(57904), i32(484), i32(48458))
 														mem = m.memory
 														panic("unreachable")
 													}
@@ -1211,13 +1211,13 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												v11 = t99
 												t100 := int32(load32(mem, uint64(uint32(v6))+4))
 												v8 = t100
-												t101 := int32(load32(mem, uint64(uint32(i32(98128)))+16))
+												t101 := int32(load32(mem, uint64(uint32(i32(97680)))+16))
 												m.t0[uint(t101)].(func(int32))(v6)
 												mem = m.memory
 												goto l19
 											}
 										l32:
-											m.___redisSetError(v0, i32(5), i32(31227))
+											m.___redisSetError(v0, i32(5), i32(31271))
 											mem = m.memory
 											store32(mem, uint64(uint32(v0))+208, uint32(v2))
 											t102 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -1246,10 +1246,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 									{
 										{
 											v12 = v12 + v13
-											t107 := m._strcasecmp(v12, i32(54060))
+											t107 := m._strcasecmp(v12, i32(54104))
 											mem = m.memory
 											if t107 != 0 {
-												t109 := m._strcasecmp(v12, i32(54058))
+												t109 := m._strcasecmp(v12, i32(54102))
 												mem = m.memory
 												if t109 != 0 {
 													goto l43
@@ -1349,7 +1349,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 															mem = m.memory
 														}
 													l52:
-														t134 := int32(load32(mem, uint64(uint32(i32(98128)))+16))
+														t134 := int32(load32(mem, uint64(uint32(i32(97680)))+16))
 														m.t0[uint(t134)].(func(int32))(v7)
 														mem = m.memory
 														v12 = v10 + i32(16)
@@ -1366,7 +1366,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												}
 											}
 											if v7 == 0 {
-												m.___assert_fail(i32(62302), i32(57942), i32(506), i32(48414))
+												m.___assert_fail(i32(62264), i32(57904), i32(506), i32(48458))
 												mem = m.memory
 												panic("unreachable")
 											}
@@ -1385,7 +1385,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										v6 = t138
 										t139 := int32(load32(mem, uint32(v6)))
 										if t139 != i32(3) {
-											m.___assert_fail(i32(60705), i32(57942), i32(517), i32(48414))
+											m.___assert_fail(i32(60667), i32(57904), i32(517), i32(48458))
 											mem = m.memory
 											panic("unreachable")
 										}
@@ -1434,10 +1434,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 											store64(mem, uint32(v10), uint64(t151))
 											t152 := int64(load64(mem, uint32(v6)))
 											store64(mem, uint64(uint32(v1))+8, uint64(t152))
-											t153 := int32(load32(mem, uint64(uint32(i32(98128)))+16))
+											t153 := int32(load32(mem, uint64(uint32(i32(97680)))+16))
 											m.t0[uint(t153)].(func(int32))(v6)
 											mem = m.memory
-											t154 := int32(load32(mem, uint64(uint32(i32(0)))+98128))
+											t154 := int32(load32(mem, uint64(uint32(i32(0)))+97680))
 											t155 := m.t0[uint(t154)].(func(int32) int32)(i32(20))
 											mem = m.memory
 											v6 = t155
@@ -1523,7 +1523,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 							if v6&i32(64) == 0 {
 								goto l16
 							}
-							t175 := int32(load32(mem, uint64(uint32(i32(0)))+98128))
+							t175 := int32(load32(mem, uint64(uint32(i32(0)))+97680))
 							t176 := m.t0[uint(t175)].(func(int32) int32)(i32(20))
 							mem = m.memory
 							v6 = t176
@@ -1665,10 +1665,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 					store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 				}
 			l68:
-				t186 := int32(load32(mem, uint64(uint32(i32(98128)))+16))
+				t186 := int32(load32(mem, uint64(uint32(i32(97680)))+16))
 				m.t0[uint(t186)].(func(int32))(v6)
 				mem = m.memory
-				m.___assert_fail(i32(60629), i32(57942), i32(436), i32(34977))
+				m.___assert_fail(i32(60591), i32(57904), i32(436), i32(35021))
 				mem = m.memory
 				panic("unreachable")
 			}
@@ -1749,10 +1749,10 @@ func (m *Module) _redisAsyncRead(v0 int32) {
 						store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 					}
 				l5:
-					t8 := int32(load32(mem, uint64(uint32(i32(98128)))+16))
+					t8 := int32(load32(mem, uint64(uint32(i32(97680)))+16))
 					m.t0[uint(t8)].(func(int32))(v2)
 					mem = m.memory
-					m.___assert_fail(i32(60629), i32(57942), i32(436), i32(34977))
+					m.___assert_fail(i32(60591), i32(57904), i32(436), i32(35021))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -1860,7 +1860,7 @@ func (m *Module) _redisAsyncHandleRead(v0 int32) {
 		t0 := int32(load32(mem, uint64(uint32(v0))+140))
 		v1 = t0
 		if v1&i32(16) != 0 {
-			m.___assert_fail(i32(72255), i32(57942), i32(727), i32(57333))
+			m.___assert_fail(i32(72299), i32(57904), i32(727), i32(57377))
 			panic("unreachable")
 		}
 		{
@@ -2095,10 +2095,10 @@ l1:
 				store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 			}
 		l6:
-			t10 := int32(load32(mem, uint64(uint32(i32(98128)))+16))
+			t10 := int32(load32(mem, uint64(uint32(i32(97680)))+16))
 			m.t0[uint(t10)].(func(int32))(v1)
 			mem = m.memory
-			m.___assert_fail(i32(60629), i32(57942), i32(436), i32(34977))
+			m.___assert_fail(i32(60591), i32(57904), i32(436), i32(35021))
 			mem = m.memory
 			panic("unreachable")
 		}
@@ -2178,10 +2178,10 @@ func (m *Module) _redisAsyncWrite(v0 int32) {
 						store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 					}
 				l5:
-					t8 := int32(load32(mem, uint64(uint32(i32(98128)))+16))
+					t8 := int32(load32(mem, uint64(uint32(i32(97680)))+16))
 					m.t0[uint(t8)].(func(int32))(v2)
 					mem = m.memory
-					m.___assert_fail(i32(60629), i32(57942), i32(436), i32(34977))
+					m.___assert_fail(i32(60591), i32(57904), i32(436), i32(35021))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -2368,7 +2368,7 @@ func (m *Module) _redisAsyncHandleWrite(v0 int32) {
 		t0 := int32(load32(mem, uint64(uint32(v0))+140))
 		v1 = t0
 		if v1&i32(16) != 0 {
-			m.___assert_fail(i32(72255), i32(57942), i32(762), i32(49942))
+			m.___assert_fail(i32(72299), i32(57904), i32(762), i32(49986))
 			panic("unreachable")
 		}
 		{
@@ -2471,7 +2471,7 @@ func (m *Module) _callbackValDup(v0, v1 int32) int32 {
 	var v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+98128))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+97680))
 		t1 := m.t0[uint(t0)].(func(int32) int32)(i32(20))
 		mem = m.memory
 		v2 = t1
@@ -2566,7 +2566,7 @@ func (m *Module) _callbackKeyDestructor(v0, v1 int32) {
 	m._sdsfree(v1)
 }
 func (m *Module) _callbackValDestructor(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(98128)))+16))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(97680)))+16))
 	m.t0[uint(t0)].(func(int32))(v1)
 }
 func (m *Module) _freeReplyObject(v0 int32) {
@@ -2634,12 +2634,12 @@ func (m *Module) _freeReplyObject(v0 int32) {
 				v1 = t9
 			}
 		l3:
-			t10 := int32(load32(mem, uint64(uint32(i32(98128)))+16))
+			t10 := int32(load32(mem, uint64(uint32(i32(97680)))+16))
 			m.t0[uint(t10)].(func(int32))(v1)
 			mem = m.memory
 		}
 	l1:
-		t11 := int32(load32(mem, uint64(uint32(i32(98128)))+16))
+		t11 := int32(load32(mem, uint64(uint32(i32(97680)))+16))
 		m.t0[uint(t11)].(func(int32))(v0)
 	}
 }
@@ -2649,10 +2649,10 @@ func (m *Module) ___redisSetError(v0, v1, v2 int32) {
 	{
 		if v2 == 0 {
 			if v1 != i32(1) {
-				m.___assert_fail(i32(60906), i32(57763), i32(695), i32(42709))
+				m.___assert_fail(i32(60868), i32(57725), i32(695), i32(42753))
 				panic("unreachable")
 			}
-			t4 := int32(load32(mem, uint32(m.___tls_base+i32(101240))))
+			t4 := int32(load32(mem, uint32(m.___tls_base+i32(100792))))
 			_ = m._strerror_r(t4, v0+i32(8), i32(128))
 			return
 		}
@@ -2701,27 +2701,27 @@ func (m *Module) _redisFree(v0 int32) {
 		m._redisReaderFree(t3)
 		mem = m.memory
 		t4 := int32(load32(mem, uint64(uint32(v0))+164))
-		t5 := int32(load32(mem, uint64(uint32(i32(98128)))+16))
+		t5 := int32(load32(mem, uint64(uint32(i32(97680)))+16))
 		m.t0[uint(t5)].(func(int32))(t4)
 		mem = m.memory
 		t6 := int32(load32(mem, uint32(v0+i32(168))))
-		t7 := int32(load32(mem, uint64(uint32(i32(98128)))+16))
+		t7 := int32(load32(mem, uint64(uint32(i32(97680)))+16))
 		m.t0[uint(t7)].(func(int32))(t6)
 		mem = m.memory
 		t8 := int32(load32(mem, uint64(uint32(v0))+176))
-		t9 := int32(load32(mem, uint64(uint32(i32(98128)))+16))
+		t9 := int32(load32(mem, uint64(uint32(i32(97680)))+16))
 		m.t0[uint(t9)].(func(int32))(t8)
 		mem = m.memory
 		t10 := int32(load32(mem, uint64(uint32(v0))+156))
-		t11 := int32(load32(mem, uint64(uint32(i32(98128)))+16))
+		t11 := int32(load32(mem, uint64(uint32(i32(97680)))+16))
 		m.t0[uint(t11)].(func(int32))(t10)
 		mem = m.memory
 		t12 := int32(load32(mem, uint64(uint32(v0))+160))
-		t13 := int32(load32(mem, uint64(uint32(i32(98128)))+16))
+		t13 := int32(load32(mem, uint64(uint32(i32(97680)))+16))
 		m.t0[uint(t13)].(func(int32))(t12)
 		mem = m.memory
 		t14 := int32(load32(mem, uint64(uint32(v0))+180))
-		t15 := int32(load32(mem, uint64(uint32(i32(98128)))+16))
+		t15 := int32(load32(mem, uint64(uint32(i32(97680)))+16))
 		m.t0[uint(t15)].(func(int32))(t14)
 		mem = m.memory
 		{
@@ -2756,7 +2756,7 @@ func (m *Module) _redisFree(v0 int32) {
 		}
 	l3:
 		memory_fill(mem, uint32(v0), i32(255), uint32(i32(204)))
-		t21 := int32(load32(mem, uint64(uint32(i32(98128)))+16))
+		t21 := int32(load32(mem, uint64(uint32(i32(97680)))+16))
 		m.t0[uint(t21)].(func(int32))(v0)
 	}
 }
@@ -2768,7 +2768,7 @@ func (m *Module) _redisConnectWithOptions(v0 int32) int32 {
 	mem := m.memory
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(i32(98128)))+4))
+			t1 := int32(load32(mem, uint64(uint32(i32(97680)))+4))
 			t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(204))
 			mem = m.memory
 			v2 = t2
@@ -2779,11 +2779,11 @@ func (m *Module) _redisConnectWithOptions(v0 int32) int32 {
 			goto l1
 		}
 	l0:
-		store32(mem, uint32(v2), uint32(i32(98200)))
+		store32(mem, uint32(v2), uint32(i32(97752)))
 		t3 := m._sdsempty()
 		mem = m.memory
 		store32(mem, uint64(uint32(v2))+144, uint32(t3))
-		t4 := m._redisReaderCreateWithFunctions(i32(98172))
+		t4 := m._redisReaderCreateWithFunctions(i32(97724))
 		mem = m.memory
 		v3 = t4
 		store32(mem, uint64(uint32(v2))+136, uint32(i32(-1)))
@@ -2929,9 +2929,9 @@ func (m *Module) _redisConnectWithOptions(v0 int32) int32 {
 			l11:
 				store32(mem, uint64(uint32(v2))+4, uint32(i32(5)))
 				mem[uint64(uint32(v2))+21] = byte(i32(0))
-				t19 := int64(load64(mem, uint64(uint32(i32(0)))+31227))
+				t19 := int64(load64(mem, uint64(uint32(i32(0)))+31271))
 				store64(mem, uint64(uint32(v2))+8, uint64(t19))
-				t20 := int64(load64(mem, uint64(uint32(i32(0)))+31232))
+				t20 := int64(load64(mem, uint64(uint32(i32(0)))+31276))
 				store64(mem, uint32(v2+i32(13)), uint64(t20))
 				goto l1
 			}
@@ -3157,9 +3157,9 @@ func (m *Module) _redisBufferWrite(v0, v1 int32) int32 {
 	l16:
 		store32(mem, uint64(uint32(v0))+4, uint32(i32(5)))
 		mem[uint32(v0+i32(21))] = byte(i32(0))
-		t27 := int64(load64(mem, uint64(uint32(i32(0)))+31227))
+		t27 := int64(load64(mem, uint64(uint32(i32(0)))+31271))
 		store64(mem, uint64(uint32(v0))+8, uint64(t27))
-		t28 := int64(load64(mem, uint64(uint32(i32(0)))+31232))
+		t28 := int64(load64(mem, uint64(uint32(i32(0)))+31276))
 		store64(mem, uint32(v0+i32(13)), uint64(t28))
 	}
 l8:
@@ -3384,9 +3384,9 @@ func (m *Module) _redisAppendFormattedCommand(v0, v1, v2 int32) int32 {
 		}
 		store32(mem, uint64(uint32(v0))+4, uint32(i32(5)))
 		mem[uint32(v0+i32(21))] = byte(i32(0))
-		t2 := int64(load64(mem, uint64(uint32(i32(0)))+31227))
+		t2 := int64(load64(mem, uint64(uint32(i32(0)))+31271))
 		store64(mem, uint64(uint32(v0))+8, uint64(t2))
-		t3 := int64(load64(mem, uint64(uint32(i32(0)))+31232))
+		t3 := int64(load64(mem, uint64(uint32(i32(0)))+31276))
 		store64(mem, uint32(v0+i32(13)), uint64(t3))
 		return i32(-1)
 	}
@@ -3397,7 +3397,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 	t0 := int32(load32(mem, uint32(v0)))
 	v3 = t0
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(98128)))+4))
+		t1 := int32(load32(mem, uint64(uint32(i32(97680)))+4))
 		t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v4 = t2
@@ -3418,7 +3418,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 				if v3 != i32(14) {
 					goto l1
 				}
-				t4 := int32(load32(mem, uint64(uint32(i32(0)))+98128))
+				t4 := int32(load32(mem, uint64(uint32(i32(0)))+97680))
 				t5 := m.t0[uint(t4)].(func(int32) int32)(v2 + i32(-3))
 				mem = m.memory
 				v3 = t5
@@ -3437,7 +3437,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 				goto l4
 			}
 		l2:
-			t10 := int32(load32(mem, uint64(uint32(i32(0)))+98128))
+			t10 := int32(load32(mem, uint64(uint32(i32(0)))+97680))
 			t11 := m.t0[uint(t10)].(func(int32) int32)(v2 + i32(1))
 			mem = m.memory
 			v3 = t11
@@ -3477,10 +3477,10 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 l0:
 	return i32(0)
 l1:
-	m.___assert_fail(i32(61041), i32(57763), i32(137), i32(0x88ff))
+	m.___assert_fail(i32(61003), i32(57725), i32(137), i32(35115))
 	panic("unreachable")
 l6:
-	m.___assert_fail(i32(62562), i32(57763), i32(164), i32(0x88ff))
+	m.___assert_fail(i32(62524), i32(57725), i32(164), i32(35115))
 	panic("unreachable")
 }
 func (m *Module) _createArrayObject(v0, v1 int32) int32 {
@@ -3490,7 +3490,7 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 	v2 = t0
 	v3 = i32(0)
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(98128)))+4))
+		t1 := int32(load32(mem, uint64(uint32(i32(97680)))+4))
 		t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v4 = t2
@@ -3502,7 +3502,7 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 			goto l1
 		}
 		if uint32(v1) < uint32(i32(0x40000000)) {
-			t3 := int32(load32(mem, uint64(uint32(i32(98128)))+4))
+			t3 := int32(load32(mem, uint64(uint32(i32(97680)))+4))
 			t4 := m.t0[uint(t3)].(func(int32, int32) int32)(v1, i32(4))
 			mem = m.memory
 			t5 := v4
@@ -3547,14 +3547,14 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 l0:
 	return v3
 l4:
-	m.___assert_fail(i32(62562), i32(57763), i32(196), i32(35000))
+	m.___assert_fail(i32(62524), i32(57725), i32(196), i32(35044))
 	panic("unreachable")
 }
 func (m *Module) _createIntegerObject(v0 int32, v1 int64) int32 {
 	var v2, v3, v4 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(98128)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(97680)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v2 = t1
@@ -3585,7 +3585,7 @@ func (m *Module) _createIntegerObject(v0 int32, v1 int64) int32 {
 l0:
 	return v2
 l1:
-	m.___assert_fail(i32(62562), i32(57763), i32(216), i32(35018))
+	m.___assert_fail(i32(62524), i32(57725), i32(216), i32(35062))
 	panic("unreachable")
 }
 func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
@@ -3596,7 +3596,7 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 		if v3 == i32(-1) {
 			goto l0
 		}
-		t0 := int32(load32(mem, uint64(uint32(i32(98128)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(97680)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v5 = t1
@@ -3605,7 +3605,7 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 		}
 		store64(mem, uint64(uint32(v5))+16, math.Float64bits(v1))
 		store32(mem, uint32(v5), uint32(i32(7)))
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+98128))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+97680))
 		t3 := m.t0[uint(t2)].(func(int32) int32)(v3 + i32(1))
 		mem = m.memory
 		t4 := v5
@@ -3648,14 +3648,14 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 l0:
 	return v4
 l3:
-	m.___assert_fail(i32(62562), i32(57763), i32(253), i32(35090))
+	m.___assert_fail(i32(62524), i32(57725), i32(253), i32(35134))
 	panic("unreachable")
 }
 func (m *Module) _createNilObject(v0 int32) int32 {
 	var v1, v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(98128)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(97680)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v1 = t1
@@ -3685,14 +3685,14 @@ func (m *Module) _createNilObject(v0 int32) int32 {
 l0:
 	return v1
 l1:
-	m.___assert_fail(i32(62562), i32(57763), i32(271), i32(35055))
+	m.___assert_fail(i32(62524), i32(57725), i32(271), i32(35099))
 	panic("unreachable")
 }
 func (m *Module) _createBoolObject(v0, v1 int32) int32 {
 	var v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(98128)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(97680)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v2 = t1
@@ -3728,14 +3728,14 @@ func (m *Module) _createBoolObject(v0, v1 int32) int32 {
 l0:
 	return v2
 l1:
-	m.___assert_fail(i32(62562), i32(57763), i32(291), i32(35038))
+	m.___assert_fail(i32(62524), i32(57725), i32(291), i32(35082))
 	panic("unreachable")
 }
 func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 	var v1, v2, v3, v4 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(98128)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(97680)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(184))
 		mem = m.memory
 		v1 = t1
@@ -3751,7 +3751,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 			if v2 == 0 {
 				goto l1
 			}
-			t4 := int32(load32(mem, uint64(uint32(i32(98128)))+4))
+			t4 := int32(load32(mem, uint64(uint32(i32(97680)))+4))
 			t5 := m.t0[uint(t4)].(func(int32, int32) int32)(i32(9), i32(4))
 			mem = m.memory
 			t6 := v1
@@ -3767,7 +3767,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 				}
 			l3:
 				{
-					t8 := int32(load32(mem, uint64(uint32(i32(98128)))+4))
+					t8 := int32(load32(mem, uint64(uint32(i32(97680)))+4))
 					t9 := m.t0[uint(t8)].(func(int32, int32) int32)(i32(1), i32(32))
 					mem = m.memory
 					v3 = t9
@@ -3827,7 +3827,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 					goto l6
 				}
 				t19 := int32(load32(mem, uint32(v2)))
-				t20 := int32(load32(mem, uint64(uint32(i32(98128)))+16))
+				t20 := int32(load32(mem, uint64(uint32(i32(97680)))+16))
 				m.t0[uint(t20)].(func(int32))(t19)
 				mem = m.memory
 				{
@@ -3841,7 +3841,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 					{
 						t22 := int32(load32(mem, uint64(uint32(v1))+160))
 						t23 := int32(load32(mem, uint32(t22+v2)))
-						t24 := int32(load32(mem, uint64(uint32(i32(98128)))+16))
+						t24 := int32(load32(mem, uint64(uint32(i32(97680)))+16))
 						m.t0[uint(t24)].(func(int32))(t23)
 						mem = m.memory
 						v2 = v2 + i32(4)
@@ -3857,7 +3857,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 				v2 = t26
 			}
 		l6:
-			t27 := int32(load32(mem, uint64(uint32(i32(98128)))+16))
+			t27 := int32(load32(mem, uint64(uint32(i32(97680)))+16))
 			m.t0[uint(t27)].(func(int32))(v2)
 			mem = m.memory
 		}
@@ -3865,7 +3865,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 		t28 := int32(load32(mem, uint64(uint32(v1))+132))
 		m._sdsfree(t28)
 		mem = m.memory
-		t29 := int32(load32(mem, uint64(uint32(i32(98128)))+16))
+		t29 := int32(load32(mem, uint64(uint32(i32(97680)))+16))
 		m.t0[uint(t29)].(func(int32))(v1)
 	}
 l0:
@@ -3910,7 +3910,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 					goto l3
 				}
 				t5 := int32(load32(mem, uint32(v1)))
-				t6 := int32(load32(mem, uint64(uint32(i32(98128)))+16))
+				t6 := int32(load32(mem, uint64(uint32(i32(97680)))+16))
 				m.t0[uint(t6)].(func(int32))(t5)
 				mem = m.memory
 				{
@@ -3924,7 +3924,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 					{
 						t8 := int32(load32(mem, uint64(uint32(v0))+160))
 						t9 := int32(load32(mem, uint32(t8+v1)))
-						t10 := int32(load32(mem, uint64(uint32(i32(98128)))+16))
+						t10 := int32(load32(mem, uint64(uint32(i32(97680)))+16))
 						m.t0[uint(t10)].(func(int32))(t9)
 						mem = m.memory
 						v1 = v1 + i32(4)
@@ -3940,7 +3940,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 				v1 = t12
 			}
 		l3:
-			t13 := int32(load32(mem, uint64(uint32(i32(98128)))+16))
+			t13 := int32(load32(mem, uint64(uint32(i32(97680)))+16))
 			m.t0[uint(t13)].(func(int32))(v1)
 			mem = m.memory
 		}
@@ -3948,7 +3948,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 		t14 := int32(load32(mem, uint64(uint32(v0))+132))
 		m._sdsfree(t14)
 		mem = m.memory
-		t15 := int32(load32(mem, uint64(uint32(i32(98128)))+16))
+		t15 := int32(load32(mem, uint64(uint32(i32(97680)))+16))
 		m.t0[uint(t15)].(func(int32))(v0)
 	}
 }
@@ -4093,9 +4093,9 @@ func (m *Module) _redisReaderFeed(v0, v1, v2 int32) int32 {
 		v3 = i32(-1)
 		store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 		mem[uint32(v0+i32(17))] = byte(i32(0))
-		t26 := int64(load64(mem, uint64(uint32(i32(0)))+31227))
+		t26 := int64(load64(mem, uint64(uint32(i32(0)))+31271))
 		store64(mem, uint64(uint32(v0))+4, uint64(t26))
-		t27 := int64(load64(mem, uint64(uint32(i32(0)))+31232))
+		t27 := int64(load64(mem, uint64(uint32(i32(0)))+31276))
 		store64(mem, uint32(v0+i32(9)), uint64(t27))
 	}
 l0:
@@ -4133,9 +4133,9 @@ l0:
 	store64(mem, uint64(uint32(v0))+132, uint64(i64(0)))
 	store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 	mem[uint32(v0+i32(17))] = byte(i32(0))
-	t4 := int64(load64(mem, uint64(uint32(i32(0)))+31227))
+	t4 := int64(load64(mem, uint64(uint32(i32(0)))+31271))
 	store64(mem, uint64(uint32(v0))+4, uint64(t4))
-	t5 := int64(load64(mem, uint64(uint32(i32(0)))+31232))
+	t5 := int64(load64(mem, uint64(uint32(i32(0)))+31276))
 	store64(mem, uint32(v0+i32(9)), uint64(t5))
 }
 func (m *Module) _redisReaderGetReply(v0, v1 int32) int32 {
@@ -4229,7 +4229,7 @@ l0:
 												goto l34
 											}
 										l31:
-											m.___assert_fail(i32(62358), i32(57927), i32(649), i32(47546))
+											m.___assert_fail(i32(62320), i32(57889), i32(649), i32(47590))
 											mem = m.memory
 											panic("unreachable")
 										}
@@ -4296,37 +4296,37 @@ l0:
 													fallthrough
 												case 27:
 													store32(mem, uint64(uint32(v2))+48, uint32(v5))
-													_ = m._snprintf(v2+i32(392), i32(8), i32(83339), v2+i32(48))
+													_ = m._snprintf(v2+i32(392), i32(8), i32(82900), v2+i32(48))
 													mem = m.memory
 													goto l28
 												case 3:
-													t17 := int32(mem[uint64(uint32(i32(0)))+83180])
+													t17 := int32(mem[uint64(uint32(i32(0)))+82741])
 													mem[uint32(v2+i32(396))] = byte(t17)
-													t18 := int32(load32(mem, uint64(uint32(i32(0)))+83176))
+													t18 := int32(load32(mem, uint64(uint32(i32(0)))+82737))
 													store32(mem, uint64(uint32(v2))+392, uint32(t18))
 													goto l28
 												case 6:
-													t19 := int32(mem[uint64(uint32(i32(0)))+83175])
+													t19 := int32(mem[uint64(uint32(i32(0)))+82736])
 													mem[uint32(v2+i32(396))] = byte(t19)
-													t20 := int32(load32(mem, uint64(uint32(i32(0)))+83171))
+													t20 := int32(load32(mem, uint64(uint32(i32(0)))+82732))
 													store32(mem, uint64(uint32(v2))+392, uint32(t20))
 													goto l28
 												case 2:
-													t21 := int32(mem[uint64(uint32(i32(0)))+83091])
+													t21 := int32(mem[uint64(uint32(i32(0)))+82652])
 													mem[uint32(v2+i32(396))] = byte(t21)
-													t22 := int32(load32(mem, uint64(uint32(i32(0)))+83087))
+													t22 := int32(load32(mem, uint64(uint32(i32(0)))+82648))
 													store32(mem, uint64(uint32(v2))+392, uint32(t22))
 													goto l28
 												case 0:
-													t23 := int32(mem[uint64(uint32(i32(0)))+83359])
+													t23 := int32(mem[uint64(uint32(i32(0)))+82920])
 													mem[uint32(v2+i32(396))] = byte(t23)
-													t24 := int32(load32(mem, uint64(uint32(i32(0)))+83355))
+													t24 := int32(load32(mem, uint64(uint32(i32(0)))+82916))
 													store32(mem, uint64(uint32(v2))+392, uint32(t24))
 													goto l28
 												case 1:
-													t25 := int32(mem[uint64(uint32(i32(0)))+83354])
+													t25 := int32(mem[uint64(uint32(i32(0)))+82915])
 													mem[uint32(v2+i32(396))] = byte(t25)
-													t26 := int32(load32(mem, uint64(uint32(i32(0)))+83350))
+													t26 := int32(load32(mem, uint64(uint32(i32(0)))+82911))
 													store32(mem, uint64(uint32(v2))+392, uint32(t26))
 													goto l28
 												}
@@ -4335,16 +4335,16 @@ l0:
 													goto l29
 												}
 												store32(mem, uint64(uint32(v2))+16, uint32(v5))
-												_ = m._snprintf(v2+i32(392), i32(8), i32(83345), v2+i32(16))
+												_ = m._snprintf(v2+i32(392), i32(8), i32(82906), v2+i32(16))
 												mem = m.memory
 												goto l28
 											l29:
 												store32(mem, uint64(uint32(v2))+32, uint32(v5&i32(255)))
-												_ = m._snprintf(v2+i32(392), i32(8), i32(83078), v2+i32(32))
+												_ = m._snprintf(v2+i32(392), i32(8), i32(82639), v2+i32(32))
 												mem = m.memory
 											l28:
 												store32(mem, uint32(v2), uint32(v2+i32(392)))
-												_ = m._snprintf(v2+i32(64), i32(128), i32(49768), v2)
+												_ = m._snprintf(v2+i32(64), i32(128), i32(49812), v2)
 												mem = m.memory
 												{
 													t30 := int32(load32(mem, uint32(v6)))
@@ -4477,11 +4477,11 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(21))] = byte(i32(0))
-												t225 := int64(load64(mem, uint64(uint32(i32(0)))+49506))
+												t225 := int64(load64(mem, uint64(uint32(i32(0)))+49550))
 												store64(mem, uint32(v8), uint64(t225))
-												t226 := int64(load64(mem, uint64(uint32(i32(0)))+49514))
+												t226 := int64(load64(mem, uint64(uint32(i32(0)))+49558))
 												store64(mem, uint32(v8+i32(8)), uint64(t226))
-												t227 := int32(mem[uint64(uint32(i32(0)))+49522])
+												t227 := int32(mem[uint64(uint32(i32(0)))+49566])
 												mem[uint32(v8+i32(16))] = byte(t227)
 												goto l1
 											case 1:
@@ -4533,9 +4533,9 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint64(uint32(v0))+17] = byte(i32(0))
-												t197 := int64(load64(mem, uint64(uint32(i32(0)))+49569))
+												t197 := int64(load64(mem, uint64(uint32(i32(0)))+49613))
 												store64(mem, uint32(v8), uint64(t197))
-												t198 := int64(load64(mem, uint64(uint32(i32(0)))+49574))
+												t198 := int64(load64(mem, uint64(uint32(i32(0)))+49618))
 												store64(mem, uint32(v8+i32(5)), uint64(t198))
 												goto l1
 											case 4:
@@ -4548,10 +4548,10 @@ l0:
 														default:
 															goto l98
 														case 0:
-															t210 := m._strcasecmp(v2+i32(64), i32(49327))
+															t210 := m._strcasecmp(v2+i32(64), i32(49371))
 															mem = m.memory
 															if t210 != 0 {
-																t212 := m._strcasecmp(v2+i32(64), i32(47305))
+																t212 := m._strcasecmp(v2+i32(64), i32(47349))
 																mem = m.memory
 																if t212 != 0 {
 																	goto l98
@@ -4562,10 +4562,10 @@ l0:
 															v22 = math.Float64frombits(0x7ff0000000000000)
 															goto l100
 														case 1:
-															t211 := m._strcasecmp(v2+i32(64), i32(49326))
+															t211 := m._strcasecmp(v2+i32(64), i32(49370))
 															mem = m.memory
 															if t211 != 0 {
-																t213 := m._strcasecmp(v2+i32(64), i32(47304))
+																t213 := m._strcasecmp(v2+i32(64), i32(47348))
 																mem = m.memory
 																if t213 != 0 {
 																	goto l98
@@ -4594,7 +4594,7 @@ l0:
 															}
 														}
 													l102:
-														m.___redisReaderSetError(v0, i32(4), i32(49607))
+														m.___redisReaderSetError(v0, i32(4), i32(49651))
 														mem = m.memory
 														goto l4
 													}
@@ -4645,13 +4645,13 @@ l0:
 												store64(mem, uint64(uint32(v0))+132, uint64(i64(0)))
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(29))] = byte(i32(0))
-												t206 := int64(load64(mem, uint64(uint32(i32(0)))+53218))
+												t206 := int64(load64(mem, uint64(uint32(i32(0)))+53262))
 												store64(mem, uint32(v8), uint64(t206))
-												t207 := int64(load64(mem, uint64(uint32(i32(0)))+53226))
+												t207 := int64(load64(mem, uint64(uint32(i32(0)))+53270))
 												store64(mem, uint32(v8+i32(8)), uint64(t207))
-												t208 := int64(load64(mem, uint64(uint32(i32(0)))+53234))
+												t208 := int64(load64(mem, uint64(uint32(i32(0)))+53278))
 												store64(mem, uint32(v8+i32(16)), uint64(t208))
-												t209 := int32(mem[uint64(uint32(i32(0)))+53242])
+												t209 := int32(mem[uint64(uint32(i32(0)))+53286])
 												mem[uint32(v8+i32(24))] = byte(t209)
 												goto l4
 											case 5:
@@ -4661,7 +4661,7 @@ l0:
 													}
 													t180 := int32(int8(mem[uint32(v17)]))
 													v5 = t180
-													t181 := m._memchr(i32(62794), v5, i32(5))
+													t181 := m._memchr(i32(62756), v5, i32(5))
 													mem = m.memory
 													if t181 != 0 {
 														v15 = i32(8)
@@ -4718,9 +4718,9 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(18))] = byte(i32(0))
-												t186 := int64(load64(mem, uint64(uint32(i32(0)))+49554))
+												t186 := int64(load64(mem, uint64(uint32(i32(0)))+49598))
 												store64(mem, uint32(v8), uint64(t186))
-												t187 := int64(load64(mem, uint64(uint32(i32(0)))+49560))
+												t187 := int64(load64(mem, uint64(uint32(i32(0)))+49604))
 												store64(mem, uint32(v8+i32(6)), uint64(t187))
 												goto l1
 											default:
@@ -4778,9 +4778,9 @@ l0:
 														v3 = i32(-1)
 														store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 														mem[uint32(v0+i32(20))] = byte(i32(0))
-														t54 := int64(load64(mem, uint64(uint32(i32(0)))+49537))
+														t54 := int64(load64(mem, uint64(uint32(i32(0)))+49581))
 														store64(mem, uint32(v8), uint64(t54))
-														t55 := int64(load64(mem, uint64(uint32(i32(0)))+49545))
+														t55 := int64(load64(mem, uint64(uint32(i32(0)))+49589))
 														store64(mem, uint32(v8+i32(8)), uint64(t55))
 														goto l1
 													}
@@ -4947,7 +4947,7 @@ l0:
 															v4 = i32(-1)
 															store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 															store32(mem, uint32(v0), uint32(i32(4)))
-															memory_copy(mem, uint32(v8), uint32(i32(71365)), uint32(i32(75)))
+															memory_copy(mem, uint32(v8), uint32(i32(71409)), uint32(i32(75)))
 															mem[uint64(uint32(v0))+79] = byte(i32(0))
 															goto l50
 														}
@@ -5000,9 +5000,9 @@ l0:
 													v4 = i32(-1)
 													store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 													mem[uint64(uint32(v0))+17] = byte(i32(0))
-													t106 := int64(load64(mem, uint64(uint32(i32(0)))+31227))
+													t106 := int64(load64(mem, uint64(uint32(i32(0)))+31271))
 													store64(mem, uint32(v8), uint64(t106))
-													t107 := int64(load64(mem, uint64(uint32(i32(0)))+31232))
+													t107 := int64(load64(mem, uint64(uint32(i32(0)))+31276))
 													store64(mem, uint32(v8+i32(5)), uint64(t107))
 													goto l50
 												}
@@ -5050,7 +5050,7 @@ l0:
 														v21 = int64(v17)
 														if t116 != v21 {
 															if v20 <= v21 {
-																m.___assert_fail(i32(35806), i32(57927), i32(259), i32(48278))
+																m.___assert_fail(i32(35850), i32(57889), i32(259), i32(48322))
 																mem = m.memory
 																panic("unreachable")
 															}
@@ -5103,13 +5103,13 @@ l0:
 											v4 = i32(-1)
 											store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 											mem[uint64(uint32(v0))+35] = byte(i32(0))
-											t82 := int64(load64(mem, uint64(uint32(i32(0)))+53308))
+											t82 := int64(load64(mem, uint64(uint32(i32(0)))+53352))
 											store64(mem, uint32(v8), uint64(t82))
-											t83 := int64(load64(mem, uint64(uint32(i32(0)))+53316))
+											t83 := int64(load64(mem, uint64(uint32(i32(0)))+53360))
 											store64(mem, uint32(v9), uint64(t83))
-											t84 := int64(load64(mem, uint64(uint32(i32(0)))+53324))
+											t84 := int64(load64(mem, uint64(uint32(i32(0)))+53368))
 											store64(mem, uint32(v11), uint64(t84))
-											t85 := int64(load64(mem, uint64(uint32(i32(0)))+53331))
+											t85 := int64(load64(mem, uint64(uint32(i32(0)))+53375))
 											store64(mem, uint32(v12), uint64(t85))
 											goto l50
 										}
@@ -5143,11 +5143,11 @@ l0:
 										v4 = i32(-1)
 										store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 										mem[uint64(uint32(v0))+26] = byte(i32(0))
-										t74 := int64(load64(mem, uint64(uint32(i32(0)))+48513))
+										t74 := int64(load64(mem, uint64(uint32(i32(0)))+48557))
 										store64(mem, uint32(v8), uint64(t74))
-										t75 := int64(load64(mem, uint64(uint32(i32(0)))+48521))
+										t75 := int64(load64(mem, uint64(uint32(i32(0)))+48565))
 										store64(mem, uint32(v9), uint64(t75))
-										t76 := int64(load64(mem, uint64(uint32(i32(0)))+48527))
+										t76 := int64(load64(mem, uint64(uint32(i32(0)))+48571))
 										store64(mem, uint32(v10), uint64(t76))
 										goto l50
 									}
@@ -5180,7 +5180,7 @@ l0:
 										}
 										t119 := v3
 										v4 = v5 + i32(9)
-										t120 := int32(load32(mem, uint64(uint32(i32(98128)))+8))
+										t120 := int32(load32(mem, uint64(uint32(i32(97680)))+8))
 										t121 := m.t0[uint(t120)].(func(int32, int32) int32)(t119, v4<<2)
 										mem = m.memory
 										v3 = t121
@@ -5194,7 +5194,7 @@ l0:
 										}
 									l73:
 										{
-											t123 := int32(load32(mem, uint64(uint32(i32(98128)))+4))
+											t123 := int32(load32(mem, uint64(uint32(i32(97680)))+4))
 											t124 := m.t0[uint(t123)].(func(int32, int32) int32)(i32(1), i32(32))
 											mem = m.memory
 											v3 = t124
@@ -5288,9 +5288,9 @@ l0:
 								v4 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint64(uint32(v0))+17] = byte(i32(0))
-								t142 := int64(load64(mem, uint64(uint32(i32(0)))+31227))
+								t142 := int64(load64(mem, uint64(uint32(i32(0)))+31271))
 								store64(mem, uint32(v8), uint64(t142))
-								t143 := int64(load64(mem, uint64(uint32(i32(0)))+31232))
+								t143 := int64(load64(mem, uint64(uint32(i32(0)))+31276))
 								store64(mem, uint32(v8+i32(5)), uint64(t143))
 								goto l50
 							}
@@ -5338,11 +5338,11 @@ l0:
 								v4 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint64(uint32(v0))+25] = byte(i32(0))
-								t151 := int64(load64(mem, uint64(uint32(i32(0)))+48491))
+								t151 := int64(load64(mem, uint64(uint32(i32(0)))+48535))
 								store64(mem, uint32(v8), uint64(t151))
-								t152 := int64(load64(mem, uint64(uint32(i32(0)))+48499))
+								t152 := int64(load64(mem, uint64(uint32(i32(0)))+48543))
 								store64(mem, uint32(v9), uint64(t152))
-								t153 := int64(load64(mem, uint64(uint32(i32(0)))+48504))
+								t153 := int64(load64(mem, uint64(uint32(i32(0)))+48548))
 								store64(mem, uint32(v8+i32(13)), uint64(t153))
 								goto l50
 							}
@@ -5396,13 +5396,13 @@ l0:
 								v4 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint64(uint32(v0))+34] = byte(i32(0))
-								t161 := int64(load64(mem, uint64(uint32(i32(0)))+53277))
+								t161 := int64(load64(mem, uint64(uint32(i32(0)))+53321))
 								store64(mem, uint32(v8), uint64(t161))
-								t162 := int64(load64(mem, uint64(uint32(i32(0)))+53285))
+								t162 := int64(load64(mem, uint64(uint32(i32(0)))+53329))
 								store64(mem, uint32(v9), uint64(t162))
-								t163 := int64(load64(mem, uint64(uint32(i32(0)))+53293))
+								t163 := int64(load64(mem, uint64(uint32(i32(0)))+53337))
 								store64(mem, uint32(v11), uint64(t163))
-								t164 := int64(load64(mem, uint64(uint32(i32(0)))+53299))
+								t164 := int64(load64(mem, uint64(uint32(i32(0)))+53343))
 								store64(mem, uint32(v13), uint64(t164))
 								goto l50
 							}
@@ -5503,7 +5503,7 @@ l0:
 						}
 						goto l88
 					l67:
-						m.___assert_fail(i32(62434), i32(57927), i32(254), i32(48278))
+						m.___assert_fail(i32(62396), i32(57889), i32(254), i32(48322))
 						mem = m.memory
 						panic("unreachable")
 					l39:
@@ -5547,11 +5547,11 @@ l0:
 								v3 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint32(v0+i32(27))] = byte(i32(0))
-								t237 := int64(load64(mem, uint64(uint32(i32(0)))+49583))
+								t237 := int64(load64(mem, uint64(uint32(i32(0)))+49627))
 								store64(mem, uint32(v8), uint64(t237))
-								t238 := int64(load64(mem, uint64(uint32(i32(0)))+49591))
+								t238 := int64(load64(mem, uint64(uint32(i32(0)))+49635))
 								store64(mem, uint32(v8+i32(8)), uint64(t238))
-								t239 := int64(load64(mem, uint64(uint32(i32(0)))+49598))
+								t239 := int64(load64(mem, uint64(uint32(i32(0)))+49642))
 								store64(mem, uint32(v8+i32(15)), uint64(t239))
 								goto l1
 							default:
@@ -5609,9 +5609,9 @@ l0:
 						v3 = i32(-1)
 						store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 						mem[uint64(uint32(v0))+17] = byte(i32(0))
-						t249 := int64(load64(mem, uint64(uint32(i32(0)))+31227))
+						t249 := int64(load64(mem, uint64(uint32(i32(0)))+31271))
 						store64(mem, uint32(v8), uint64(t249))
-						t250 := int64(load64(mem, uint64(uint32(i32(0)))+31232))
+						t250 := int64(load64(mem, uint64(uint32(i32(0)))+31276))
 						store64(mem, uint32(v8+i32(5)), uint64(t250))
 						goto l1
 					}
@@ -5668,7 +5668,7 @@ l0:
 				goto l88
 			l114:
 				if v20 <= v21 {
-					m.___assert_fail(i32(35806), i32(57927), i32(259), i32(48278))
+					m.___assert_fail(i32(35850), i32(57889), i32(259), i32(48322))
 					panic("unreachable")
 				}
 				store64(mem, uint64(uint32(v4))+8, uint64(i64(-1)))
@@ -5773,7 +5773,7 @@ l1:
 	m.___stack_pointer = v2 + i32(400)
 	return v3
 l113:
-	m.___assert_fail(i32(62434), i32(57927), i32(254), i32(48278))
+	m.___assert_fail(i32(62396), i32(57889), i32(254), i32(48322))
 	panic("unreachable")
 }
 func (m *Module) _string2ll(v0, v1, v2 int32) int32 {
@@ -5949,7 +5949,7 @@ func (m *Module) _moveToNextTask(v0 int32) {
 		return
 	l3:
 		if v5 <= v6 {
-			m.___assert_fail(i32(35806), i32(57927), i32(259), i32(48278))
+			m.___assert_fail(i32(35850), i32(57889), i32(259), i32(48322))
 			panic("unreachable")
 		}
 		store64(mem, uint64(uint32(v4))+8, uint64(i64(-1)))
@@ -5958,7 +5958,7 @@ func (m *Module) _moveToNextTask(v0 int32) {
 	}
 	return
 l2:
-	m.___assert_fail(i32(62434), i32(57927), i32(254), i32(48278))
+	m.___assert_fail(i32(62396), i32(57889), i32(254), i32(48322))
 	panic("unreachable")
 }
 func (m *Module) ___redisReaderSetError(v0, v1, v2 int32) {
@@ -6043,14 +6043,14 @@ l0:
 			p4 = t3
 		}
 		v3 = p4
-		t5 := int32(load32(mem, uint32(v3<<2+i32(84176))))
+		t5 := int32(load32(mem, uint32(v3<<2+i32(83736))))
 		v4 = t5
 		v5 = t2 + v4 + i32(1)
 		if uint32(v5) <= uint32(v1) {
 			goto l1
 		}
 		v2 = i32(0)
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+98128))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+97680))
 		t7 := m.t0[uint(t6)].(func(int32) int32)(v5)
 		mem = m.memory
 		v6 = t7
@@ -6111,7 +6111,7 @@ func (m *Module) _sdsempty() int32 {
 	var v0, v1 int32
 	v0 = i32(0)
 	{
-		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+98128))
+		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+97680))
 		t1 := m.t0[uint(t0)].(func(int32) int32)(i32(4))
 		v1 = t1
 		if v1 == 0 {
@@ -6137,11 +6137,11 @@ func (m *Module) _sdsfree(v0 int32) {
 			if uint32(v2) > uint32(i32(4)) {
 				goto l1
 			}
-			t1 := int32(load32(mem, uint32(v2<<2+i32(84196))))
+			t1 := int32(load32(mem, uint32(v2<<2+i32(83756))))
 			v1 = t1
 		}
 	l1:
-		t2 := int32(load32(mem, uint64(uint32(i32(98128)))+16))
+		t2 := int32(load32(mem, uint64(uint32(i32(97680)))+16))
 		m.t0[uint(t2)].(func(int32))(v0 + v1)
 	}
 }
@@ -6236,7 +6236,7 @@ l4:
 			if uint32(v4) > uint32(i32(4)) {
 				goto l12
 			}
-			t13 := int32(load32(mem, uint32(v4<<2+i32(84196))))
+			t13 := int32(load32(mem, uint32(v4<<2+i32(83756))))
 			v5 = t13
 		}
 	l12:
@@ -6307,7 +6307,7 @@ l4:
 				if v4 != v9 {
 					goto l19
 				}
-				t17 := int32(load32(mem, uint64(uint32(i32(98128)))+8))
+				t17 := int32(load32(mem, uint64(uint32(i32(97680)))+8))
 				t18 := m.t0[uint(t17)].(func(int32, int32) int32)(v1, v10)
 				mem = m.memory
 				v0 = t18
@@ -6321,7 +6321,7 @@ l4:
 			}
 		l19:
 			v3 = i32(0)
-			t20 := int32(load32(mem, uint64(uint32(i32(0)))+98128))
+			t20 := int32(load32(mem, uint64(uint32(i32(0)))+97680))
 			t21 := m.t0[uint(t20)].(func(int32) int32)(v10)
 			mem = m.memory
 			v4 = t21
@@ -6330,7 +6330,7 @@ l4:
 			}
 			v3 = v4 + v7
 			memory_copy(mem, uint32(v3), uint32(v0), uint32(v2+i32(1)))
-			t22 := int32(load32(mem, uint64(uint32(i32(98128)))+16))
+			t22 := int32(load32(mem, uint64(uint32(i32(97680)))+16))
 			m.t0[uint(t22)].(func(int32))(v1)
 			mem = m.memory
 			mem[uint32(v3+i32(-1))] = byte(v9)
@@ -7011,7 +7011,7 @@ l15:
 					goto l0
 				}
 				store32(mem, uint64(uint32(v3))+64, uint32(v8))
-				t3 := m._rlk_append(v1, v2, i32(80289), v3+i32(64))
+				t3 := m._rlk_append(v1, v2, i32(79850), v3+i32(64))
 				mem = m.memory
 				if t3 == 0 {
 					goto l2
@@ -7075,12 +7075,12 @@ l15:
 						t13 := int32(load32(mem, uint32(v10)))
 						store32(mem, uint64(uint32(v3))+52, uint32(t13))
 						t15 := v3
-						p14 := i32(83479)
+						p14 := i32(83040)
 						if v8 != 0 {
-							p14 = i32(83685)
+							p14 = i32(83246)
 						}
 						store32(mem, uint64(uint32(t15))+48, uint32(p14))
-						t16 := m._rlk_append(v1, v2, i32(41173), v3+i32(48))
+						t16 := m._rlk_append(v1, v2, i32(41217), v3+i32(48))
 						mem = m.memory
 						v18 = v18 & t16
 						v8 = v8 + i32(1)
@@ -7108,7 +7108,7 @@ l15:
 						goto l8
 					}
 					store32(mem, uint64(uint32(v3))+32, uint32(v9-v8))
-					t19 := m._rlk_append(v1, v2, i32(50365), v3+i32(32))
+					t19 := m._rlk_append(v1, v2, i32(50409), v3+i32(32))
 					mem = m.memory
 					v18 = v18 & t19
 				}
@@ -7130,7 +7130,7 @@ l15:
 					t21 := m._redlock_vote_name(v9)
 					mem = m.memory
 					store32(mem, uint64(uint32(v3))+16, uint32(t21))
-					t22 := m._rlk_append(v1, v2, i32(42613), v3+i32(16))
+					t22 := m._rlk_append(v1, v2, i32(42657), v3+i32(16))
 					mem = m.memory
 					v18 = v18 & t22
 				}
@@ -7145,7 +7145,7 @@ l15:
 					}
 					t23 := int32(load32(mem, uint32(v14)))
 					store32(mem, uint32(v3), uint32(t23))
-					t24 := m._rlk_append(v1, v2, i32(42613), v3)
+					t24 := m._rlk_append(v1, v2, i32(42657), v3)
 					mem = m.memory
 					if t24 != 0 {
 						goto l12
@@ -7196,7 +7196,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				goto l1
 			}
 		l0:
-			t1 := m._rlk_error(v6, i32(-1), i32(0xb444), i32(0))
+			t1 := m._rlk_error(v6, i32(-1), i32(46192), i32(0))
 			mem = m.memory
 			v3 = t1
 			goto l2
@@ -7242,7 +7242,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				goto l5
 			}
 			store32(mem, uint32(v7), uint32(i32(32)))
-			t12 := m._rlk_error(v6, i32(-1), i32(40470), v7)
+			t12 := m._rlk_error(v6, i32(-1), i32(40514), v7)
 			v3 = t12
 			goto l2
 		}
@@ -7272,7 +7272,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 		{
 			t2 := int32(load32(mem, uint64(uint32(v8))+76))
 			v4 = t2
-			p3 := i32(84332)
+			p3 := i32(83884)
 			if v4 != 0 {
 				p3 = v4
 			}
@@ -7285,7 +7285,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 			if v4 != 0 {
 				goto l1
 			}
-			t7 := m._rlk_error(v7, i32(-2), i32(31213), i32(0))
+			t7 := m._rlk_error(v7, i32(-2), i32(31257), i32(0))
 			mem = m.memory
 			v9 = t7
 			goto l0
@@ -7391,7 +7391,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 					}
 				}
 			l3:
-				t38 := m._rlk_error(v7, i32(-12), i32(38130), i32(0))
+				t38 := m._rlk_error(v7, i32(-12), i32(38174), i32(0))
 				mem = m.memory
 				v9 = t38
 				goto l5
@@ -7453,7 +7453,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 					t51 := m._rlk_identity_write(v4)
 					mem = m.memory
 					store32(mem, uint64(uint32(v4))+276, uint32(t51))
-					t52 := m._rlk_format_key(v9, i32(47006), i32(19), i32(0))
+					t52 := m._rlk_format_key(v9, i32(47050), i32(19), i32(0))
 					mem = m.memory
 					t53 := m._rlk_calloc(v4, t52+i32(1))
 					mem = m.memory
@@ -7473,13 +7473,13 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 					}
 				}
 			l8:
-				t57 := m._rlk_error(v7, i32(-2), i32(31213), i32(0))
+				t57 := m._rlk_error(v7, i32(-2), i32(31257), i32(0))
 				mem = m.memory
 				v9 = t57
 				goto l5
 			}
 		l9:
-			_ = m._rlk_format_key(v9, i32(47006), i32(19), v1)
+			_ = m._rlk_format_key(v9, i32(47050), i32(19), v1)
 			mem = m.memory
 			store32(mem, uint64(uint32(v4))+240, uint32(i32(0)))
 			t59 := v4
@@ -7489,9 +7489,9 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 			store64(mem, uint64(uint32(v4))+184, uint64(t60))
 			v3 = v4 + i32(288)
 			t62 := v3
-			p61 := i32(84344)
+			p61 := i32(83896)
 			if v12 != 0 {
-				p61 = i32(84404)
+				p61 = i32(83956)
 			}
 			t63 := int32(load32(mem, uint64(uint32(v2))+4))
 			t64 := int64(load64(mem, uint64(uint32(v8))+168))
@@ -7634,7 +7634,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 				if t91 != 0 {
 					goto l15
 				}
-				t92 := m._rlk_error(v7, i32(-2), i32(31213), i32(0))
+				t92 := m._rlk_error(v7, i32(-2), i32(31257), i32(0))
 				mem = m.memory
 				v9 = t92
 				goto l5
@@ -7664,7 +7664,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 				goto l17
 			}
 			store32(mem, uint32(v8), uint32(v8+i32(176)))
-			m._rlk_warn(v4+i32(66168), i32(6), i64(0), i32(84173), i32(42615), v8)
+			m._rlk_warn(v4+i32(66168), i32(6), i64(0), i32(83734), i32(42659), v8)
 			mem = m.memory
 		}
 	l17:
@@ -8405,7 +8405,7 @@ func (m *Module) _redlock_client_close(v0, v1, v2 int32) int32 {
 			{
 				t0 := int32(mem[uint32(v0+i32(86642))])
 				if t0 != 0 {
-					m.___assert_fail(i32(83181), i32(57833), i32(186), i32(50228))
+					m.___assert_fail(i32(82742), i32(57795), i32(186), i32(50272))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -8601,7 +8601,7 @@ l0:
 			if v11 != 0 {
 				goto l3
 			}
-			t9 := m._rlk_error(v4, i32(-2), i32(31213), i32(0))
+			t9 := m._rlk_error(v4, i32(-2), i32(31257), i32(0))
 			mem = m.memory
 			v12 = t9
 			goto l4
@@ -8846,12 +8846,12 @@ l0:
 					store32(mem, uint64(uint32(v5))+36, uint32(v6))
 					store32(mem, uint64(uint32(v5))+32, uint32(v7))
 					t62 := v5
-					p61 := i32(84173)
+					p61 := i32(83734)
 					if uint32(v10) < uint32(v13) {
-						p61 = i32(53015)
+						p61 = i32(53059)
 					}
 					store32(mem, uint64(uint32(t62))+40, uint32(p61))
-					t63 := m._rlk_error(v4, i32(-1), i32(40779), v5+i32(32))
+					t63 := m._rlk_error(v4, i32(-1), i32(40823), v5+i32(32))
 					mem = m.memory
 					v12 = t63
 					if v12 != 0 {
@@ -8892,7 +8892,7 @@ l0:
 			l27:
 				t67 := int32(mem[uint32(v10)])
 				store32(mem, uint64(uint32(v5))+16, uint32(t67))
-				t68 := m._rlk_error(v4, i32(-1), i32(47564), v5+i32(16))
+				t68 := m._rlk_error(v4, i32(-1), i32(47608), v5+i32(16))
 				mem = m.memory
 				v12 = t68
 				if v12 != 0 {
@@ -8969,12 +8969,12 @@ l0:
 					t78 := v13
 					p77 := v5 + i32(176)
 					if t76 == i32(47) {
-						p77 = i32(84173)
+						p77 = i32(83734)
 					}
 					t79 := m.___stpcpy(t78, p77)
 					mem = m.memory
 					v7 = t79
-					t80 := m._strcspn(v15, i32(84169))
+					t80 := m._strcspn(v15, i32(83730))
 					mem = m.memory
 					t81 := v7
 					t82 := v15
@@ -8996,7 +8996,7 @@ l0:
 						v12 = t84
 						store32(mem, uint64(uint32(v5))+4, uint32(v6))
 						store32(mem, uint32(v5), uint32(v12))
-						t85 := m._rlk_error(v4, i32(-1), i32(42312), v5)
+						t85 := m._rlk_error(v4, i32(-1), i32(42356), v5)
 						mem = m.memory
 						v12 = t85
 					}
@@ -9228,7 +9228,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 						l8:
 							{
 								{
-									t9 := m._strcspn(v8, i32(84169))
+									t9 := m._strcspn(v8, i32(83730))
 									mem = m.memory
 									v7 = t9
 									if v7 != v13 {
@@ -9281,7 +9281,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 			if v6&i32(255) == 0 {
 				goto l2
 			}
-			t19 := m._rlk_error(v4, i32(-1), i32(33656), i32(0))
+			t19 := m._rlk_error(v4, i32(-1), i32(33700), i32(0))
 			mem = m.memory
 			v6 = t19
 			goto l10
@@ -9320,7 +9320,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 		l12:
 			t24 := int32(mem[uint32(v13)])
 			store32(mem, uint32(v5), uint32(t24))
-			t25 := m._rlk_error(v4, i32(-1), i32(47564), v5)
+			t25 := m._rlk_error(v4, i32(-1), i32(47608), v5)
 			mem = m.memory
 			v6 = t25
 			if v6 != 0 {
@@ -9484,7 +9484,7 @@ func (m *Module) _rlk_drain_strerror(v0, v1 int32) int32 {
 		if t1 != 0 {
 			goto l0
 		}
-		return i32(56346)
+		return i32(56390)
 	}
 l0:
 	t2 := m._redlock_strerror(v1)
@@ -9649,14 +9649,14 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 			if v7 == 0 {
 				goto l6
 			}
-			t16 := m._strcspn(v7, i32(84169))
+			t16 := m._strcspn(v7, i32(83730))
 			mem = m.memory
-			m._finish(v0, v2+i32(24), i32(83682), v7, t16)
+			m._finish(v0, v2+i32(24), i32(83243), v7, t16)
 			mem = m.memory
 			goto l0
 		}
 	l6:
-		t17 := int32(load32(mem, uint32(v6*i32(12)+i32(84228))))
+		t17 := int32(load32(mem, uint32(v6*i32(12)+i32(83780))))
 		v7 = t17
 		{
 			{
@@ -9703,7 +9703,7 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 									store32(mem, uint64(uint32(v2))+20, uint32(t41))
 									t42 := int32(uint32(v5) / uint32(i32(1000)))
 									store32(mem, uint64(uint32(v2))+16, uint32(t42))
-									_ = m._rlk_append(v0+i32(4), i32(1024), i32(37750), v2+i32(16))
+									_ = m._rlk_append(v0+i32(4), i32(1024), i32(37794), v2+i32(16))
 									mem = m.memory
 									t44 := m._rlk_next_step(i32(56))
 									mem = m.memory
@@ -9755,9 +9755,9 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 									}
 								}
 							l20:
-								_ = m._rlk_append(v0+i32(4), i32(1024), i32(38650), i32(0))
+								_ = m._rlk_append(v0+i32(4), i32(1024), i32(38694), i32(0))
 								mem = m.memory
-								v7 = i32(48314)
+								v7 = i32(48358)
 								goto l21
 							}
 						l11:
@@ -9901,7 +9901,7 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 		l21:
 			t56 := m._strlen(v7)
 			mem = m.memory
-			m._finish(v0, v2+i32(24), i32(83492), v7, t56)
+			m._finish(v0, v2+i32(24), i32(83053), v7, t56)
 			mem = m.memory
 			goto l0
 		}
@@ -9918,10 +9918,10 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 			mem = m.memory
 		}
 	l26:
-		store32(mem, uint64(uint32(v2))+8, uint32(i32(84173)))
+		store32(mem, uint64(uint32(v2))+8, uint32(i32(83734)))
 		store32(mem, uint64(uint32(v2))+4, uint32(i32(0)))
-		store32(mem, uint32(v2), uint32(i32(84173)))
-		_ = m._rlk_append(v5, i32(1024), i32(40503), v2)
+		store32(mem, uint32(v2), uint32(i32(83734)))
+		_ = m._rlk_append(v5, i32(1024), i32(40547), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(1216)
@@ -9941,7 +9941,7 @@ func (m *Module) _code_of(v0, v1 int32) int32 {
 					v2 = i32(63)
 					t2 := int32(load32(mem, uint64(uint32(v0))+8))
 					t3 := int32(load32(mem, uint64(uint32(t2+v1<<5))+24))
-					t4 := m._strstr(t3, i32(36310))
+					t4 := m._strstr(t3, i32(36354))
 					if t4 != 0 {
 						goto l3
 					}
@@ -9994,7 +9994,7 @@ l1:
 	store32(mem, uint64(uint32(v5))+8, uint32(v3))
 	store32(mem, uint64(uint32(v5))+4, uint32(v4))
 	store32(mem, uint32(v5), uint32(v2))
-	_ = m._rlk_append(v6, i32(1024), i32(40503), v5)
+	_ = m._rlk_append(v6, i32(1024), i32(40547), v5)
 	m.___stack_pointer = v5 + i32(16)
 }
 func (m *Module) _rlk_explain_as(v0, v1, v2, v3, v4 int32) {
@@ -10037,9 +10037,9 @@ func (m *Module) _rlk_explain_as(v0, v1, v2, v3, v4 int32) {
 					if t2&i32(192) == i32(128) {
 						goto l5
 					}
-					t3 := int32(load32(mem, uint64(uint32(i32(0)))+82971))
+					t3 := int32(load32(mem, uint64(uint32(i32(0)))+82532))
 					store32(mem, uint32(v6+i32(3)), uint32(t3))
-					t4 := int32(load32(mem, uint64(uint32(i32(0)))+82968))
+					t4 := int32(load32(mem, uint64(uint32(i32(0)))+82529))
 					store32(mem, uint32(v6), uint32(t4))
 					v8 = v0 + i32(10)
 					v7 = v3
@@ -10062,9 +10062,9 @@ func (m *Module) _rlk_explain_as(v0, v1, v2, v3, v4 int32) {
 			}
 		l3:
 			v3 = i32(0)
-			t6 := int32(load32(mem, uint64(uint32(i32(0)))+82971))
+			t6 := int32(load32(mem, uint64(uint32(i32(0)))+82532))
 			store32(mem, uint32(v6+i32(3)), uint32(t6))
-			t7 := int32(load32(mem, uint64(uint32(i32(0)))+82968))
+			t7 := int32(load32(mem, uint64(uint32(i32(0)))+82529))
 			store32(mem, uint32(v6), uint32(t7))
 			v8 = v0 + i32(10)
 			if v7 == 0 {
@@ -10100,16 +10100,16 @@ func (m *Module) _rlk_explain_as(v0, v1, v2, v3, v4 int32) {
 		v3 = v7
 	l8:
 		t12 := v8
-		p11 := i32(83681)
+		p11 := i32(83242)
 		if uint32(v3) < uint32(v2) {
-			p11 = i32(83678)
+			p11 = i32(83239)
 		}
 		_ = m._strcpy(t12, p11)
 		mem = m.memory
 	}
 l1:
 	store32(mem, uint32(v5), uint32(v4))
-	_ = m._rlk_append(v6, i32(1024), i32(42615), v5)
+	_ = m._rlk_append(v6, i32(1024), i32(42659), v5)
 l0:
 	m.___stack_pointer = v5 + i32(16)
 }
@@ -10155,7 +10155,7 @@ l0:
 		if v0 == 0 {
 			goto l1
 		}
-		m._rlk_explain_as(v0, v2, v3, v4, i32(84173))
+		m._rlk_explain_as(v0, v2, v3, v4, i32(83734))
 		mem = m.memory
 		t5 := int32(load32(mem, uint32(v0)))
 		v2 = t5
@@ -10165,7 +10165,7 @@ l0:
 				t6 := m._redlock_strerror(i32(-8))
 				mem = m.memory
 				store32(mem, uint64(uint32(v6))+64, uint32(t6))
-				_ = m._rlk_append(v0+i32(4), i32(1024), i32(42615), v6+i32(64))
+				_ = m._rlk_append(v0+i32(4), i32(1024), i32(42659), v6+i32(64))
 				mem = m.memory
 				if v5 != 0 {
 					goto l5
@@ -10173,7 +10173,7 @@ l0:
 				goto l6
 			default:
 				v1 = v0 + i32(4)
-				v3 = i32(46505)
+				v3 = i32(46549)
 				switch v2 + i32(7) {
 				case 7:
 					goto l9
@@ -10183,13 +10183,13 @@ l0:
 					v3 = t8
 					goto l9
 				case 0:
-					v3 = i32(32745)
+					v3 = i32(32789)
 				}
 			l9:
 				store32(mem, uint64(uint32(v6))+48, uint32(v3))
-				t9 := int32(load32(mem, uint32(v7*i32(12)+i32(84224))))
+				t9 := int32(load32(mem, uint32(v7*i32(12)+i32(83776))))
 				store32(mem, uint64(uint32(v6))+52, uint32(t9))
-				_ = m._rlk_append(v1, i32(1024), i32(41805), v6+i32(48))
+				_ = m._rlk_append(v1, i32(1024), i32(41849), v6+i32(48))
 				mem = m.memory
 				if v5 != 0 {
 					goto l5
@@ -10210,7 +10210,7 @@ l0:
 							goto l11
 						}
 						store64(mem, uint64(uint32(v6))+96, uint64(v10))
-						_ = m._rlk_append(v0+i32(4), i32(1024), i32(37578), v6+i32(96))
+						_ = m._rlk_append(v0+i32(4), i32(1024), i32(37622), v6+i32(96))
 						mem = m.memory
 						if v5 != 0 {
 							goto l5
@@ -10229,7 +10229,7 @@ l0:
 						if t13 == 0 {
 							goto l11
 						}
-						v3 = i32(34449)
+						v3 = i32(34493)
 						t14 := int32(load32(mem, uint64(uint32(v5))+88))
 						if t14 != i32(-4) {
 							goto l11
@@ -10243,7 +10243,7 @@ l0:
 						if t15 == 0 {
 							goto l11
 						}
-						v3 = i32(52405)
+						v3 = i32(52449)
 						t16 := int32(load32(mem, uint64(uint32(v5))+88))
 						if t16 == i32(-4) {
 							goto l14
@@ -10253,7 +10253,7 @@ l0:
 					t17 := m._rlk_drain_strerror(v1, v2)
 					mem = m.memory
 					store32(mem, uint64(uint32(v6))+80, uint32(t17))
-					_ = m._rlk_append(v0+i32(4), i32(1024), i32(42615), v6+i32(80))
+					_ = m._rlk_append(v0+i32(4), i32(1024), i32(42659), v6+i32(80))
 					mem = m.memory
 					if v5 == 0 {
 						goto l6
@@ -10385,7 +10385,7 @@ l0:
 						store64(mem, uint64(uint32(v6))+20, uint64(v10))
 						store32(mem, uint64(uint32(v6))+28, uint32(v2))
 						store32(mem, uint64(uint32(v6))+16, uint32(v3))
-						_ = m._rlk_append(v0+i32(4), i32(1024), i32(71580), v6+i32(16))
+						_ = m._rlk_append(v0+i32(4), i32(1024), i32(71624), v6+i32(16))
 						mem = m.memory
 						if v1&i32(1) != 0 {
 							goto l23
@@ -10424,11 +10424,11 @@ l0:
 				v3 = t53
 				store32(mem, uint64(uint32(v6))+4, uint32(v2))
 				store32(mem, uint32(v6), uint32(v3))
-				_ = m._rlk_append(v0+i32(4), i32(1024), i32(72150), v6)
+				_ = m._rlk_append(v0+i32(4), i32(1024), i32(72194), v6)
 				goto l6
 			}
 		l23:
-			_ = m._rlk_append(v0+i32(4), i32(1024), i32(71955), i32(0))
+			_ = m._rlk_append(v0+i32(4), i32(1024), i32(71999), i32(0))
 		}
 	l6:
 		if v4|v7 == 0 {
@@ -10800,25 +10800,25 @@ func (m *Module) _rlk_mark_write(v0 int32, v1 int64) {
 	t0 := v0
 	v2 = int32(v1)
 	mem := m.memory
-	t1 := int32(mem[uint32(v2&i32(15)+i32(32423))])
+	t1 := int32(mem[uint32(v2&i32(15)+i32(32467))])
 	mem[uint64(uint32(t0))+9] = byte(t1)
-	t2 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(32423))])
+	t2 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(32467))])
 	mem[uint64(uint32(v0))+2] = byte(t2)
-	t3 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(32423))])
+	t3 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(32467))])
 	mem[uint64(uint32(v0))+8] = byte(t3)
-	t4 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(32423))])
+	t4 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(32467))])
 	mem[uint64(uint32(v0))+7] = byte(t4)
-	t5 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(32423))])
+	t5 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(32467))])
 	mem[uint64(uint32(v0))+6] = byte(t5)
-	t6 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(32423))])
+	t6 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(32467))])
 	mem[uint64(uint32(v0))+5] = byte(t6)
-	t7 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(32423))])
+	t7 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(32467))])
 	mem[uint64(uint32(v0))+4] = byte(t7)
-	t8 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(32423))])
+	t8 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(32467))])
 	mem[uint64(uint32(v0))+3] = byte(t8)
-	t9 := int32(mem[uint32(int32(int64(uint64(v1)>>32))&i32(15)+i32(32423))])
+	t9 := int32(mem[uint32(int32(int64(uint64(v1)>>32))&i32(15)+i32(32467))])
 	mem[uint64(uint32(v0))+1] = byte(t9)
-	t10 := int32(mem[uint32(int32(int64(uint64(v1)>>36))&i32(15)+i32(32423))])
+	t10 := int32(mem[uint32(int32(int64(uint64(v1)>>36))&i32(15)+i32(32467))])
 	mem[uint32(v0)] = byte(t10)
 }
 func (m *Module) _rlk_identity_write(v0 int32) int32 {
@@ -10854,16 +10854,16 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 					goto l1
 				}
 				store32(mem, uint64(uint32(v1))+112, uint32(v4))
-				_ = m._snprintf(v1+i32(256), i32(33), i32(32534), v1+i32(112))
+				_ = m._snprintf(v1+i32(256), i32(33), i32(32578), v1+i32(112))
 				mem = m.memory
 				goto l2
 			}
 		l1:
-			t9 := m._fopen(i32(54070), i32(50482))
+			t9 := m._fopen(i32(54114), i32(50526))
 			mem = m.memory
 			v5 = t9
 			store32(mem, uint64(uint32(v1))+160, uint32(v4))
-			_ = m._snprintf(v1+i32(256), i32(33), i32(32534), v1+i32(160))
+			_ = m._snprintf(v1+i32(256), i32(33), i32(32578), v1+i32(160))
 			mem = m.memory
 			if v5 == 0 {
 				goto l2
@@ -10877,7 +10877,7 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				}
 				store32(mem, uint64(uint32(v1))+148, uint32(v1+i32(572)))
 				store32(mem, uint64(uint32(v1))+144, uint32(v1+i32(176)))
-				t12 := m._sscanf(v1+i32(576), i32(65210), v1+i32(144))
+				t12 := m._sscanf(v1+i32(576), i32(65172), v1+i32(144))
 				mem = m.memory
 				if t12 != i32(2) {
 					goto l4
@@ -10888,7 +10888,7 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				}
 			}
 			store32(mem, uint64(uint32(v1))+128, uint32(v1+i32(176)))
-			_ = m._snprintf(v1+i32(256), i32(33), i32(42615), v1+i32(128))
+			_ = m._snprintf(v1+i32(256), i32(33), i32(42659), v1+i32(128))
 			mem = m.memory
 		l3:
 			_ = m._fclose(v5)
@@ -10917,51 +10917,51 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				p18 = v5 + i32(1)
 			}
 			store32(mem, uint64(uint32(t19))+100, uint32(p18))
-			_ = m._snprintf(v1+i32(176), i32(65), i32(40544), v1+i32(96))
+			_ = m._snprintf(v1+i32(176), i32(65), i32(40588), v1+i32(96))
 			mem = m.memory
 		}
 	l6:
 		t21 := m._getpid()
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+80, uint32(t21))
-		_ = m._snprintf(v1+i32(576), i32(24), i32(55688), v1+i32(80))
+		_ = m._snprintf(v1+i32(576), i32(24), i32(55732), v1+i32(80))
 		mem = m.memory
 		t23 := int32(load32(mem, uint64(uint32(v0))+188))
 		t24 := m.___stpcpy(v3, t23)
 		mem = m.memory
 		v5 = t24
-		store32(mem, uint64(uint32(v1))+64, uint32(i32(33035)))
-		t25 := m._sprintf(v5, i32(64963), v1+i32(64))
+		store32(mem, uint64(uint32(v1))+64, uint32(i32(33079)))
+		t25 := m._sprintf(v5, i32(64925), v1+i32(64))
 		mem = m.memory
-		t26 := m._rlk_percent_write(v5+t25, v1+i32(304), i32(64), i32(71536))
+		t26 := m._rlk_percent_write(v5+t25, v1+i32(304), i32(64), i32(71580))
 		mem = m.memory
 		v5 = t26
-		store32(mem, uint64(uint32(v1))+48, uint32(i32(55697)))
-		t27 := m._sprintf(v5, i32(64963), v1+i32(48))
+		store32(mem, uint64(uint32(v1))+48, uint32(i32(55741)))
+		t27 := m._sprintf(v5, i32(64925), v1+i32(48))
 		mem = m.memory
-		t28 := m._rlk_percent_write(v5+t27, v1+i32(576), i32(24), i32(71536))
+		t28 := m._rlk_percent_write(v5+t27, v1+i32(576), i32(24), i32(71580))
 		mem = m.memory
 		v5 = t28
-		store32(mem, uint64(uint32(v1))+32, uint32(i32(45376)))
-		t29 := m._sprintf(v5, i32(64963), v1+i32(32))
+		store32(mem, uint64(uint32(v1))+32, uint32(i32(45420)))
+		t29 := m._sprintf(v5, i32(64925), v1+i32(32))
 		mem = m.memory
-		t30 := m._rlk_percent_write(v5+t29, v1+i32(256), i32(32), i32(71536))
+		t30 := m._rlk_percent_write(v5+t29, v1+i32(256), i32(32), i32(71580))
 		mem = m.memory
 		v5 = t30
-		store32(mem, uint64(uint32(v1))+16, uint32(i32(42725)))
-		t31 := m._sprintf(v5, i32(64963), v1+i32(16))
+		store32(mem, uint64(uint32(v1))+16, uint32(i32(42769)))
+		t31 := m._sprintf(v5, i32(64925), v1+i32(16))
 		mem = m.memory
 		t33 := v5 + t31
 		p32 := v1 + i32(176)
 		if v2 != 0 {
 			p32 = v2
 		}
-		t34 := m._rlk_percent_write(t33, p32, i32(64), i32(71536))
+		t34 := m._rlk_percent_write(t33, p32, i32(64), i32(71580))
 		mem = m.memory
 		v5 = t34
 		store32(mem, uint64(uint32(v1))+4, uint32(v0+i32(81744)))
 		store32(mem, uint32(v1), uint32(i32(10)))
-		_ = m._sprintf(v5, i32(40510), v1)
+		_ = m._sprintf(v5, i32(40554), v1)
 	}
 l0:
 	m.___stack_pointer = v1 + i32(1600)
@@ -10972,17 +10972,17 @@ func (m *Module) _rlk_asked_write(v0 int32, v1 int64) {
 	t0 := v0
 	v2 = int32(v1)
 	mem := m.memory
-	t1 := int32(mem[uint32(v2&i32(15)+i32(32423))])
+	t1 := int32(mem[uint32(v2&i32(15)+i32(32467))])
 	mem[uint64(uint32(t0))+5] = byte(t1)
-	t2 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(32423))])
+	t2 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(32467))])
 	mem[uint64(uint32(v0))+4] = byte(t2)
-	t3 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(32423))])
+	t3 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(32467))])
 	mem[uint64(uint32(v0))+3] = byte(t3)
-	t4 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(32423))])
+	t4 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(32467))])
 	mem[uint64(uint32(v0))+2] = byte(t4)
-	t5 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(32423))])
+	t5 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(32467))])
 	mem[uint64(uint32(v0))+1] = byte(t5)
-	t6 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(32423))])
+	t6 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(32467))])
 	mem[uint32(v0)] = byte(t6)
 }
 func (m *Module) _rlk_client_refusal(v0 int32) int32 {
@@ -11990,7 +11990,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 			if t9 == 0 {
 				goto l4
 			}
-			t10 := m._strstr(v14, i32(70533))
+			t10 := m._strstr(v14, i32(70577))
 			mem = m.memory
 			if t10 != 0 {
 				goto l4
@@ -12001,7 +12001,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 				goto l4
 			}
 			store32(mem, uint64(uint32(v5))+64, uint32(v11+i32(1)))
-			t12 := m._rlk_error(v4, i32(-1), i32(70113), v5+i32(64))
+			t12 := m._rlk_error(v4, i32(-1), i32(70157), v5+i32(64))
 			mem = m.memory
 			v6 = t12
 			goto l1
@@ -12019,7 +12019,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 						}
 						memory_zero(mem, uint32(v5+i32(80)), uint32(i32(6928)))
 						v11 = v11 + i32(1)
-						v0 = i32(49158)
+						v0 = i32(49202)
 						goto l6
 					}
 				l5:
@@ -12036,7 +12036,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 						if v0 != 0 {
 							goto l20
 						}
-						t45 := m._rlk_error(v4, i32(-1), i32(32376), i32(0))
+						t45 := m._rlk_error(v4, i32(-1), i32(32420), i32(0))
 						mem = m.memory
 						v6 = t45
 						goto l1
@@ -12048,7 +12048,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 					if v0 != 0 {
 						goto l8
 					}
-					v0 = i32(49158)
+					v0 = i32(49202)
 					goto l6
 				l8:
 					t16 := int32(load32(mem, uint32(v1)))
@@ -12069,7 +12069,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 			l6:
 				store32(mem, uint64(uint32(v5))+52, uint32(v0))
 				store32(mem, uint64(uint32(v5))+48, uint32(v11))
-				t19 := m._rlk_error(v4, i32(-1), i32(42111), v5+i32(48))
+				t19 := m._rlk_error(v4, i32(-1), i32(42155), v5+i32(48))
 				mem = m.memory
 				v6 = t19
 				if v6 != 0 {
@@ -12134,7 +12134,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 										t35 := int32(mem[uint32(v9+v6)])
 										store32(mem, uint64(uint32(v5))+36, uint32(t35))
 										store32(mem, uint64(uint32(v5))+32, uint32(v11))
-										t36 := m._rlk_error(v4, i32(-1), i32(46022), v5+i32(32))
+										t36 := m._rlk_error(v4, i32(-1), i32(46066), v5+i32(32))
 										mem = m.memory
 										v6 = t36
 										if v6 == 0 {
@@ -12145,7 +12145,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 									t27 := int32(mem[uint32(v9+v6)])
 									store32(mem, uint64(uint32(v5))+20, uint32(t27))
 									store32(mem, uint64(uint32(v5))+16, uint32(v11))
-									t28 := m._rlk_error(v4, i32(-1), i32(48831), v5+i32(16))
+									t28 := m._rlk_error(v4, i32(-1), i32(48875), v5+i32(16))
 									mem = m.memory
 									v6 = t28
 									if v6 == 0 {
@@ -12156,7 +12156,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 							}
 						l13:
 							store32(mem, uint32(v5), uint32(v11))
-							t24 := m._rlk_error(v4, i32(-1), i32(36335), v5)
+							t24 := m._rlk_error(v4, i32(-1), i32(36379), v5)
 							mem = m.memory
 							v6 = t24
 							if v6 == 0 {
@@ -12234,7 +12234,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 			}
 		}
 	l23:
-		t48 := m._rlk_error(v4, i32(-1), i32(82231), i32(0))
+		t48 := m._rlk_error(v4, i32(-1), i32(81792), i32(0))
 		v6 = t48
 	}
 l1:
@@ -12308,7 +12308,7 @@ func (m *Module) _add_node(v0, v1, v2, v3, v4 int32) int32 {
 						l7:
 							store32(mem, uint64(uint32(v5))+16, uint32(v3))
 							store32(mem, uint64(uint32(v5))+20, uint32(v8+i32(1412)))
-							t21 := m._rlk_error(v4, i32(-1), i32(40295), v5+i32(16))
+							t21 := m._rlk_error(v4, i32(-1), i32(40339), v5+i32(16))
 							mem = m.memory
 							v6 = t21
 							goto l6
@@ -12320,13 +12320,13 @@ func (m *Module) _add_node(v0, v1, v2, v3, v4 int32) int32 {
 						store32(mem, uint64(uint32(v5))+44, uint32(v0+v7*i32(6928)+i32(1412)))
 						store32(mem, uint64(uint32(v5))+40, uint32(v8))
 						t14 := v5
-						p13 := i32(44883)
+						p13 := i32(44927)
 						if v2 != 0 {
-							p13 = i32(46134)
+							p13 = i32(46178)
 						}
 						store32(mem, uint64(uint32(t14))+36, uint32(p13))
 						store32(mem, uint64(uint32(v5))+32, uint32(v3))
-						t15 := m._rlk_error(v4, i32(-1), i32(53952), v5+i32(32))
+						t15 := m._rlk_error(v4, i32(-1), i32(53996), v5+i32(32))
 						mem = m.memory
 						v6 = t15
 						goto l6
@@ -12336,12 +12336,12 @@ func (m *Module) _add_node(v0, v1, v2, v3, v4 int32) int32 {
 				v8 = t4
 				store32(mem, uint32(v5), uint32(i32(32)))
 				t6 := v5
-				p5 := i32(84173)
+				p5 := i32(83734)
 				if uint32(v8) > uint32(i32(1)) {
-					p5 = i32(53513)
+					p5 = i32(53557)
 				}
 				store32(mem, uint64(uint32(t6))+4, uint32(p5))
-				t7 := m._rlk_error(v4, i32(-1), i32(40971), v5)
+				t7 := m._rlk_error(v4, i32(-1), i32(41015), v5)
 				mem = m.memory
 				v6 = t7
 				goto l4
@@ -12854,7 +12854,7 @@ func (m *Module) _rlk_clock_us() int64 {
 	m.___stack_pointer = v0
 	v1 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(95384), v0)
+		t1 := m._clock_gettime(i32(94936), v0)
 		if t1 != 0 {
 			goto l0
 		}
@@ -12883,7 +12883,7 @@ func (m *Module) _now_us(v0 int32) int64 {
 	m.___stack_pointer = v1
 	v2 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(95384), v1)
+		t1 := m._clock_gettime(i32(94936), v1)
 		if t1 != 0 {
 			goto l0
 		}
@@ -12904,7 +12904,7 @@ func (m *Module) _wall_us(v0 int32) int64 {
 	m.___stack_pointer = v1
 	v2 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(95380), v1)
+		t1 := m._clock_gettime(i32(94932), v1)
 		if t1 != 0 {
 			goto l0
 		}
@@ -12946,7 +12946,7 @@ func (m *Module) _token(v0, v1 int32) int32 {
 		t3 := v0
 		v3 = v3 + i32(-8)
 		store32(mem, uint64(uint32(t3))+82280, uint32(v3))
-		_ = m._clock_gettime(i32(95380), v2)
+		_ = m._clock_gettime(i32(94932), v2)
 		mem = m.memory
 		v3 = v0 + v3 + i32(81768)
 		{
@@ -12967,52 +12967,52 @@ func (m *Module) _token(v0, v1 int32) int32 {
 		store64(mem, uint32(v1+i32(8)), uint64(t8))
 		mem[uint64(uint32(v1))+32] = byte(i32(0))
 		t9 := int32(mem[uint32(v3)])
-		t10 := int32(mem[uint32(int32(uint32(t9)>>4)+i32(84464))])
+		t10 := int32(mem[uint32(int32(uint32(t9)>>4)+i32(84016))])
 		mem[uint64(uint32(v1))+16] = byte(t10)
 		t11 := int32(mem[uint32(v3)])
-		t12 := int32(mem[uint32(t11&i32(15)+i32(84464))])
+		t12 := int32(mem[uint32(t11&i32(15)+i32(84016))])
 		mem[uint64(uint32(v1))+17] = byte(t12)
 		t13 := int32(mem[uint64(uint32(v3))+1])
-		t14 := int32(mem[uint32(int32(uint32(t13)>>4)+i32(84464))])
+		t14 := int32(mem[uint32(int32(uint32(t13)>>4)+i32(84016))])
 		mem[uint64(uint32(v1))+18] = byte(t14)
 		t15 := int32(mem[uint64(uint32(v3))+1])
-		t16 := int32(mem[uint32(t15&i32(15)+i32(84464))])
+		t16 := int32(mem[uint32(t15&i32(15)+i32(84016))])
 		mem[uint64(uint32(v1))+19] = byte(t16)
 		t17 := int32(mem[uint64(uint32(v3))+2])
-		t18 := int32(mem[uint32(int32(uint32(t17)>>4)+i32(84464))])
+		t18 := int32(mem[uint32(int32(uint32(t17)>>4)+i32(84016))])
 		mem[uint64(uint32(v1))+20] = byte(t18)
 		t19 := int32(mem[uint64(uint32(v3))+2])
-		t20 := int32(mem[uint32(t19&i32(15)+i32(84464))])
+		t20 := int32(mem[uint32(t19&i32(15)+i32(84016))])
 		mem[uint64(uint32(v1))+21] = byte(t20)
 		t21 := int32(mem[uint64(uint32(v3))+3])
-		t22 := int32(mem[uint32(int32(uint32(t21)>>4)+i32(84464))])
+		t22 := int32(mem[uint32(int32(uint32(t21)>>4)+i32(84016))])
 		mem[uint64(uint32(v1))+22] = byte(t22)
 		t23 := int32(mem[uint64(uint32(v3))+3])
-		t24 := int32(mem[uint32(t23&i32(15)+i32(84464))])
+		t24 := int32(mem[uint32(t23&i32(15)+i32(84016))])
 		mem[uint64(uint32(v1))+23] = byte(t24)
 		t25 := int32(mem[uint64(uint32(v3))+4])
-		t26 := int32(mem[uint32(int32(uint32(t25)>>4)+i32(84464))])
+		t26 := int32(mem[uint32(int32(uint32(t25)>>4)+i32(84016))])
 		mem[uint64(uint32(v1))+24] = byte(t26)
 		t27 := int32(mem[uint64(uint32(v3))+4])
-		t28 := int32(mem[uint32(t27&i32(15)+i32(84464))])
+		t28 := int32(mem[uint32(t27&i32(15)+i32(84016))])
 		mem[uint64(uint32(v1))+25] = byte(t28)
 		t29 := int32(mem[uint64(uint32(v3))+5])
-		t30 := int32(mem[uint32(int32(uint32(t29)>>4)+i32(84464))])
+		t30 := int32(mem[uint32(int32(uint32(t29)>>4)+i32(84016))])
 		mem[uint64(uint32(v1))+26] = byte(t30)
 		t31 := int32(mem[uint64(uint32(v3))+5])
-		t32 := int32(mem[uint32(t31&i32(15)+i32(84464))])
+		t32 := int32(mem[uint32(t31&i32(15)+i32(84016))])
 		mem[uint64(uint32(v1))+27] = byte(t32)
 		t33 := int32(mem[uint64(uint32(v3))+6])
-		t34 := int32(mem[uint32(int32(uint32(t33)>>4)+i32(84464))])
+		t34 := int32(mem[uint32(int32(uint32(t33)>>4)+i32(84016))])
 		mem[uint64(uint32(v1))+28] = byte(t34)
 		t35 := int32(mem[uint64(uint32(v3))+6])
-		t36 := int32(mem[uint32(t35&i32(15)+i32(84464))])
+		t36 := int32(mem[uint32(t35&i32(15)+i32(84016))])
 		mem[uint64(uint32(v1))+29] = byte(t36)
 		t37 := int32(mem[uint64(uint32(v3))+7])
-		t38 := int32(mem[uint32(int32(uint32(t37)>>4)+i32(84464))])
+		t38 := int32(mem[uint32(int32(uint32(t37)>>4)+i32(84016))])
 		mem[uint64(uint32(v1))+30] = byte(t38)
 		t39 := int32(mem[uint64(uint32(v3))+7])
-		t40 := int32(mem[uint32(t39&i32(15)+i32(84464))])
+		t40 := int32(mem[uint32(t39&i32(15)+i32(84016))])
 		mem[uint64(uint32(v1))+31] = byte(t40)
 		store64(mem, uint32(v3), uint64(i64(0)))
 		v4 = i32(1)
@@ -13211,7 +13211,7 @@ l8:
 		v16 = t11
 		v17 = v3 + v10
 		v18 = v17 + i32(82312)
-		store32(mem, uint32(v18), uint32(i32(84173)))
+		store32(mem, uint32(v18), uint32(i32(83734)))
 		v19 = v17 + i32(82304)
 		store64(mem, uint32(v19), uint64(v4))
 		store32(mem, uint32(v17+i32(82296)), uint32(v15))
@@ -13228,7 +13228,7 @@ l8:
 				}
 				store64(mem, uint32(v19), uint64(i64(-1)))
 				v7 = i32(1)
-				v13 = i32(47278)
+				v13 = i32(47322)
 				goto l5
 			}
 		l4:
@@ -13413,7 +13413,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		if v1&i32(255) != 0 {
 			goto l5
 		}
-		store32(mem, uint64(uint32(v0))+4, uint32(i32(31180)))
+		store32(mem, uint64(uint32(v0))+4, uint32(i32(31224)))
 		store32(mem, uint32(v0), uint32(i32(1)))
 		goto l6
 	l5:
@@ -13426,7 +13426,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 			v1 = t5 + p4
 			t6 := int32(mem[uint64(uint32(v1))+4])
 			if t6 == 0 {
-				store32(mem, uint64(uint32(v0))+4, uint32(i32(31488)))
+				store32(mem, uint64(uint32(v0))+4, uint32(i32(31532)))
 				store32(mem, uint32(v0), uint32(i32(10)))
 				goto l6
 			}
@@ -13436,7 +13436,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 			goto l6
 		}
 	case 2:
-		t8 := int64(load64(mem, uint64(uint32(i32(0)))+84528))
+		t8 := int64(load64(mem, uint64(uint32(i32(0)))+84080))
 		store64(mem, uint64(uint32(v5))+8, uint64(t8))
 		m._why_silent(v5+i32(24), v6, v5+i32(8))
 		mem = m.memory
@@ -13462,7 +13462,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 			goto l6
 		}
 	case 1:
-		t16 := int64(load64(mem, uint64(uint32(i32(0)))+84536))
+		t16 := int64(load64(mem, uint64(uint32(i32(0)))+84088))
 		store64(mem, uint64(uint32(v5))+16, uint64(t16))
 		m._why_silent(v0, v6, v5+i32(16))
 		mem = m.memory
@@ -13490,7 +13490,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		mem = m.memory
 		goto l6
 	default:
-		store32(mem, uint64(uint32(v0))+4, uint32(i32(84173)))
+		store32(mem, uint64(uint32(v0))+4, uint32(i32(83734)))
 		store32(mem, uint32(v0), uint32(i32(0)))
 	}
 l6:
@@ -13738,7 +13738,7 @@ func (m *Module) _rlk_report_pending(v0, v1, v2 int32) int32 {
 			}
 		l1:
 			v7 = i32(9)
-			v8 = i32(34707)
+			v8 = i32(34751)
 			v9 = i32(0)
 			t9 := int32(load32(mem, uint32(v0+i32(86560))))
 			if t9 != i32(3) {
@@ -13788,7 +13788,7 @@ func (m *Module) _why_silent(v0, v1, v2 int32) {
 		default:
 			goto l1
 		case 0, 3, 5, 7, 12, 29, 55, 57:
-			t2 := m._strstr(v3+i32(700), i32(36310))
+			t2 := m._strstr(v3+i32(700), i32(36354))
 			mem = m.memory
 			if t2 == 0 {
 				goto l1
@@ -13869,11 +13869,11 @@ l1:
 		{
 			t23 := int32(load32(mem, uint32(v1+i32(1676))))
 			if t23 != 0 {
-				t25 := int64(load64(mem, uint64(uint32(i32(0)))+84552))
+				t25 := int64(load64(mem, uint64(uint32(i32(0)))+84104))
 				store64(mem, uint32(v0), uint64(t25))
 				return
 			}
-			t24 := int64(load64(mem, uint64(uint32(i32(0)))+84544))
+			t24 := int64(load64(mem, uint64(uint32(i32(0)))+84096))
 			store64(mem, uint32(v0), uint64(t24))
 			return
 		}
@@ -13949,9 +13949,9 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 						}
 					l0:
 						v6 = v14 << 3
-						t18 := int32(load32(mem, uint32(v6+i32(84500))))
+						t18 := int32(load32(mem, uint32(v6+i32(84052))))
 						v14 = t18
-						t19 := int32(load32(mem, uint32(v6+i32(84496))))
+						t19 := int32(load32(mem, uint32(v6+i32(84048))))
 						v6 = t19
 						goto l4
 					}
@@ -13970,7 +13970,7 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 				if t22 == 0 {
 					goto l1
 				}
-				v14 = i32(53614)
+				v14 = i32(53658)
 				v6 = i32(66)
 			}
 		l4:
@@ -13978,7 +13978,7 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			t23 := int64(uint64(v3) / uint64(i64(1000000)))
 			store64(mem, uint64(uint32(v5))+8, uint64(t23+i64(1)))
 			v1 = v1 + v2*i32(96) + i32(83440)
-			_ = m._snprintf(v1, i32(96), i32(42618), v5)
+			_ = m._snprintf(v1, i32(96), i32(42662), v5)
 			mem = m.memory
 			goto l5
 		}
@@ -13992,7 +13992,7 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			t27 := int64(uint64(v3) / uint64(i64(1000000)))
 			store64(mem, uint64(uint32(v5))+64, uint64(t27+i64(1)))
 			v1 = v1 + v2*i32(96) + i32(83440)
-			_ = m._snprintf(v1, i32(96), i32(42638), v5+i32(64))
+			_ = m._snprintf(v1, i32(96), i32(42682), v5+i32(64))
 			mem = m.memory
 			v6 = i32(62)
 			goto l5
@@ -14008,7 +14008,7 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			t31 := int64(uint64(v3) / uint64(i64(1000000)))
 			store64(mem, uint64(uint32(v5))+16, uint64(t31+i64(1)))
 			v1 = v1 + v2*i32(96) + i32(83440)
-			_ = m._snprintf(v1, i32(96), i32(72171), v5+i32(16))
+			_ = m._snprintf(v1, i32(96), i32(72215), v5+i32(16))
 			mem = m.memory
 			v6 = i32(51)
 			goto l5
@@ -14036,9 +14036,9 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			if v13&i32(255) != 0 {
 				goto l8
 			}
-			v13 = i32(47168)
+			v13 = i32(47212)
 			v6 = i32(53)
-			v11 = i32(84173)
+			v11 = i32(83734)
 			goto l9
 		l8:
 			p38 := i32(52)
@@ -14046,17 +14046,17 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 				p38 = i32(51)
 			}
 			v6 = p38
-			v13 = i32(47185)
-			v11 = i32(84173)
+			v13 = i32(47229)
+			v11 = i32(83734)
 			switch v4 + i32(-1) {
 			default:
 				goto l9
 			case 0:
-				v11 = i32(71929)
+				v11 = i32(71973)
 				v6 = i32(54)
 				goto l9
 			case 1:
-				v11 = i32(53117)
+				v11 = i32(53161)
 				v6 = i32(55)
 			}
 		}
@@ -14066,13 +14066,13 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 		t39 := int64(uint64(v3) / uint64(i64(1000000)))
 		store64(mem, uint64(uint32(v5))+40, uint64(t39+i64(1)))
 		t41 := v5
-		p40 := i32(83441)
+		p40 := i32(83002)
 		if v14 != 0 {
-			p40 = i32(84173)
+			p40 = i32(83734)
 		}
 		store32(mem, uint64(uint32(t41))+32, uint32(p40))
 		v1 = v1 + v2*i32(96) + i32(83440)
-		_ = m._snprintf(v1, i32(96), i32(41178), v5+i32(32))
+		_ = m._snprintf(v1, i32(96), i32(41222), v5+i32(32))
 		mem = m.memory
 	}
 l5:
@@ -15095,7 +15095,7 @@ func (m *Module) _rlk_set_nodes_check(v0 int32) int32 {
 		if uint64(v4) < uint64(t9) {
 			goto l0
 		}
-		m._rlk_warn(v0+i32(66168), i32(7), i64(0), i32(84173), i32(38884), i32(0))
+		m._rlk_warn(v0+i32(66168), i32(7), i64(0), i32(83734), i32(38928), i32(0))
 	}
 l0:
 	return v2
@@ -15129,12 +15129,12 @@ func (m *Module) _rlk_set_nodes_leave(v0, v1, v2 int32) int32 {
 			case 0:
 				t5 := m._needs_lost_nodes(v1, v5)
 				t7 := v3
-				p6 := i32(84173)
+				p6 := i32(83734)
 				if t5 != 0 {
-					p6 = i32(71781)
+					p6 = i32(71825)
 				}
 				store32(m.memory, uint32(t7), uint32(p6))
-				_ = m._rlk_error(v2, i32(-5), i32(40696), v3)
+				_ = m._rlk_error(v2, i32(-5), i32(40740), v3)
 				t9 := int32(load32(m.memory, uint32(v5+i32(48))))
 				t10 := int32(load32(m.memory, uint64(uint32(v5))+44))
 				m._rlk_report_set(v0, t9|t10, v3+i32(16))
@@ -15145,7 +15145,7 @@ func (m *Module) _rlk_set_nodes_leave(v0, v1, v2 int32) int32 {
 				store32(m.memory, uint32(v2), uint32(i32(-6)))
 				goto l3
 			case 1:
-				_ = m._rlk_error(v2, i32(-6), i32(56115), i32(0))
+				_ = m._rlk_error(v2, i32(-6), i32(56159), i32(0))
 			}
 		}
 	l3:
@@ -15275,12 +15275,12 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 					v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
 					v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
 					store32(mem, uint64(uint32(t20))+16, uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)))
-					t21 := m._rlk_error(v6, i32(-1), i32(33784), v7+i32(16))
+					t21 := m._rlk_error(v6, i32(-1), i32(33828), v7+i32(16))
 					mem = m.memory
 					v1 = t21
 					goto l12
 				case 1:
-					t22 := m._rlk_error(v6, i32(-1), i32(38679), i32(0))
+					t22 := m._rlk_error(v6, i32(-1), i32(38723), i32(0))
 					mem = m.memory
 					v1 = t22
 				}
@@ -15300,7 +15300,7 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				v2 = t23
 				store32(mem, uint64(uint32(v7))+4, uint32(v6+i32(4)))
 				store32(mem, uint32(v7), uint32(v2))
-				_ = m._rlk_error(v6, v1, i32(42330), v7)
+				_ = m._rlk_error(v6, v1, i32(42374), v7)
 				mem = m.memory
 				goto l2
 			}
@@ -15549,11 +15549,11 @@ func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
 			}
 		l1:
 			store32(mem, uint64(uint32(v2))+4, uint32(v0))
-			store32(mem, uint32(v2), uint32(i32(58229)))
+			store32(mem, uint32(v2), uint32(i32(58191)))
 			t13 := int64(uint64(v7+i64(999)) / uint64(i64(1000)))
 			store32(mem, uint64(uint32(v2))+8, uint32(t13))
 			v0 = v3 + v4*i32(96) + i32(83440)
-			_ = m._snprintf(v0, i32(96), i32(37595), v2)
+			_ = m._snprintf(v0, i32(96), i32(37639), v2)
 			mem = m.memory
 			goto l3
 		}
@@ -15573,9 +15573,9 @@ func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
 		t17 := int64(uint64(v8+i64(999)) / uint64(i64(1000)))
 		store32(mem, uint64(uint32(v2))+24, uint32(t17))
 		store32(mem, uint64(uint32(v2))+20, uint32(v0))
-		store32(mem, uint64(uint32(v2))+16, uint32(i32(40549)))
+		store32(mem, uint64(uint32(v2))+16, uint32(i32(40593)))
 		v0 = v3 + v4*i32(96) + i32(83440)
-		_ = m._snprintf(v0, i32(96), i32(37595), v2+i32(16))
+		_ = m._snprintf(v0, i32(96), i32(37639), v2+i32(16))
 		mem = m.memory
 	}
 l3:
@@ -15965,147 +15965,147 @@ l0:
 		if t3 != 0 {
 			goto l1
 		}
-		store32(mem, uint64(uint32(v4))+320, uint32(i32(47980)))
-		store32(mem, uint64(uint32(v4))+324, uint32(i32(70982)))
-		store32(mem, uint64(uint32(v4))+328, uint32(i32(47980)))
-		store32(mem, uint64(uint32(v4))+332, uint32(i32(44991)))
+		store32(mem, uint64(uint32(v4))+320, uint32(i32(48024)))
+		store32(mem, uint64(uint32(v4))+324, uint32(i32(71026)))
+		store32(mem, uint64(uint32(v4))+328, uint32(i32(48024)))
+		store32(mem, uint64(uint32(v4))+332, uint32(i32(45035)))
 		t4 := int64(load64(mem, uint64(uint32(v4))+336))
 		v5 = t4
-		m._put(v4+i32(480), i32(83707), v4+i32(320))
+		m._put(v4+i32(480), i32(83268), v4+i32(320))
 		mem = m.memory
-		m._line(v4+i32(480), i32(47980), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(48024), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+304, uint32(i32(47995)))
-		store32(mem, uint64(uint32(v4))+308, uint32(i32(71240)))
-		store32(mem, uint64(uint32(v4))+312, uint32(i32(47995)))
-		store32(mem, uint64(uint32(v4))+316, uint32(i32(44991)))
+		store32(mem, uint64(uint32(v4))+304, uint32(i32(48039)))
+		store32(mem, uint64(uint32(v4))+308, uint32(i32(71284)))
+		store32(mem, uint64(uint32(v4))+312, uint32(i32(48039)))
+		store32(mem, uint64(uint32(v4))+316, uint32(i32(45035)))
 		t5 := int64(load64(mem, uint64(uint32(v4))+344))
 		v5 = t5
-		m._put(v4+i32(480), i32(83707), v4+i32(304))
+		m._put(v4+i32(480), i32(83268), v4+i32(304))
 		mem = m.memory
-		m._line(v4+i32(480), i32(47995), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(48039), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+300, uint32(i32(44991)))
-		store32(mem, uint64(uint32(v4))+296, uint32(i32(48096)))
-		store32(mem, uint64(uint32(v4))+292, uint32(i32(70884)))
-		store32(mem, uint64(uint32(v4))+288, uint32(i32(48096)))
-		m._put(v4+i32(480), i32(83707), v4+i32(288))
+		store32(mem, uint64(uint32(v4))+300, uint32(i32(45035)))
+		store32(mem, uint64(uint32(v4))+296, uint32(i32(48140)))
+		store32(mem, uint64(uint32(v4))+292, uint32(i32(70928)))
+		store32(mem, uint64(uint32(v4))+288, uint32(i32(48140)))
+		m._put(v4+i32(480), i32(83268), v4+i32(288))
 		mem = m.memory
 		t6 := int64(load64(mem, uint64(uint32(v4))+352))
-		m._line(v4+i32(480), i32(48096), i32(0), i32(46498), i32(55672), t6)
+		m._line(v4+i32(480), i32(48140), i32(0), i32(46542), i32(55716), t6)
 		mem = m.memory
 		t7 := int64(load64(mem, uint64(uint32(v4))+360))
-		m._line(v4+i32(480), i32(48096), i32(0), i32(46498), i32(47418), t7)
+		m._line(v4+i32(480), i32(48140), i32(0), i32(46542), i32(47462), t7)
 		mem = m.memory
 		t8 := int64(load64(mem, uint64(uint32(v4))+368))
-		m._line(v4+i32(480), i32(48096), i32(0), i32(46498), i32(49964), t8)
+		m._line(v4+i32(480), i32(48140), i32(0), i32(46542), i32(50008), t8)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+284, uint32(i32(44991)))
-		store32(mem, uint64(uint32(v4))+280, uint32(i32(48008)))
-		store32(mem, uint64(uint32(v4))+276, uint32(i32(71154)))
-		store32(mem, uint64(uint32(v4))+272, uint32(i32(48008)))
-		m._put(v4+i32(480), i32(83707), v4+i32(272))
+		store32(mem, uint64(uint32(v4))+284, uint32(i32(45035)))
+		store32(mem, uint64(uint32(v4))+280, uint32(i32(0xbbb4)))
+		store32(mem, uint64(uint32(v4))+276, uint32(i32(71198)))
+		store32(mem, uint64(uint32(v4))+272, uint32(i32(0xbbb4)))
+		m._put(v4+i32(480), i32(83268), v4+i32(272))
 		mem = m.memory
 		t9 := int64(load64(mem, uint64(uint32(v4))+376))
-		m._line(v4+i32(480), i32(48008), i32(0), i32(31975), i32(34104), t9)
+		m._line(v4+i32(480), i32(0xbbb4), i32(0), i32(32019), i32(34148), t9)
 		mem = m.memory
 		t10 := int64(load64(mem, uint64(uint32(v4))+384))
-		m._line(v4+i32(480), i32(48008), i32(0), i32(31975), i32(52223), t10)
+		m._line(v4+i32(480), i32(0xbbb4), i32(0), i32(32019), i32(52267), t10)
 		mem = m.memory
 		t11 := int64(load64(mem, uint64(uint32(v4))+392))
-		m._line(v4+i32(480), i32(48008), i32(0), i32(31975), i32(38300), t11)
+		m._line(v4+i32(480), i32(0xbbb4), i32(0), i32(32019), i32(38344), t11)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+256, uint32(i32(48198)))
-		store32(mem, uint64(uint32(v4))+260, uint32(i32(71104)))
-		store32(mem, uint64(uint32(v4))+264, uint32(i32(48198)))
-		store32(mem, uint64(uint32(v4))+268, uint32(i32(44991)))
+		store32(mem, uint64(uint32(v4))+256, uint32(i32(48242)))
+		store32(mem, uint64(uint32(v4))+260, uint32(i32(71148)))
+		store32(mem, uint64(uint32(v4))+264, uint32(i32(48242)))
+		store32(mem, uint64(uint32(v4))+268, uint32(i32(45035)))
 		t12 := int64(load64(mem, uint64(uint32(v4))+400))
 		v5 = t12
-		m._put(v4+i32(480), i32(83707), v4+i32(256))
+		m._put(v4+i32(480), i32(83268), v4+i32(256))
 		mem = m.memory
-		m._line(v4+i32(480), i32(48198), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(48242), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+240, uint32(i32(48182)))
-		store32(mem, uint64(uint32(v4))+244, uint32(i32(70673)))
-		store32(mem, uint64(uint32(v4))+248, uint32(i32(48182)))
-		store32(mem, uint64(uint32(v4))+252, uint32(i32(44991)))
+		store32(mem, uint64(uint32(v4))+240, uint32(i32(48226)))
+		store32(mem, uint64(uint32(v4))+244, uint32(i32(70717)))
+		store32(mem, uint64(uint32(v4))+248, uint32(i32(48226)))
+		store32(mem, uint64(uint32(v4))+252, uint32(i32(45035)))
 		t13 := int64(load64(mem, uint64(uint32(v4))+408))
 		v5 = t13
-		m._put(v4+i32(480), i32(83707), v4+i32(240))
+		m._put(v4+i32(480), i32(83268), v4+i32(240))
 		mem = m.memory
-		m._line(v4+i32(480), i32(48182), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(48226), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+236, uint32(i32(44991)))
-		store32(mem, uint64(uint32(v4))+232, uint32(i32(48081)))
-		store32(mem, uint64(uint32(v4))+228, uint32(i32(71011)))
-		store32(mem, uint64(uint32(v4))+224, uint32(i32(48081)))
-		m._put(v4+i32(480), i32(83707), v4+i32(224))
+		store32(mem, uint64(uint32(v4))+236, uint32(i32(45035)))
+		store32(mem, uint64(uint32(v4))+232, uint32(i32(48125)))
+		store32(mem, uint64(uint32(v4))+228, uint32(i32(71055)))
+		store32(mem, uint64(uint32(v4))+224, uint32(i32(48125)))
+		m._put(v4+i32(480), i32(83268), v4+i32(224))
 		mem = m.memory
 		t14 := int64(load64(mem, uint64(uint32(v4))+416))
-		m._line(v4+i32(480), i32(48081), i32(0), i32(52373), i32(48293), t14)
+		m._line(v4+i32(480), i32(48125), i32(0), i32(0xccc1), i32(48337), t14)
 		mem = m.memory
 		t15 := int64(load64(mem, uint64(uint32(v4))+424))
-		m._line(v4+i32(480), i32(48081), i32(0), i32(52373), i32(56487), t15)
+		m._line(v4+i32(480), i32(48125), i32(0), i32(0xccc1), i32(56531), t15)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+208, uint32(i32(48124)))
-		store32(mem, uint64(uint32(v4))+212, uint32(i32(71223)))
-		store32(mem, uint64(uint32(v4))+216, uint32(i32(48124)))
-		store32(mem, uint64(uint32(v4))+220, uint32(i32(44991)))
+		store32(mem, uint64(uint32(v4))+208, uint32(i32(48168)))
+		store32(mem, uint64(uint32(v4))+212, uint32(i32(71267)))
+		store32(mem, uint64(uint32(v4))+216, uint32(i32(48168)))
+		store32(mem, uint64(uint32(v4))+220, uint32(i32(45035)))
 		t16 := int64(load64(mem, uint64(uint32(v4))+432))
 		v5 = t16
-		m._put(v4+i32(480), i32(83707), v4+i32(208))
+		m._put(v4+i32(480), i32(83268), v4+i32(208))
 		mem = m.memory
-		m._line(v4+i32(480), i32(48124), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(48168), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+192, uint32(i32(48111)))
-		store32(mem, uint64(uint32(v4))+196, uint32(i32(70945)))
-		store32(mem, uint64(uint32(v4))+200, uint32(i32(48111)))
-		store32(mem, uint64(uint32(v4))+204, uint32(i32(44991)))
+		store32(mem, uint64(uint32(v4))+192, uint32(i32(48155)))
+		store32(mem, uint64(uint32(v4))+196, uint32(i32(70989)))
+		store32(mem, uint64(uint32(v4))+200, uint32(i32(48155)))
+		store32(mem, uint64(uint32(v4))+204, uint32(i32(45035)))
 		t17 := int64(load64(mem, uint64(uint32(v4))+440))
 		v5 = t17
-		m._put(v4+i32(480), i32(83707), v4+i32(192))
+		m._put(v4+i32(480), i32(83268), v4+i32(192))
 		mem = m.memory
-		m._line(v4+i32(480), i32(48111), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(48155), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+176, uint32(i32(38056)))
-		store32(mem, uint64(uint32(v4))+180, uint32(i32(70738)))
-		store32(mem, uint64(uint32(v4))+184, uint32(i32(38056)))
-		store32(mem, uint64(uint32(v4))+188, uint32(i32(53188)))
+		store32(mem, uint64(uint32(v4))+176, uint32(i32(38100)))
+		store32(mem, uint64(uint32(v4))+180, uint32(i32(70782)))
+		store32(mem, uint64(uint32(v4))+184, uint32(i32(38100)))
+		store32(mem, uint64(uint32(v4))+188, uint32(i32(53232)))
 		t18 := int64(load64(mem, uint64(uint32(v4))+448))
 		v5 = t18
-		m._put(v4+i32(480), i32(83707), v4+i32(176))
+		m._put(v4+i32(480), i32(83268), v4+i32(176))
 		mem = m.memory
-		m._line(v4+i32(480), i32(38056), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(38100), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+160, uint32(i32(55623)))
-		store32(mem, uint64(uint32(v4))+164, uint32(i32(71200)))
-		store32(mem, uint64(uint32(v4))+168, uint32(i32(55623)))
-		store32(mem, uint64(uint32(v4))+172, uint32(i32(53188)))
+		store32(mem, uint64(uint32(v4))+160, uint32(i32(55667)))
+		store32(mem, uint64(uint32(v4))+164, uint32(i32(71244)))
+		store32(mem, uint64(uint32(v4))+168, uint32(i32(55667)))
+		store32(mem, uint64(uint32(v4))+172, uint32(i32(53232)))
 		t19 := int64(load64(mem, uint64(uint32(v4))+456))
 		v5 = t19
-		m._put(v4+i32(480), i32(83707), v4+i32(160))
+		m._put(v4+i32(480), i32(83268), v4+i32(160))
 		mem = m.memory
-		m._line(v4+i32(480), i32(55623), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(55667), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+144, uint32(i32(49101)))
-		store32(mem, uint64(uint32(v4))+148, uint32(i32(70537)))
-		store32(mem, uint64(uint32(v4))+152, uint32(i32(49101)))
-		store32(mem, uint64(uint32(v4))+156, uint32(i32(53188)))
+		store32(mem, uint64(uint32(v4))+144, uint32(i32(49145)))
+		store32(mem, uint64(uint32(v4))+148, uint32(i32(70581)))
+		store32(mem, uint64(uint32(v4))+152, uint32(i32(49145)))
+		store32(mem, uint64(uint32(v4))+156, uint32(i32(53232)))
 		t20 := int64(load64(mem, uint64(uint32(v4))+464))
 		v5 = t20
-		m._put(v4+i32(480), i32(83707), v4+i32(144))
+		m._put(v4+i32(480), i32(83268), v4+i32(144))
 		mem = m.memory
-		m._line(v4+i32(480), i32(49101), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(49145), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+128, uint32(i32(35925)))
-		store32(mem, uint64(uint32(v4))+132, uint32(i32(71299)))
-		store32(mem, uint64(uint32(v4))+136, uint32(i32(35925)))
-		store32(mem, uint64(uint32(v4))+140, uint32(i32(53188)))
+		store32(mem, uint64(uint32(v4))+128, uint32(i32(35969)))
+		store32(mem, uint64(uint32(v4))+132, uint32(i32(71343)))
+		store32(mem, uint64(uint32(v4))+136, uint32(i32(35969)))
+		store32(mem, uint64(uint32(v4))+140, uint32(i32(53232)))
 		t21 := int64(load64(mem, uint64(uint32(v4))+472))
 		v5 = t21
-		m._put(v4+i32(480), i32(83707), v4+i32(128))
+		m._put(v4+i32(480), i32(83268), v4+i32(128))
 		mem = m.memory
-		m._line(v4+i32(480), i32(35925), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(35969), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
 		t22 := m._redlock_client_node_count(v0)
 		mem = m.memory
@@ -16113,11 +16113,11 @@ l0:
 		t23 := m._redlock_client_node_count(v0)
 		mem = m.memory
 		v3 = t23
-		store32(mem, uint64(uint32(v4))+112, uint32(i32(46140)))
-		store32(mem, uint64(uint32(v4))+116, uint32(i32(70595)))
-		store32(mem, uint64(uint32(v4))+120, uint32(i32(46140)))
-		store32(mem, uint64(uint32(v4))+124, uint32(i32(53188)))
-		m._put(v4+i32(480), i32(83707), v4+i32(112))
+		store32(mem, uint64(uint32(v4))+112, uint32(i32(46184)))
+		store32(mem, uint64(uint32(v4))+116, uint32(i32(70639)))
+		store32(mem, uint64(uint32(v4))+120, uint32(i32(46184)))
+		store32(mem, uint64(uint32(v4))+124, uint32(i32(53232)))
+		m._put(v4+i32(480), i32(83268), v4+i32(112))
 		mem = m.memory
 		if v3 == 0 {
 			goto l2
@@ -16173,7 +16173,7 @@ l0:
 					v7 = p37
 				}
 			l5:
-				m._line(v4+i32(480), i32(46140), v6, i32(0), i32(0), int64(uint32(v7)))
+				m._line(v4+i32(480), i32(46184), v6, i32(0), i32(0), int64(uint32(v7)))
 				mem = m.memory
 			}
 		l4:
@@ -16183,11 +16183,11 @@ l0:
 				goto l6
 			}
 		}
-		store32(mem, uint64(uint32(v4))+108, uint32(i32(53188)))
-		store32(mem, uint64(uint32(v4))+104, uint32(i32(49817)))
-		store32(mem, uint64(uint32(v4))+100, uint32(i32(70778)))
-		store32(mem, uint64(uint32(v4))+96, uint32(i32(49817)))
-		m._put(v4+i32(480), i32(83707), v4+i32(96))
+		store32(mem, uint64(uint32(v4))+108, uint32(i32(53232)))
+		store32(mem, uint64(uint32(v4))+104, uint32(i32(49861)))
+		store32(mem, uint64(uint32(v4))+100, uint32(i32(70822)))
+		store32(mem, uint64(uint32(v4))+96, uint32(i32(49861)))
+		m._put(v4+i32(480), i32(83268), v4+i32(96))
 		mem = m.memory
 		v2 = i32(0)
 	l9:
@@ -16208,7 +16208,7 @@ l0:
 			l7:
 				t42 := int32(load32(mem, uint64(uint32(v4))+504))
 				t43 := int64(load64(mem, uint64(uint32(v4))+760))
-				m._line(v4+i32(480), i32(49817), t42, i32(0), i32(0), t43)
+				m._line(v4+i32(480), i32(49861), t42, i32(0), i32(0), t43)
 				mem = m.memory
 			}
 		l8:
@@ -16220,11 +16220,11 @@ l0:
 			goto l10
 		}
 	l2:
-		store32(mem, uint64(uint32(v4))+92, uint32(i32(53188)))
-		store32(mem, uint64(uint32(v4))+88, uint32(i32(49817)))
-		store32(mem, uint64(uint32(v4))+84, uint32(i32(70778)))
-		store32(mem, uint64(uint32(v4))+80, uint32(i32(49817)))
-		m._put(v4+i32(480), i32(83707), v4+i32(80))
+		store32(mem, uint64(uint32(v4))+92, uint32(i32(53232)))
+		store32(mem, uint64(uint32(v4))+88, uint32(i32(49861)))
+		store32(mem, uint64(uint32(v4))+84, uint32(i32(70822)))
+		store32(mem, uint64(uint32(v4))+80, uint32(i32(49861)))
+		m._put(v4+i32(480), i32(83268), v4+i32(80))
 		mem = m.memory
 	l10:
 		v6 = i32(0)
@@ -16232,21 +16232,21 @@ l0:
 		{
 			t45 := v4
 			v2 = v6 << 4
-			t46 := int32(load32(mem, uint32(v2+i32(84628))))
+			t46 := int32(load32(mem, uint32(v2+i32(84180))))
 			store32(mem, uint64(uint32(t45))+76, uint32(t46))
-			t47 := int32(load32(mem, uint32(v2+i32(84624))))
+			t47 := int32(load32(mem, uint32(v2+i32(84176))))
 			t48 := v4
 			v3 = t47
 			store32(mem, uint64(uint32(t48))+72, uint32(v3))
-			t49 := int32(load32(mem, uint32(v2+i32(84632))))
+			t49 := int32(load32(mem, uint32(v2+i32(84184))))
 			store32(mem, uint64(uint32(v4))+68, uint32(t49))
 			store32(mem, uint64(uint32(v4))+64, uint32(v3))
-			m._put(v4+i32(480), i32(83707), v4+i32(64))
+			m._put(v4+i32(480), i32(83268), v4+i32(64))
 			mem = m.memory
 			if v1 == 0 {
 				goto l11
 			}
-			v7 = v2 + i32(84636)
+			v7 = v2 + i32(84188)
 			v2 = i32(0)
 		l12:
 			{
@@ -16267,11 +16267,11 @@ l0:
 			if v6 != i32(9) {
 				goto l13
 			}
-			store32(mem, uint64(uint32(v4))+60, uint32(i32(47651)))
-			store32(mem, uint64(uint32(v4))+56, uint32(i32(40260)))
-			store32(mem, uint64(uint32(v4))+52, uint32(i32(70831)))
-			store32(mem, uint64(uint32(v4))+48, uint32(i32(40260)))
-			m._put(v4+i32(480), i32(83707), v4+i32(48))
+			store32(mem, uint64(uint32(v4))+60, uint32(i32(47695)))
+			store32(mem, uint64(uint32(v4))+56, uint32(i32(40304)))
+			store32(mem, uint64(uint32(v4))+52, uint32(i32(70875)))
+			store32(mem, uint64(uint32(v4))+48, uint32(i32(40304)))
+			m._put(v4+i32(480), i32(83268), v4+i32(48))
 			mem = m.memory
 			v8 = v4 + i32(600)
 			v9 = i32(0)
@@ -16291,9 +16291,9 @@ l0:
 							if v2 != i32(19) {
 								goto l14
 							}
-							t57 := int32(mem[uint64(uint32(i32(0)))+49335])
+							t57 := int32(mem[uint64(uint32(i32(0)))+49379])
 							mem[uint64(uint32(v4))+772] = byte(t57)
-							t58 := int32(load32(mem, uint64(uint32(i32(0)))+49331))
+							t58 := int32(load32(mem, uint64(uint32(i32(0)))+49375))
 							store32(mem, uint64(uint32(v4))+768, uint32(t58))
 							goto l15
 						}
@@ -16304,12 +16304,12 @@ l0:
 						v6 = t60
 						store32(mem, uint64(uint32(t59))+32, uint32(v6))
 						store32(mem, uint64(uint32(v4))+36, uint32(v7-v6*i32(1000000)))
-						_ = m._snprintf(v4+i32(768), i32(24), i32(32538), v4+i32(32))
+						_ = m._snprintf(v4+i32(768), i32(24), i32(32582), v4+i32(32))
 						mem = m.memory
 					}
 				l15:
 					t62 := int32(load32(mem, uint64(uint32(v4))+504))
-					m._line(v4+i32(480), i32(34880), t62, i32(53160), v4+i32(768), v5)
+					m._line(v4+i32(480), i32(34924), t62, i32(53204), v4+i32(768), v5)
 					mem = m.memory
 					v3 = v3 + i32(8)
 					v2 = v2 + i32(1)
@@ -16317,7 +16317,7 @@ l0:
 						goto l16
 					}
 				}
-				m._put(v4+i32(480), i32(47389), i32(0))
+				m._put(v4+i32(480), i32(47433), i32(0))
 				mem = m.memory
 				t63 := int32(load32(mem, uint64(uint32(v4))+504))
 				m._put_labels(v4+i32(480), t63, i32(0), i32(0))
@@ -16329,10 +16329,10 @@ l0:
 				v11 = t66
 				store64(mem, uint64(uint32(t65))+16, uint64(v11))
 				store64(mem, uint64(uint32(v4))+24, uint64(v10-v11*i64(1000000)))
-				m._put(v4+i32(480), i32(83688), v4+i32(16))
+				m._put(v4+i32(480), i32(83249), v4+i32(16))
 				mem = m.memory
 				t67 := int32(load32(mem, uint64(uint32(v4))+504))
-				m._line(v4+i32(480), i32(33566), t67, i32(0), i32(0), v5)
+				m._line(v4+i32(480), i32(33610), t67, i32(0), i32(0), v5)
 				mem = m.memory
 				v9 = v9 + i32(1)
 				if v9 != v1 {
@@ -16346,11 +16346,11 @@ l0:
 				goto l13
 			}
 		}
-		store32(mem, uint64(uint32(v4))+12, uint32(i32(47651)))
-		store32(mem, uint64(uint32(v4))+8, uint32(i32(40260)))
-		store32(mem, uint64(uint32(v4))+4, uint32(i32(70831)))
-		store32(mem, uint32(v4), uint32(i32(40260)))
-		m._put(v4+i32(480), i32(83707), v4)
+		store32(mem, uint64(uint32(v4))+12, uint32(i32(47695)))
+		store32(mem, uint64(uint32(v4))+8, uint32(i32(40304)))
+		store32(mem, uint64(uint32(v4))+4, uint32(i32(70875)))
+		store32(mem, uint32(v4), uint32(i32(40304)))
+		m._put(v4+i32(480), i32(83268), v4)
 		mem = m.memory
 	}
 l1:
@@ -16427,7 +16427,7 @@ func (m *Module) _line(v0, v1, v2, v3, v4 int32, v5 int64) {
 			p6 = v8
 		}
 		v8 = p6
-		memory_copy(mem, uint32(t5), uint32(i32(58246)), uint32(v8))
+		memory_copy(mem, uint32(t5), uint32(i32(58208)), uint32(v8))
 		t7 := int32(load32(mem, uint32(v0)))
 		t8 := int32(load32(mem, uint64(uint32(v0))+8))
 		mem[uint32(t7+(t8+v8))] = byte(i32(0))
@@ -16478,7 +16478,7 @@ l1:
 	m._put_labels(v0, v2, v3, v4)
 	mem = m.memory
 	store64(mem, uint32(v6), uint64(v5))
-	m._put(v0, i32(83701), v6)
+	m._put(v0, i32(83262), v6)
 	m.___stack_pointer = v6 + i32(16)
 }
 func (m *Module) _put_labels(v0, v1, v2, v3 int32) {
@@ -16488,15 +16488,15 @@ func (m *Module) _put_labels(v0, v1, v2, v3 int32) {
 	m.___stack_pointer = v4
 	mem := m.memory
 	store32(mem, uint32(v4+i32(20)), uint32(v3))
-	store32(mem, uint32(v4), uint32(i32(34104)))
+	store32(mem, uint32(v4), uint32(i32(34148)))
 	store32(mem, uint64(uint32(v4))+16, uint32(v2))
 	store32(mem, uint64(uint32(v4))+12, uint32(v1))
-	store32(mem, uint64(uint32(v4))+8, uint32(i32(53629)))
+	store32(mem, uint64(uint32(v4))+8, uint32(i32(53673)))
 	t1 := int32(load32(mem, uint64(uint32(v0))+12))
 	t2 := v4
 	v5 = t1
 	store32(mem, uint64(uint32(t2))+4, uint32(v5))
-	v6 = i32(30983)
+	v6 = i32(31027)
 	v1 = i32(0)
 l10:
 	{
@@ -16586,7 +16586,7 @@ l10:
 				p31 = v2
 			}
 			v2 = p31
-			memory_copy(mem, uint32(t30), uint32(i32(83363)), uint32(v2))
+			memory_copy(mem, uint32(t30), uint32(i32(82924)), uint32(v2))
 			t32 := int32(load32(mem, uint32(v0)))
 			t33 := int32(load32(mem, uint64(uint32(v0))+8))
 			mem[uint32(t32+(t33+v2))] = byte(i32(0))
@@ -16684,7 +16684,7 @@ l10:
 				p63 = 1
 			}
 			v2 = p63
-			memory_copy(mem, uint32(t62), uint32(i32(83364)), uint32(v2))
+			memory_copy(mem, uint32(t62), uint32(i32(82925)), uint32(v2))
 			t64 := int32(load32(mem, uint32(v0)))
 			t65 := int32(load32(mem, uint64(uint32(v0))+8))
 			mem[uint32(t64+(t65+v2))] = byte(i32(0))
@@ -16699,7 +16699,7 @@ l10:
 			p68 = v2
 		}
 		store32(mem, uint64(uint32(t67))+8, uint32(p68))
-		v6 = i32(71542)
+		v6 = i32(71586)
 	}
 l0:
 	{
@@ -16734,9 +16734,9 @@ l9:
 		}
 		t76 := int32(load32(mem, uint32(v0)))
 		t78 := t76 + v1
-		p77 := i32(83686)
+		p77 := i32(83247)
 		if v3 != 0 {
-			p77 = i32(83366)
+			p77 = i32(82927)
 		}
 		t79 := v2
 		v1 = v6 + (v1 ^ i32(-1))
@@ -16854,7 +16854,7 @@ func (m *Module) _put_value(v0, v1 int32) {
 				if uint32(v5) > uint32(i32(1114111)) {
 					goto l1
 				}
-				t5 := int32(load32(mem, uint32(v6<<3+i32(84596))))
+				t5 := int32(load32(mem, uint32(v6<<3+i32(84148))))
 				if uint32(v5) < uint32(t5) {
 					goto l1
 				}
@@ -16908,9 +16908,9 @@ func (m *Module) _put_value(v0, v1 int32) {
 				}
 				mem[uint64(uint32(v2))+13] = byte(i32(120))
 				store16(mem, uint64(uint32(v2))+11, uint16(i32(23644)))
-				t21 := int32(mem[uint32(v3&i32(15)+i32(84560))])
+				t21 := int32(mem[uint32(v3&i32(15)+i32(84112))])
 				mem[uint64(uint32(v2))+15] = byte(t21)
-				t22 := int32(mem[uint32(int32(uint32(v3)>>4)+i32(84560))])
+				t22 := int32(mem[uint32(int32(uint32(v3)>>4)+i32(84112))])
 				mem[uint64(uint32(v2))+14] = byte(t22)
 				{
 					t23 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -16944,14 +16944,14 @@ func (m *Module) _put_value(v0, v1 int32) {
 				goto l13
 			}
 		l11:
-			v8 = i32(47315)
+			v8 = i32(47359)
 			switch v3 {
 			case 0:
 				goto l13
 			default:
-				p33 := i32(58748)
+				p33 := i32(58710)
 				if v6 == i32(34) {
-					p33 = i32(83360)
+					p33 = i32(82921)
 				}
 				v8 = p33
 				fallthrough
@@ -17006,14 +17006,14 @@ func (m *Module) _rlk_tls_warn_if_unused(v0, v1 int32) {
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(1056)
 	m.___stack_pointer = v2
-	v3 = i32(37871)
+	v3 = i32(37915)
 	mem := m.memory
 	{
 		t1 := int32(mem[uint64(uint32(v0))+81733])
 		if t1 != 0 {
 			goto l0
 		}
-		v3 = i32(52684)
+		v3 = i32(52728)
 		t2 := int32(load32(mem, uint32(v0+i32(204))))
 		if t2 != 0 {
 			goto l0
@@ -17021,7 +17021,7 @@ func (m *Module) _rlk_tls_warn_if_unused(v0, v1 int32) {
 		t3 := int32(load32(mem, uint32(v0+i32(208))))
 		p4 := i32(0)
 		if t3 != 0 {
-			p4 = i32(52653)
+			p4 = i32(52697)
 		}
 		v3 = p4
 	}
@@ -17035,7 +17035,7 @@ l0:
 			goto l1
 		}
 		store32(mem, uint64(uint32(v2))+16, uint32(v3))
-		_ = m._rlk_error(v2+i32(24), i32(0), i32(55789), v2+i32(16))
+		_ = m._rlk_error(v2+i32(24), i32(0), i32(55833), v2+i32(16))
 		mem = m.memory
 		if v1 == 0 {
 			goto l2
@@ -17044,7 +17044,7 @@ l0:
 		mem = m.memory
 	l2:
 		store32(mem, uint32(v2), uint32(v2+i32(24)|i32(4)))
-		m._rlk_warn(v0+i32(66168), i32(4), i64(0), v3, i32(42615), v2)
+		m._rlk_warn(v0+i32(66168), i32(4), i64(0), v3, i32(42659), v2)
 	}
 l1:
 	m.___stack_pointer = v2 + i32(1056)
@@ -17102,7 +17102,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 					goto l4
 				}
 				v5 = i32(0)
-				v6 = i32(92672)
+				v6 = i32(92224)
 			l7:
 				{
 					t8 := m._rlk_option_text(v5, v7)
@@ -17122,7 +17122,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 							if t10 != 0 {
 								goto l6
 							}
-							t11 := m._strstr(v4, i32(83460))
+							t11 := m._strstr(v4, i32(83021))
 							mem = m.memory
 							if t11 == 0 {
 								goto l5
@@ -17136,12 +17136,12 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 						v5 = t13
 						store32(mem, uint64(uint32(v3))+16, uint32(v6))
 						t15 := v3
-						p14 := i32(35767)
+						p14 := i32(35811)
 						if v5 != 0 {
-							p14 = i32(62114)
+							p14 = i32(62076)
 						}
 						store32(mem, uint64(uint32(t15))+20, uint32(p14))
-						_ = m._snprintf(v3+i32(32), i32(1024), i32(41725), v3+i32(16))
+						_ = m._snprintf(v3+i32(32), i32(1024), i32(41769), v3+i32(16))
 						mem = m.memory
 						goto l4
 					}
@@ -17161,7 +17161,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 				goto l8
 			}
 			store32(mem, uint32(v3), uint32(v3+i32(32)))
-			t17 := m._rlk_error(v2, v8, i32(42615), v3)
+			t17 := m._rlk_error(v2, v8, i32(42659), v3)
 			mem = m.memory
 			v9 = t17
 			goto l8
@@ -17262,7 +17262,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 		if v7&i32(1) == 0 {
 			goto l8
 		}
-		t32 := m._rlk_error(v2, i32(-1), i32(46528), i32(0))
+		t32 := m._rlk_error(v2, i32(-1), i32(46572), i32(0))
 		v9 = t32
 	}
 l8:
@@ -17312,7 +17312,7 @@ func (m *Module) _rlk_tls_check_change(v0, v1, v2, v3 int32) int32 {
 			}
 			t5 := int32(mem[uint32(v1+v6+i32(221712))])
 			store32(mem, uint32(v4), uint32(t5))
-			t6 := m._rlk_error(v3, i32(-1), i32(52036), v4)
+			t6 := m._rlk_error(v3, i32(-1), i32(52080), v4)
 			mem = m.memory
 			v8 = t6
 			goto l4
@@ -17413,7 +17413,7 @@ func (m *Module) _rlk_tls_check_change(v0, v1, v2, v3 int32) int32 {
 		if v9&i32(1) == 0 {
 			goto l4
 		}
-		t21 := m._rlk_error(v3, i32(-1), i32(46528), i32(0))
+		t21 := m._rlk_error(v3, i32(-1), i32(46572), i32(0))
 		v8 = t21
 	}
 l4:
@@ -17448,7 +17448,7 @@ func (m *Module) _rlk_environment_warning(v0, v1 int32) int32 {
 	v3 = i32(0)
 	mem := m.memory
 	mem[uint32(v0)] = byte(i32(0))
-	v4 = i32(92672)
+	v4 = i32(92224)
 l7:
 	{
 		t1 := int32(load32(mem, uint32(v4+i32(4))))
@@ -17498,13 +17498,13 @@ l7:
 			mem = m.memory
 			t9 := v2
 			v5 = t8
-			p10 := i32(84173)
+			p10 := i32(83734)
 			if v5 != 0 {
-				p10 = i32(83685)
+				p10 = i32(83246)
 			}
 			store32(mem, uint64(uint32(t9))+48, uint32(p10))
 			store32(mem, uint64(uint32(v2))+52, uint32(v2+i32(128)))
-			_ = m._snprintf(v0+v5, i32(640)-v5, i32(41173), v2+i32(48))
+			_ = m._snprintf(v0+v5, i32(640)-v5, i32(41217), v2+i32(48))
 			mem = m.memory
 		}
 	l1:
@@ -17520,7 +17520,7 @@ l7:
 		if t14 == 0 {
 			goto l0
 		}
-		t15 := m._memcmp(v2+i32(64), i32(60409), i32(15))
+		t15 := m._memcmp(v2+i32(64), i32(60371), i32(15))
 		mem = m.memory
 		if t15 == 0 {
 			goto l0
@@ -17537,7 +17537,7 @@ l7:
 				goto l4
 			}
 			store32(mem, uint64(uint32(v2))+32, uint32(v5))
-			_ = m._snprintf(v2+i32(192), i32(32), i32(37353), v2+i32(32))
+			_ = m._snprintf(v2+i32(192), i32(32), i32(37397), v2+i32(32))
 			mem = m.memory
 			v5 = v2 + i32(192)
 		}
@@ -17574,13 +17574,13 @@ l7:
 		mem = m.memory
 		t24 := v2
 		v5 = t23
-		p25 := i32(84173)
+		p25 := i32(83734)
 		if v5 != 0 {
-			p25 = i32(83685)
+			p25 = i32(83246)
 		}
 		store32(mem, uint64(uint32(t24))+16, uint32(p25))
 		store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(64)))
-		_ = m._snprintf(v0+v5, i32(640)-v5, i32(41173), v2+i32(16))
+		_ = m._snprintf(v0+v5, i32(640)-v5, i32(41217), v2+i32(16))
 		mem = m.memory
 	}
 l0:
@@ -17602,14 +17602,14 @@ l0:
 		t28 := m._strlen(v0)
 		mem = m.memory
 		v4 = t28
-		store32(mem, uint64(uint32(v2))+4, uint32(i32(57117)))
+		store32(mem, uint64(uint32(v2))+4, uint32(i32(57161)))
 		t30 := v2
-		p29 := i32(84173)
+		p29 := i32(83734)
 		if v4 != 0 {
-			p29 = i32(83682)
+			p29 = i32(83243)
 		}
 		store32(mem, uint32(t30), uint32(p29))
-		_ = m._snprintf(v0+v4, i32(640)-v4, i32(41173), v2)
+		_ = m._snprintf(v0+v4, i32(640)-v4, i32(41217), v2)
 	}
 l9:
 	m.___stack_pointer = v2 + i32(368)
@@ -17622,7 +17622,7 @@ func (m *Module) _look_up(v0, v1 int32) int32 {
 	m.___stack_pointer = v2
 	mem := m.memory
 	store32(mem, uint32(v2), uint32(v1))
-	_ = m._snprintf(v0, i32(64), i32(41376), v2)
+	_ = m._snprintf(v0, i32(64), i32(41420), v2)
 	mem = m.memory
 	v1 = v0
 l2:
@@ -17684,7 +17684,7 @@ func (m *Module) _redlock_options_init_sized(v0, v1 int32) {
 	v2 = t0 - i32(144)
 	m.___stack_pointer = v2
 	mem := m.memory
-	memory_copy(mem, uint32(v2), uint32(i32(94172)), uint32(i32(140)))
+	memory_copy(mem, uint32(v2), uint32(i32(93724)), uint32(i32(140)))
 	m._rlk_options_unset(v2)
 	mem = m.memory
 	{
@@ -17752,7 +17752,7 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 	v2 = t0 - i32(176)
 	m.___stack_pointer = v2
 	v3 = i32(0)
-	v4 = i32(92672)
+	v4 = i32(92224)
 	mem := m.memory
 	{
 	l3:
@@ -17767,7 +17767,7 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 			memory_zero(mem, uint32(v0), uint32(i32(128)))
 			store32(mem, uint64(uint32(v0))+128, uint32(v1))
 			store32(mem, uint64(uint32(v2))+32, uint32(v2+i32(48)))
-			_ = m._snprintf(v0, i32(128), i32(42615), v2+i32(32))
+			_ = m._snprintf(v0, i32(128), i32(42659), v2+i32(32))
 			mem = m.memory
 			store32(mem, uint64(uint32(v0))+132, uint32(v3))
 			goto l1
@@ -17798,13 +17798,13 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 				goto l2
 			}
 			store32(mem, uint64(uint32(v2))+16, uint32(v5))
-			_ = m._snprintf(v2+i32(48), i32(128), i32(37685), v2+i32(16))
+			_ = m._snprintf(v2+i32(48), i32(128), i32(37729), v2+i32(16))
 			mem = m.memory
 			memory_zero(mem, uint32(v0), uint32(i32(128)))
-			t11 := int32(load32(mem, uint64(uint32(i32(92672)))+360))
+			t11 := int32(load32(mem, uint64(uint32(i32(92224)))+360))
 			store32(mem, uint64(uint32(v0))+128, uint32(t11))
 			store32(mem, uint32(v2), uint32(v2+i32(48)))
-			_ = m._snprintf(v0, i32(128), i32(42615), v2)
+			_ = m._snprintf(v0, i32(128), i32(42659), v2)
 			mem = m.memory
 			store32(mem, uint64(uint32(v0))+132, uint32(i32(6)))
 			goto l1
@@ -17852,23 +17852,23 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 				goto l9
 			}
 		l8:
-			t16 := int32(load32(mem, uint64(uint32(i32(0)))+92672))
+			t16 := int32(load32(mem, uint64(uint32(i32(0)))+92224))
 			store32(mem, uint64(uint32(v0))+128, uint32(t16))
 			memory_zero(mem, uint32(v0+i32(52)), uint32(i32(76)))
 			store32(mem, uint64(uint32(v0))+132, uint32(i32(0)))
-			t17 := int32(load32(mem, uint64(uint32(i32(0)))+72107))
+			t17 := int32(load32(mem, uint64(uint32(i32(0)))+72151))
 			store32(mem, uint32(v0+i32(48)), uint32(t17))
-			t18 := int64(load64(mem, uint64(uint32(i32(0)))+72099))
+			t18 := int64(load64(mem, uint64(uint32(i32(0)))+72143))
 			store64(mem, uint32(v0+i32(40)), uint64(t18))
-			t19 := int64(load64(mem, uint64(uint32(i32(0)))+72091))
+			t19 := int64(load64(mem, uint64(uint32(i32(0)))+72135))
 			store64(mem, uint32(v0+i32(32)), uint64(t19))
-			t20 := int64(load64(mem, uint64(uint32(i32(0)))+72083))
+			t20 := int64(load64(mem, uint64(uint32(i32(0)))+72127))
 			store64(mem, uint32(v0+i32(24)), uint64(t20))
-			t21 := int64(load64(mem, uint64(uint32(i32(0)))+72075))
+			t21 := int64(load64(mem, uint64(uint32(i32(0)))+72119))
 			store64(mem, uint32(v0+i32(16)), uint64(t21))
-			t22 := int64(load64(mem, uint64(uint32(i32(0)))+72067))
+			t22 := int64(load64(mem, uint64(uint32(i32(0)))+72111))
 			store64(mem, uint32(v0+i32(8)), uint64(t22))
-			t23 := int64(load64(mem, uint64(uint32(i32(0)))+72059))
+			t23 := int64(load64(mem, uint64(uint32(i32(0)))+72103))
 			store64(mem, uint32(v0), uint64(t23))
 			goto l1
 		}
@@ -17879,19 +17879,19 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 			if uint32(t24) < uint32(i32(1025)) {
 				goto l10
 			}
-			t25 := int32(load32(mem, uint64(uint32(i32(0)))+92672))
+			t25 := int32(load32(mem, uint64(uint32(i32(0)))+92224))
 			store32(mem, uint64(uint32(v0))+128, uint32(t25))
 			memory_zero(mem, uint32(v0+i32(34)), uint32(i32(94)))
 			store32(mem, uint64(uint32(v0))+132, uint32(i32(0)))
-			t26 := int32(load16(mem, uint64(uint32(i32(0)))+38208))
+			t26 := int32(load16(mem, uint64(uint32(i32(0)))+38252))
 			store16(mem, uint32(v0+i32(32)), uint16(t26))
-			t27 := int64(load64(mem, uint64(uint32(i32(0)))+38200))
+			t27 := int64(load64(mem, uint64(uint32(i32(0)))+38244))
 			store64(mem, uint32(v0+i32(24)), uint64(t27))
-			t28 := int64(load64(mem, uint64(uint32(i32(0)))+38192))
+			t28 := int64(load64(mem, uint64(uint32(i32(0)))+38236))
 			store64(mem, uint32(v0+i32(16)), uint64(t28))
-			t29 := int64(load64(mem, uint64(uint32(i32(0)))+38184))
+			t29 := int64(load64(mem, uint64(uint32(i32(0)))+38228))
 			store64(mem, uint32(v0+i32(8)), uint64(t29))
-			t30 := int64(load64(mem, uint64(uint32(i32(0)))+38176))
+			t30 := int64(load64(mem, uint64(uint32(i32(0)))+38220))
 			store64(mem, uint32(v0), uint64(t30))
 			goto l1
 		}
@@ -17938,15 +17938,15 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 				}
 			l14:
 				store32(mem, uint64(uint32(v0))+132, uint32(i32(25)))
-				store32(mem, uint64(uint32(v0))+128, uint32(i32(42671)))
+				store32(mem, uint64(uint32(v0))+128, uint32(i32(42715)))
 				memory_zero(mem, uint32(v0+i32(32)), uint32(i32(96)))
-				t37 := int64(load64(mem, uint64(uint32(i32(0)))+56691))
+				t37 := int64(load64(mem, uint64(uint32(i32(0)))+56735))
 				store64(mem, uint32(v0+i32(24)), uint64(t37))
-				t38 := int64(load64(mem, uint64(uint32(i32(0)))+56683))
+				t38 := int64(load64(mem, uint64(uint32(i32(0)))+56727))
 				store64(mem, uint32(v0+i32(16)), uint64(t38))
-				t39 := int64(load64(mem, uint64(uint32(i32(0)))+56675))
+				t39 := int64(load64(mem, uint64(uint32(i32(0)))+56719))
 				store64(mem, uint32(v0+i32(8)), uint64(t39))
-				t40 := int64(load64(mem, uint64(uint32(i32(0)))+56667))
+				t40 := int64(load64(mem, uint64(uint32(i32(0)))+56711))
 				store64(mem, uint32(v0), uint64(t40))
 				goto l1
 			}
@@ -17968,33 +17968,33 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 					goto l1
 				}
 				store32(mem, uint64(uint32(v0))+132, uint32(i32(25)))
-				store32(mem, uint64(uint32(v0))+128, uint32(i32(52625)))
+				store32(mem, uint64(uint32(v0))+128, uint32(i32(52669)))
 				memory_zero(mem, uint32(v0+i32(20)), uint32(i32(108)))
-				t45 := int32(load32(mem, uint64(uint32(i32(0)))+45585))
+				t45 := int32(load32(mem, uint64(uint32(i32(0)))+45629))
 				store32(mem, uint32(v0+i32(16)), uint32(t45))
-				t46 := int64(load64(mem, uint64(uint32(i32(0)))+45577))
+				t46 := int64(load64(mem, uint64(uint32(i32(0)))+45621))
 				store64(mem, uint32(v0+i32(8)), uint64(t46))
-				t47 := int64(load64(mem, uint64(uint32(i32(0)))+45569))
+				t47 := int64(load64(mem, uint64(uint32(i32(0)))+45613))
 				store64(mem, uint32(v0), uint64(t47))
 				goto l1
 			}
 		}
 	l11:
-		t48 := int32(load32(mem, uint64(uint32(i32(92672)))+480))
+		t48 := int32(load32(mem, uint64(uint32(i32(92224)))+480))
 		store32(mem, uint64(uint32(v0))+128, uint32(t48))
 		memory_zero(mem, uint32(v0+i32(45)), uint32(i32(83)))
 		store32(mem, uint64(uint32(v0))+132, uint32(i32(8)))
-		t49 := int64(load64(mem, uint64(uint32(i32(0)))+40252))
+		t49 := int64(load64(mem, uint64(uint32(i32(0)))+40296))
 		store64(mem, uint32(v0+i32(37)), uint64(t49))
-		t50 := int64(load64(mem, uint64(uint32(i32(0)))+40247))
+		t50 := int64(load64(mem, uint64(uint32(i32(0)))+40291))
 		store64(mem, uint32(v0+i32(32)), uint64(t50))
-		t51 := int64(load64(mem, uint64(uint32(i32(0)))+40239))
+		t51 := int64(load64(mem, uint64(uint32(i32(0)))+40283))
 		store64(mem, uint32(v0+i32(24)), uint64(t51))
-		t52 := int64(load64(mem, uint64(uint32(i32(0)))+40231))
+		t52 := int64(load64(mem, uint64(uint32(i32(0)))+40275))
 		store64(mem, uint32(v0+i32(16)), uint64(t52))
-		t53 := int64(load64(mem, uint64(uint32(i32(0)))+40223))
+		t53 := int64(load64(mem, uint64(uint32(i32(0)))+40267))
 		store64(mem, uint32(v0+i32(8)), uint64(t53))
-		t54 := int64(load64(mem, uint64(uint32(i32(0)))+40215))
+		t54 := int64(load64(mem, uint64(uint32(i32(0)))+40259))
 		store64(mem, uint32(v0), uint64(t54))
 	}
 l1:
@@ -18006,7 +18006,7 @@ func (m *Module) _rlk_options_copy(v0, v1, v2 int32) int32 {
 	v3 = t0 - i32(144)
 	m.___stack_pointer = v3
 	mem := m.memory
-	memory_copy(mem, uint32(v3), uint32(i32(94172)), uint32(i32(140)))
+	memory_copy(mem, uint32(v3), uint32(i32(93724)), uint32(i32(140)))
 	m._rlk_options_unset(v3)
 	mem = m.memory
 	if v0 == 0 {
@@ -18056,7 +18056,7 @@ l0:
 			}
 		}
 	l2:
-		t6 := m._rlk_error(v2, i32(-1), i32(31241), i32(0))
+		t6 := m._rlk_error(v2, i32(-1), i32(31285), i32(0))
 		v4 = t6
 	}
 l1:
@@ -18069,7 +18069,7 @@ func (m *Module) _rlk_options_import(v0, v1, v2 int32) int32 {
 	v3 = t0 - i32(160)
 	m.___stack_pointer = v3
 	mem := m.memory
-	memory_copy(mem, uint32(v3+i32(16)), uint32(i32(94172)), uint32(i32(140)))
+	memory_copy(mem, uint32(v3+i32(16)), uint32(i32(93724)), uint32(i32(140)))
 	m._rlk_options_unset(v3 + i32(16))
 	mem = m.memory
 	if v0 == 0 {
@@ -18119,7 +18119,7 @@ l0:
 				}
 			}
 		l2:
-			t6 := m._rlk_error(v2, i32(-1), i32(31241), i32(0))
+			t6 := m._rlk_error(v2, i32(-1), i32(31285), i32(0))
 			mem = m.memory
 			v1 = t6
 			if v1 != 0 {
@@ -18127,7 +18127,7 @@ l0:
 			}
 		}
 	l1:
-		m._rlk_options_fill(v0, i32(94172))
+		m._rlk_options_fill(v0, i32(93724))
 		mem = m.memory
 		m._rlk_options_find_bad(v3+i32(16), v0)
 		mem = m.memory
@@ -18143,7 +18143,7 @@ l0:
 		t8 := int32(load32(mem, uint64(uint32(v3))+144))
 		store32(mem, uint32(v3), uint32(t8))
 		store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(16)))
-		t9 := m._rlk_error(v2, i32(-1), i32(42330), v3)
+		t9 := m._rlk_error(v2, i32(-1), i32(42374), v3)
 		v1 = t9
 	}
 l4:
@@ -18209,7 +18209,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 				}
 				t9 := int32(load32(mem, uint64(uint32(p7))+60))
 				store32(mem, uint64(uint32(t8))+60, uint32(t9))
-				v3 = i32(31311)
+				v3 = i32(31355)
 				goto l4
 			}
 		l0:
@@ -18219,7 +18219,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 				if v4 == 0 {
 					goto l5
 				}
-				v3 = i32(38146)
+				v3 = i32(38190)
 				t11 := int32(load32(mem, uint64(uint32(v0))+36))
 				v1 = t11
 				if uint32(v1+i32(-65)) < uint32(i32(-64)) {
@@ -18229,16 +18229,16 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 					if v1 != i32(14) {
 						goto l6
 					}
-					t12 := m._memcmp(v4, i32(56331), i32(14))
+					t12 := m._memcmp(v4, i32(56375), i32(14))
 					mem = m.memory
 					if t12 != 0 {
 						goto l6
 					}
-					v3 = i32(45403)
+					v3 = i32(45447)
 					goto l4
 				}
 			l6:
-				v3 = i32(45467)
+				v3 = i32(45511)
 				t13 := int32(mem[uint64(uint32(v0))+64])
 				if t13 != 0 {
 					goto l4
@@ -18250,7 +18250,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 			if t14 == 0 {
 				goto l7
 			}
-			v3 = i32(45589)
+			v3 = i32(45633)
 			t15 := int32(mem[uint64(uint32(v0))+25])
 			if t15 == 0 {
 				goto l7
@@ -18260,7 +18260,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 		t16 := int32(load32(mem, uint64(uint32(v0))+60))
 		v4 = t16
 		store32(mem, uint32(v2), uint32(v3))
-		t17 := m._rlk_error(v4, i32(-1), i32(42615), v2)
+		t17 := m._rlk_error(v4, i32(-1), i32(42659), v2)
 		v4 = t17
 	}
 l7:
@@ -18283,7 +18283,7 @@ func (m *Module) _rlk_lock_ttl_check(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(v3))+4, uint32(v4))
 			store32(mem, uint32(v3), uint32(v1))
-			t2 := m._rlk_error(v2, i32(-1), i32(40101), v3)
+			t2 := m._rlk_error(v2, i32(-1), i32(40145), v3)
 			mem = m.memory
 			v4 = t2
 			goto l1
@@ -18315,7 +18315,7 @@ func (m *Module) _rlk_lock_ttl_check(v0, v1, v2 int32) int32 {
 		}
 	l2:
 		store32(mem, uint64(uint32(v3))+16, uint32(v1))
-		t8 := m._rlk_error(v2, i32(-1), i32(37677), v3+i32(16))
+		t8 := m._rlk_error(v2, i32(-1), i32(37721), v3+i32(16))
 		v4 = t8
 	}
 l1:
@@ -18348,16 +18348,16 @@ func (m *Module) _rlk_settings_place(v0, v1 int32) {
 			t3 := int32(load32(mem, uint64(uint32(v2))+44))
 			store32(mem, uint64(uint32(v2))+40, uint32(t3))
 			store32(mem, uint64(uint32(v2))+32, uint32(v5))
-			t4 := int32(load32(mem, uint64(uint32(i32(92672)+v4*i32(60)))+4))
+			t4 := int32(load32(mem, uint64(uint32(i32(92224)+v4*i32(60)))+4))
 			store32(mem, uint64(uint32(v2))+36, uint32(t4))
-			_ = m._snprintf(v2+i32(48), i32(1024), i32(42296), v2+i32(32))
+			_ = m._snprintf(v2+i32(48), i32(1024), i32(42340), v2+i32(32))
 			mem = m.memory
 			t6 := int32(load32(mem, uint32(v1)))
 			v4 = t6
 			t7 := int32(load32(mem, uint32(v0+i32(1240))))
 			store32(mem, uint64(uint32(v2))+16, uint32(t7))
 			store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(48)))
-			_ = m._rlk_error(v1, v4, i32(42330), v2+i32(16))
+			_ = m._rlk_error(v1, v4, i32(42374), v2+i32(16))
 			mem = m.memory
 			goto l0
 		}
@@ -18368,7 +18368,7 @@ func (m *Module) _rlk_settings_place(v0, v1 int32) {
 		t10 := int32(load32(mem, uint32(v1)))
 		v0 = t10
 		store32(mem, uint32(v2), uint32(v2+i32(48)))
-		_ = m._rlk_error(v1, v0, i32(42615), v2)
+		_ = m._rlk_error(v1, v0, i32(42659), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(1072)
@@ -18384,7 +18384,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 			if v0 != 0 {
 				goto l0
 			}
-			t1 := m._rlk_error(v2, i32(-1), i32(62313), i32(0))
+			t1 := m._rlk_error(v2, i32(-1), i32(62275), i32(0))
 			mem = m.memory
 			v1 = t1
 			goto l1
@@ -18424,7 +18424,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 		m._redlock_options_init_sized(v6, v5)
 		mem = m.memory
 		t7 := int32(load32(mem, uint64(uint32(v4))+568))
-		m._rlk_options_fill(t7, i32(94172))
+		m._rlk_options_fill(t7, i32(93724))
 		mem = m.memory
 		t8 := int32(load32(mem, uint64(uint32(v4))+568))
 		store32(mem, uint32(t8), uint32(v1))
@@ -18435,7 +18435,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 			{
 				{
 					{
-						t10 := m._rlk_environment_get(i32(62779))
+						t10 := m._rlk_environment_get(i32(62741))
 						mem = m.memory
 						v1 = t10
 						if v1 != 0 {
@@ -18444,12 +18444,12 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							if t11 != 0 {
 								goto l5
 							}
-							t12 := m._rlk_error(v2, i32(-1), i32(52973), i32(0))
+							t12 := m._rlk_error(v2, i32(-1), i32(53017), i32(0))
 							mem = m.memory
 							v1 = t12
 							goto l6
 						}
-						v6 = i32(49308)
+						v6 = i32(49352)
 						goto l5
 					}
 				l5:
@@ -18471,7 +18471,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 					t16 := m._open(v6, i32(0x4000000), i32(0))
 					mem = m.memory
 					v5 = t16
-					t17 := int32(load32(mem, uint32(m.___tls_base+i32(101240))))
+					t17 := int32(load32(mem, uint32(m.___tls_base+i32(100792))))
 					v6 = t17
 					{
 						var p18 int32
@@ -18494,7 +18494,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						if v7 != 0 {
 							goto l10
 						}
-						v1 = i32(47661)
+						v1 = i32(47705)
 						{
 							if v6 == i32(2) {
 								goto l11
@@ -18510,7 +18510,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						v6 = t21
 						store32(mem, uint64(uint32(v3))+68, uint32(v1))
 						store32(mem, uint64(uint32(v3))+64, uint32(v6))
-						t22 := m._rlk_error(v2, i32(-1), i32(42330), v3+i32(64))
+						t22 := m._rlk_error(v2, i32(-1), i32(42374), v3+i32(64))
 						mem = m.memory
 						v1 = t22
 						goto l6
@@ -18531,9 +18531,9 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						t26 := m._rlk_path_shown(v3+i32(832), v6)
 						mem = m.memory
 						v1 = t26
-						store32(mem, uint64(uint32(v3))+180, uint32(i32(48536)))
+						store32(mem, uint64(uint32(v3))+180, uint32(i32(48580)))
 						store32(mem, uint64(uint32(v3))+176, uint32(v1))
-						t27 := m._rlk_error(v2, i32(-1), i32(42330), v3+i32(176))
+						t27 := m._rlk_error(v2, i32(-1), i32(42374), v3+i32(176))
 						mem = m.memory
 						v1 = t27
 						goto l13
@@ -18560,7 +18560,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							if v1 > i32(-1) {
 								goto l15
 							}
-							t31 := int32(load32(mem, uint32(m.___tls_base+i32(101240))))
+							t31 := int32(load32(mem, uint32(m.___tls_base+i32(100792))))
 							t32 := m._strerror(t31)
 							mem = m.memory
 							v1 = t32
@@ -18570,7 +18570,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							v7 = t34
 							store32(mem, uint64(uint32(v3))+84, uint32(v1))
 							store32(mem, uint64(uint32(v3))+80, uint32(v7))
-							t35 := m._rlk_error(v2, i32(-1), i32(42330), v3+i32(80))
+							t35 := m._rlk_error(v2, i32(-1), i32(42374), v3+i32(80))
 							mem = m.memory
 							v1 = t35
 							goto l16
@@ -18584,9 +18584,9 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							t37 := m._rlk_path_shown(v3+i32(832), t36)
 							mem = m.memory
 							v1 = t37
-							store32(mem, uint64(uint32(v3))+100, uint32(i32(64711)))
+							store32(mem, uint64(uint32(v3))+100, uint32(i32(64673)))
 							store32(mem, uint64(uint32(v3))+96, uint32(v1))
-							t38 := m._rlk_error(v2, i32(-1), i32(42330), v3+i32(96))
+							t38 := m._rlk_error(v2, i32(-1), i32(42374), v3+i32(96))
 							mem = m.memory
 							v1 = t38
 							goto l16
@@ -18603,7 +18603,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							mem = m.memory
 							store32(mem, uint64(uint32(v3))+160, uint32(t41))
 							store32(mem, uint64(uint32(v3))+164, uint32(v3+i32(320)))
-							t42 := m._rlk_error(v2, i32(-1), i32(42330), v3+i32(160))
+							t42 := m._rlk_error(v2, i32(-1), i32(42374), v3+i32(160))
 							mem = m.memory
 							v1 = t42
 							goto l16
@@ -18634,10 +18634,10 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 									goto l20
 								}
 								store32(mem, uint64(uint32(v3))+144, uint32(v7))
-								t47 := int32(load32(mem, uint64(uint32(i32(92672)+v1*i32(60)))+4))
+								t47 := int32(load32(mem, uint64(uint32(i32(92224)+v1*i32(60)))+4))
 								store32(mem, uint64(uint32(v3))+148, uint32(t47))
 								store32(mem, uint64(uint32(v3))+152, uint32(v3+i32(184)))
-								_ = m._snprintf(v3+i32(320), i32(512), i32(42296), v3+i32(144))
+								_ = m._snprintf(v3+i32(320), i32(512), i32(42340), v3+i32(144))
 								mem = m.memory
 								goto l21
 							}
@@ -18645,7 +18645,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							t49 := int32(load32(mem, uint64(uint32(v3))+312))
 							store32(mem, uint64(uint32(v3))+128, uint32(t49))
 							store32(mem, uint64(uint32(v3))+132, uint32(v3+i32(184)))
-							_ = m._snprintf(v3+i32(320), i32(512), i32(42330), v3+i32(128))
+							_ = m._snprintf(v3+i32(320), i32(512), i32(42374), v3+i32(128))
 							mem = m.memory
 						}
 					l21:
@@ -18654,7 +18654,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						mem = m.memory
 						store32(mem, uint64(uint32(v3))+112, uint32(t52))
 						store32(mem, uint64(uint32(v3))+116, uint32(v3+i32(320)))
-						t53 := m._rlk_error(v2, i32(-1), i32(42330), v3+i32(112))
+						t53 := m._rlk_error(v2, i32(-1), i32(42374), v3+i32(112))
 						mem = m.memory
 						v1 = t53
 					}
@@ -18714,7 +18714,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 					goto l25
 				}
 			l9:
-				t62 := m._rlk_environment_get(i32(60554))
+				t62 := m._rlk_environment_get(i32(60516))
 				mem = m.memory
 				v1 = t62
 				store32(mem, uint64(uint32(v4))+1236, uint32(v4+i32(32)))
@@ -18727,7 +18727,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						if v1 == 0 {
 							goto l26
 						}
-						store32(mem, uint32(v4+i32(968)), uint32(i32(60554)))
+						store32(mem, uint32(v4+i32(968)), uint32(i32(60516)))
 						t65 := v4
 						v6 = v4 + i32(700)
 						store32(mem, uint64(uint32(t65))+1236, uint32(v6))
@@ -18743,7 +18743,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 								if t67 != 0 {
 									goto l28
 								}
-								v1 = i32(71471)
+								v1 = i32(71515)
 								goto l27
 							}
 						l28:
@@ -18756,7 +18756,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						}
 					l27:
 						store32(mem, uint64(uint32(v3))+48, uint32(v1))
-						t69 := m._rlk_error(v2, i32(-1), i32(42600), v3+i32(48))
+						t69 := m._rlk_error(v2, i32(-1), i32(42644), v3+i32(48))
 						mem = m.memory
 						v1 = t69
 						goto l30
@@ -18775,16 +18775,16 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						if t72 != 0 {
 							goto l31
 						}
-						store32(mem, uint64(uint32(v3))+32, uint32(i32(39467)))
-						t73 := m._rlk_error(v2, i32(-1), i32(52889), v3+i32(32))
+						store32(mem, uint64(uint32(v3))+32, uint32(i32(39511)))
+						t73 := m._rlk_error(v2, i32(-1), i32(52933), v3+i32(32))
 						mem = m.memory
 						v1 = t73
 						goto l30
 					}
 				l31:
 					store32(mem, uint64(uint32(v3))+20, uint32(v6))
-					store32(mem, uint64(uint32(v3))+16, uint32(i32(39467)))
-					t74 := m._rlk_error(v2, i32(-1), i32(60428), v3+i32(16))
+					store32(mem, uint64(uint32(v3))+16, uint32(i32(39511)))
+					t74 := m._rlk_error(v2, i32(-1), i32(60390), v3+i32(16))
 					mem = m.memory
 					v1 = t74
 				}
@@ -18832,7 +18832,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 				store32(mem, uint64(uint32(v3))+4, uint32(v6))
 				store32(mem, uint32(v3), uint32(v8))
 				v1 = i32(-1)
-				_ = m._rlk_error(v2, i32(-1), i32(42091), v3)
+				_ = m._rlk_error(v2, i32(-1), i32(42135), v3)
 				mem = m.memory
 				m._rlk_settings_place(v4, v2)
 				mem = m.memory
@@ -18965,7 +18965,7 @@ func (m *Module) _rlk_settings_for(v0, v1, v2 int32) int32 {
 			store32(mem, uint64(uint32(v3))+8, uint32(v4))
 			store32(mem, uint64(uint32(v3))+4, uint32(v6))
 			store32(mem, uint32(v3), uint32(v5))
-			t13 := m._rlk_error(v2, i32(-1), i32(39986), v3)
+			t13 := m._rlk_error(v2, i32(-1), i32(40030), v3)
 			mem = m.memory
 			v1 = t13
 			if v1 == 0 {
@@ -19016,7 +19016,7 @@ func (m *Module) _export_list(v0, v1, v2, v3, v4 int32) int32 {
 					if t1 != 0 {
 						goto l1
 					}
-					v3 = i32(53600)
+					v3 = i32(53644)
 					goto l0
 				}
 			l1:
@@ -19030,7 +19030,7 @@ func (m *Module) _export_list(v0, v1, v2, v3, v4 int32) int32 {
 		l0:
 			store32(mem, uint64(uint32(v5))+4, uint32(v3))
 			store32(mem, uint32(v5), uint32(v2))
-			t3 := m._rlk_error(v4, i32(-1), i32(42330), v5)
+			t3 := m._rlk_error(v4, i32(-1), i32(42374), v5)
 			mem = m.memory
 			v3 = t3
 			goto l3
@@ -19133,18 +19133,18 @@ func (m *Module) _redlock_nodes_parse(v0, v1, v2 int32) int32 {
 			}
 		l0:
 			t2 := v3
-			p1 := i32(40209)
+			p1 := i32(40253)
 			if v0 != 0 {
-				p1 = i32(32700)
+				p1 = i32(32744)
 			}
 			store32(mem, uint32(t2), uint32(p1))
-			t3 := m._rlk_error(v2, i32(-1), i32(62328), v3)
+			t3 := m._rlk_error(v2, i32(-1), i32(62290), v3)
 			v0 = t3
 			goto l2
 		}
 	l1:
 		t4 := m._rlk_node_list_add(v3+i32(8), v1)
-		t5 := m._export_list(v0, v3+i32(8), i32(40209), t4, v2)
+		t5 := m._export_list(v0, v3+i32(8), i32(40253), t4, v2)
 		v0 = t5
 	}
 l2:
@@ -19166,7 +19166,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 				goto l0
 			}
 			store32(mem, uint64(uint32(v5))+272, uint32(v1))
-			_ = m._snprintf(v3, v4, i32(42615), v5+i32(272))
+			_ = m._snprintf(v3, v4, i32(42659), v5+i32(272))
 			mem = m.memory
 			v1 = i32(0)
 			goto l1
@@ -19189,7 +19189,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 				{
 					if v1 == 0 {
 						v1 = i32(0)
-						_ = m._snprintf(v3, v4, i32(31213), i32(0))
+						_ = m._snprintf(v3, v4, i32(31257), i32(0))
 						mem = m.memory
 						goto l1
 					}
@@ -19202,7 +19202,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 						v9 = v0 + i32(544)
 						v10 = v0 + i32(648)
 						v11 = v0 + i32(644)
-						t8 := int32(load32(mem, uint32(i32(92672)+i32(328))))
+						t8 := int32(load32(mem, uint32(i32(92224)+i32(328))))
 						v12 = t8
 						v13 = i32(0)
 						v1 = i32(0)
@@ -19223,16 +19223,16 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 						l4:
 							v1 = v1 + i32(1)
 							{
-								t10 := m._rlk_line_is_utf8(v14, i32(65207))
+								t10 := m._rlk_line_is_utf8(v14, i32(65169))
 								mem = m.memory
 								if t10 != 0 {
 									goto l5
 								}
-								store32(mem, uint64(uint32(v5))+268, uint32(i32(65556)))
-								store32(mem, uint64(uint32(v5))+264, uint32(i32(84173)))
-								store32(mem, uint64(uint32(v5))+260, uint32(i32(84173)))
+								store32(mem, uint64(uint32(v5))+268, uint32(i32(65518)))
+								store32(mem, uint64(uint32(v5))+264, uint32(i32(83734)))
+								store32(mem, uint64(uint32(v5))+260, uint32(i32(83734)))
 								store32(mem, uint64(uint32(v5))+256, uint32(v1))
-								_ = m._snprintf(v3, v4, i32(41033), v5+i32(256))
+								_ = m._snprintf(v3, v4, i32(41077), v5+i32(256))
 								mem = m.memory
 								v1 = i32(0)
 								goto l1
@@ -19313,7 +19313,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 								t22 := m._rlk_skip_export(v2)
 								mem = m.memory
 								v2 = t22
-								t23 := m._strncmp(v2, i32(71528), i32(2))
+								t23 := m._strncmp(v2, i32(71572), i32(2))
 								mem = m.memory
 								t24 := v2
 								var p25 int32
@@ -19363,7 +19363,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 															goto l17
 														}
 														if v19 == 0 {
-															t33 := m._strncmp(v15, i32(71519), i32(8))
+															t33 := m._strncmp(v15, i32(71563), i32(8))
 															mem = m.memory
 															t34 := v15
 															var p35 int32
@@ -19420,9 +19420,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 															goto l21
 														case 3:
 															t37 := int32(mem[uint64(uint32(v0))+276])
-															p38 := i32(69923)
+															p38 := i32(69967)
 															if t37 != 0 {
-																p38 = i32(70129)
+																p38 = i32(70173)
 															}
 															v2 = p38
 															goto l25
@@ -19431,14 +19431,14 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 															if t39 == 0 {
 																goto l26
 															}
-															v2 = i32(70129)
+															v2 = i32(70173)
 														}
 													l25:
 														store32(mem, uint64(uint32(v5))+252, uint32(v2))
-														store32(mem, uint64(uint32(v5))+248, uint32(i32(84173)))
-														store32(mem, uint64(uint32(v5))+244, uint32(i32(84173)))
+														store32(mem, uint64(uint32(v5))+248, uint32(i32(83734)))
+														store32(mem, uint64(uint32(v5))+244, uint32(i32(83734)))
 														store32(mem, uint64(uint32(v5))+240, uint32(v1))
-														_ = m._snprintf(v3, v4, i32(41033), v5+i32(240))
+														_ = m._snprintf(v3, v4, i32(41077), v5+i32(240))
 														mem = m.memory
 														v1 = i32(0)
 														goto l1
@@ -19456,7 +19456,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 															if v2 == 0 {
 																goto l66
 															}
-															t83 := m._strstr(v14, i32(70533))
+															t83 := m._strstr(v14, i32(70577))
 															mem = m.memory
 															if t83 == 0 {
 																goto l66
@@ -19512,26 +19512,26 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																goto l21
 															}
 															store32(mem, uint64(uint32(v5))+108, uint32(v17))
-															store32(mem, uint64(uint32(v5))+104, uint32(i32(83682)))
-															store32(mem, uint64(uint32(v5))+100, uint32(i32(40209)))
+															store32(mem, uint64(uint32(v5))+104, uint32(i32(83243)))
+															store32(mem, uint64(uint32(v5))+100, uint32(i32(40253)))
 															store32(mem, uint64(uint32(v5))+96, uint32(v1))
-															_ = m._snprintf(v3, v4, i32(41033), v5+i32(96))
+															_ = m._snprintf(v3, v4, i32(41077), v5+i32(96))
 															mem = m.memory
 															v1 = i32(0)
 															goto l1
 														}
 													l66:
-														store32(mem, uint64(uint32(v5))+92, uint32(i32(41445)))
-														store32(mem, uint64(uint32(v5))+88, uint32(i32(84173)))
-														store32(mem, uint64(uint32(v5))+84, uint32(i32(84173)))
+														store32(mem, uint64(uint32(v5))+92, uint32(i32(41489)))
+														store32(mem, uint64(uint32(v5))+88, uint32(i32(83734)))
+														store32(mem, uint64(uint32(v5))+84, uint32(i32(83734)))
 														store32(mem, uint64(uint32(v5))+80, uint32(v1))
-														_ = m._snprintf(v3, v4, i32(41033), v5+i32(80))
+														_ = m._snprintf(v3, v4, i32(41077), v5+i32(80))
 														mem = m.memory
 														v1 = i32(0)
 														goto l1
 													}
 												l26:
-													v18 = i32(92672) + i32(4)
+													v18 = i32(92224) + i32(4)
 													v2 = i32(0)
 													v15 = v9
 												l33:
@@ -19549,9 +19549,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																goto l31
 															}
 														l29:
-															p42 := i32(53629)
+															p42 := i32(53673)
 															if v2 == i32(25) {
-																p42 = i32(40209)
+																p42 = i32(40253)
 															}
 															v19 = p42
 														}
@@ -19624,7 +19624,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																					goto l49
 																				}
 																				v18 = i32(1)
-																				t59 := m._memchr(i32(58231), v19<<24>>24, i32(4))
+																				t59 := m._memchr(i32(58193), v19<<24>>24, i32(4))
 																				mem = m.memory
 																				if t59 != 0 {
 																					goto l50
@@ -19655,7 +19655,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																			}
 																		}
 																	l50:
-																		v14 = i32(49854)
+																		v14 = i32(49898)
 																		v16 = v16 + v18
 																		t64 := int32(mem[uint32(v16)])
 																		v15 = t64
@@ -19666,7 +19666,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																	l56:
 																		{
 																			{
-																				t65 := m._memchr(i32(58231), v15<<24>>24, i32(4))
+																				t65 := m._memchr(i32(58193), v15<<24>>24, i32(4))
 																				mem = m.memory
 																				if t65 != 0 {
 																					if v15&i32(255) != v19 {
@@ -19810,20 +19810,20 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																store32(mem, uint64(uint32(v5))+172, uint32(v14))
 																store32(mem, uint64(uint32(v5))+160, uint32(v1))
 																t53 := v5
-																p52 := i32(53629)
+																p52 := i32(53673)
 																if v17 == i32(25) {
-																	p52 = i32(40209)
+																	p52 = i32(40253)
 																}
 																v1 = p52
 																store32(mem, uint64(uint32(t53))+164, uint32(v1))
 																t54 := int32(mem[uint32(v1)])
 																t56 := v5
-																p55 := i32(84173)
+																p55 := i32(83734)
 																if t54 != 0 {
-																	p55 = i32(83682)
+																	p55 = i32(83243)
 																}
 																store32(mem, uint64(uint32(t56))+168, uint32(p55))
-																_ = m._snprintf(v3, v4, i32(41033), v5+i32(160))
+																_ = m._snprintf(v3, v4, i32(41077), v5+i32(160))
 																mem = m.memory
 																v1 = i32(0)
 																goto l1
@@ -19840,11 +19840,11 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 													goto l34
 												l27:
 													if v2 == 0 {
-														store32(mem, uint64(uint32(v5))+220, uint32(i32(62120)))
-														store32(mem, uint64(uint32(v5))+216, uint32(i32(84173)))
-														store32(mem, uint64(uint32(v5))+212, uint32(i32(84173)))
+														store32(mem, uint64(uint32(v5))+220, uint32(i32(62082)))
+														store32(mem, uint64(uint32(v5))+216, uint32(i32(83734)))
+														store32(mem, uint64(uint32(v5))+212, uint32(i32(83734)))
 														store32(mem, uint64(uint32(v5))+208, uint32(v1))
-														_ = m._snprintf(v3, v4, i32(41033), v5+i32(208))
+														_ = m._snprintf(v3, v4, i32(41077), v5+i32(208))
 														mem = m.memory
 														v1 = i32(0)
 														goto l1
@@ -19901,10 +19901,10 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 														goto l21
 													}
 													store32(mem, uint64(uint32(v5))+236, uint32(v17))
-													store32(mem, uint64(uint32(v5))+232, uint32(i32(83682)))
-													store32(mem, uint64(uint32(v5))+228, uint32(i32(40209)))
+													store32(mem, uint64(uint32(v5))+232, uint32(i32(83243)))
+													store32(mem, uint64(uint32(v5))+228, uint32(i32(40253)))
 													store32(mem, uint64(uint32(v5))+224, uint32(v1))
-													_ = m._snprintf(v3, v4, i32(41033), v5+i32(224))
+													_ = m._snprintf(v3, v4, i32(41077), v5+i32(224))
 													mem = m.memory
 													v1 = i32(0)
 													goto l1
@@ -19917,7 +19917,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 												if v15 == 0 {
 													goto l58
 												}
-												v14 = i32(49876)
+												v14 = i32(49920)
 												if uint32(v15) > uint32(i32(63)) {
 													goto l52
 												}
@@ -19928,12 +19928,12 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										l58:
 											mem[uint32(v18)] = byte(i32(0))
 											{
-												t91 := m._rlk_line_is_utf8(v16, i32(84173))
+												t91 := m._rlk_line_is_utf8(v16, i32(83734))
 												mem = m.memory
 												if t91 != 0 {
 													goto l71
 												}
-												v14 = i32(65556)
+												v14 = i32(65518)
 												goto l52
 											}
 										l71:
@@ -19942,7 +19942,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 												if t92 != 0 {
 													goto l72
 												}
-												v14 = i32(49524)
+												v14 = i32(49568)
 												goto l52
 											}
 										l72:
@@ -20019,7 +20019,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																}
 															}
 														l79:
-															v14 = i32(52696)
+															v14 = i32(52740)
 															if v2 != i32(92) {
 																goto l75
 															}
@@ -20029,11 +20029,11 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 															}
 															goto l75
 														}
-														v14 = i32(48666)
+														v14 = i32(48710)
 														goto l75
 													}
 												}
-												v14 = i32(32897)
+												v14 = i32(32941)
 												goto l75
 											}
 										l73:
@@ -20060,7 +20060,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											}
 										l80:
 											{
-												t117 := int32(load32(mem, uint64(uint32(i32(92672)+v17*i32(60)))+8))
+												t117 := int32(load32(mem, uint64(uint32(i32(92224)+v17*i32(60)))+8))
 												if t117 != i32(6) {
 													goto l81
 												}
@@ -20090,7 +20090,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 															}
 														}
 													l83:
-														v14 = i32(52696)
+														v14 = i32(52740)
 														if v18 != i32(92) {
 															goto l52
 														}
@@ -20100,7 +20100,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 														}
 														goto l21
 													}
-													v14 = i32(48666)
+													v14 = i32(48710)
 													goto l52
 												}
 											}
@@ -20114,14 +20114,14 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											goto l84
 										}
 									l75:
-										t123 := int32(load32(mem, uint64(uint32(i32(92672)+v17*i32(60)))+4))
+										t123 := int32(load32(mem, uint64(uint32(i32(92224)+v17*i32(60)))+4))
 										v2 = t123
 										goto l85
 									}
 								l84:
-									p124 := i32(53629)
+									p124 := i32(53673)
 									if v17 == i32(25) {
-										p124 = i32(40209)
+										p124 = i32(40253)
 									}
 									v2 = p124
 								}
@@ -20132,12 +20132,12 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 								store32(mem, uint64(uint32(v5))+180, uint32(v2))
 								store32(mem, uint64(uint32(v5))+176, uint32(v1))
 								t127 := v5
-								p126 := i32(84173)
+								p126 := i32(83734)
 								if v18 != 0 {
-									p126 = i32(83682)
+									p126 = i32(83243)
 								}
 								store32(mem, uint64(uint32(t127))+184, uint32(p126))
-								_ = m._snprintf(v3, v4, i32(41033), v5+i32(176))
+								_ = m._snprintf(v3, v4, i32(41077), v5+i32(176))
 								mem = m.memory
 								v1 = i32(0)
 								goto l1
@@ -20175,23 +20175,23 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 						}
 						t135 := int32(load32(mem, uint32(t134+p133+i32(544))))
 						v1 = t135
-						store32(mem, uint64(uint32(v5))+76, uint32(i32(59141)))
+						store32(mem, uint64(uint32(v5))+76, uint32(i32(59103)))
 						store32(mem, uint64(uint32(v5))+64, uint32(v1))
 						t137 := v5
-						p136 := i32(53629)
+						p136 := i32(53673)
 						if v2 != 0 {
-							p136 = i32(40209)
+							p136 = i32(40253)
 						}
 						v1 = p136
 						store32(mem, uint64(uint32(t137))+68, uint32(v1))
 						t138 := int32(mem[uint32(v1)])
 						t140 := v5
-						p139 := i32(84173)
+						p139 := i32(83734)
 						if t138 != 0 {
-							p139 = i32(83682)
+							p139 = i32(83243)
 						}
 						store32(mem, uint64(uint32(t140))+72, uint32(p139))
-						_ = m._snprintf(v3, v4, i32(41033), v5+i32(64))
+						_ = m._snprintf(v3, v4, i32(41077), v5+i32(64))
 						mem = m.memory
 						v1 = i32(0)
 						goto l1
@@ -20210,22 +20210,22 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 									if v2 == 0 {
 										goto l91
 									}
-									t152 := int32(load32(mem, uint32(i32(92672)+i32(184))))
+									t152 := int32(load32(mem, uint32(i32(92224)+i32(184))))
 									v1 = t152
 									t153 := int32(mem[uint32(v1)])
 									v2 = t153
 									t154 := int32(load32(mem, uint32(v0+i32(556))))
 									v18 = t154
-									store32(mem, uint64(uint32(v5))+28, uint32(i32(46223)))
+									store32(mem, uint64(uint32(v5))+28, uint32(i32(46267)))
 									store32(mem, uint64(uint32(v5))+20, uint32(v1))
 									store32(mem, uint64(uint32(v5))+16, uint32(v18))
 									t156 := v5
-									p155 := i32(84173)
+									p155 := i32(83734)
 									if v2 != 0 {
-										p155 = i32(83682)
+										p155 = i32(83243)
 									}
 									store32(mem, uint64(uint32(t156))+24, uint32(p155))
-									_ = m._snprintf(v3, v4, i32(41033), v5+i32(16))
+									_ = m._snprintf(v3, v4, i32(41077), v5+i32(16))
 									mem = m.memory
 									v1 = i32(0)
 									goto l1
@@ -20233,22 +20233,22 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 								if v2 != 0 {
 									goto l91
 								}
-								t146 := int32(load32(mem, uint32(i32(92672)+i32(124))))
+								t146 := int32(load32(mem, uint32(i32(92224)+i32(124))))
 								v1 = t146
 								t147 := int32(mem[uint32(v1)])
 								v2 = t147
 								t148 := int32(load32(mem, uint32(v0+i32(552))))
 								v18 = t148
-								store32(mem, uint64(uint32(v5))+44, uint32(i32(46204)))
+								store32(mem, uint64(uint32(v5))+44, uint32(i32(46248)))
 								store32(mem, uint64(uint32(v5))+36, uint32(v1))
 								store32(mem, uint64(uint32(v5))+32, uint32(v18))
 								t150 := v5
-								p149 := i32(84173)
+								p149 := i32(83734)
 								if v2 != 0 {
-									p149 = i32(83682)
+									p149 = i32(83243)
 								}
 								store32(mem, uint64(uint32(t150))+40, uint32(p149))
-								_ = m._snprintf(v3, v4, i32(41033), v5+i32(32))
+								_ = m._snprintf(v3, v4, i32(41077), v5+i32(32))
 								mem = m.memory
 								v1 = i32(0)
 								goto l1
@@ -20265,26 +20265,26 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 								if v2 == 0 {
 									goto l92
 								}
-								t161 := int32(load32(mem, uint32(i32(92672)+i32(364))))
+								t161 := int32(load32(mem, uint32(i32(92224)+i32(364))))
 								v1 = t161
 								t162 := int32(mem[uint32(v1)])
 								v18 = t162
 								t163 := int32(load32(mem, uint32(v0+i32(564))))
 								t165 := v5
-								p164 := i32(34151)
+								p164 := i32(34195)
 								if t163 != 0 {
-									p164 = i32(47738)
+									p164 = i32(47782)
 								}
 								store32(mem, uint64(uint32(t165))+12, uint32(p164))
 								store32(mem, uint64(uint32(v5))+4, uint32(v1))
 								store32(mem, uint32(v5), uint32(v2))
 								t167 := v5
-								p166 := i32(84173)
+								p166 := i32(83734)
 								if v18 != 0 {
-									p166 = i32(83682)
+									p166 = i32(83243)
 								}
 								store32(mem, uint64(uint32(t167))+8, uint32(p166))
-								_ = m._snprintf(v3, v4, i32(41033), v5)
+								_ = m._snprintf(v3, v4, i32(41077), v5)
 								mem = m.memory
 								v1 = i32(0)
 								goto l1
@@ -20296,44 +20296,44 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 							goto l1
 						}
 						store32(mem, uint64(uint32(v5))+48, uint32(v2))
-						_ = m._snprintf(v3, v4, i32(42615), v5+i32(48))
+						_ = m._snprintf(v3, v4, i32(42659), v5+i32(48))
 						mem = m.memory
 						v1 = i32(0)
 						goto l1
 					}
 				}
 			l41:
-				p170 := i32(53629)
+				p170 := i32(53673)
 				if v15 == i32(25) {
-					p170 = i32(40209)
+					p170 = i32(40253)
 				}
 				v2 = p170
 			}
 		l42:
 			t171 := int32(mem[uint32(v2)])
 			v18 = t171
-			store32(mem, uint64(uint32(v5))+204, uint32(i32(52161)))
+			store32(mem, uint64(uint32(v5))+204, uint32(i32(52205)))
 			store32(mem, uint64(uint32(v5))+196, uint32(v2))
 			store32(mem, uint64(uint32(v5))+192, uint32(v1))
 			t173 := v5
-			p172 := i32(84173)
+			p172 := i32(83734)
 			if v18 != 0 {
-				p172 = i32(83682)
+				p172 = i32(83243)
 			}
 			store32(mem, uint64(uint32(t173))+200, uint32(p172))
-			_ = m._snprintf(v3, v4, i32(41033), v5+i32(192))
+			_ = m._snprintf(v3, v4, i32(41077), v5+i32(192))
 			mem = m.memory
 			v1 = i32(0)
 			goto l1
 		}
 	l34:
-		memory_copy(mem, uint32(v5+i32(288)), uint32(i32(84768)), uint32(i32(384)))
-		v15 = i32(40209)
-		v19 = i32(84173)
+		memory_copy(mem, uint32(v5+i32(288)), uint32(i32(84320)), uint32(i32(384)))
+		v15 = i32(40253)
+		v19 = i32(83734)
 		v2 = i32(4)
 	l94:
 		{
-			t175 := int32(load32(mem, uint32(i32(92672)+v2)))
+			t175 := int32(load32(mem, uint32(i32(92224)+v2)))
 			v0 = t175
 			if v0 == 0 {
 				goto l93
@@ -20343,9 +20343,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			v18 = t176
 			store32(mem, uint64(uint32(v5))+148, uint32(v15))
 			store32(mem, uint64(uint32(v5))+144, uint32(v19))
-			_ = m._snprintf(v18+(v5+i32(288)), i32(384)-v18, i32(41173), v5+i32(144))
+			_ = m._snprintf(v18+(v5+i32(288)), i32(384)-v18, i32(41217), v5+i32(144))
 			mem = m.memory
-			v19 = i32(83685)
+			v19 = i32(83246)
 			v15 = v0
 		}
 	l93:
@@ -20357,13 +20357,13 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 		mem = m.memory
 		v2 = t178
 		store32(mem, uint64(uint32(v5))+128, uint32(v15))
-		_ = m._snprintf(v2+(v5+i32(288)), i32(384)-v2, i32(42083), v5+i32(128))
+		_ = m._snprintf(v2+(v5+i32(288)), i32(384)-v2, i32(42127), v5+i32(128))
 		mem = m.memory
-		store32(mem, uint64(uint32(v5))+120, uint32(i32(84173)))
-		store32(mem, uint64(uint32(v5))+116, uint32(i32(84173)))
+		store32(mem, uint64(uint32(v5))+120, uint32(i32(83734)))
+		store32(mem, uint64(uint32(v5))+116, uint32(i32(83734)))
 		store32(mem, uint64(uint32(v5))+112, uint32(v1))
 		store32(mem, uint64(uint32(v5))+124, uint32(v5+i32(288)))
-		_ = m._snprintf(v3, v4, i32(41033), v5+i32(112))
+		_ = m._snprintf(v3, v4, i32(41077), v5+i32(112))
 		v1 = i32(0)
 	}
 l1:
@@ -21495,7 +21495,7 @@ func (m *Module) _rlk_answers_add(v0, v1, v2, v3 int32) int32 {
 		store64(mem, uint32(v5+i32(20)), uint64(t29))
 		t30 := int64(load64(mem, uint32(v4+i32(4)+i32(8))))
 		store64(mem, uint32(v5+i32(12)), uint64(t30))
-		store32(mem, uint32(v6), uint32(i32(84173)))
+		store32(mem, uint32(v6), uint32(i32(83734)))
 		{
 			t31 := int32(load32(mem, uint32(v7)))
 			v5 = t31
@@ -21634,7 +21634,7 @@ l1:
 		}
 		memory_zero(mem, uint32(v7), uint32(v6))
 		store32(mem, uint64(uint32(v7))+40, uint32(v0))
-		store32(mem, uint32(v7), uint32(i32(85152)))
+		store32(mem, uint32(v7), uint32(i32(84704)))
 		store32(mem, uint64(uint32(v7))+96, uint32(v7+v5))
 		t8 := int64(load64(mem, uint64(uint32(v0))+84))
 		store64(mem, uint64(uint32(v7))+68, uint64(t8))
@@ -21827,7 +21827,7 @@ l0:
 		v6 = v0 + v1*i32(40)
 		t12 := int32(mem[uint32(v6+i32(121))])
 		if t12 != 0 {
-			m.___assert_fail(i32(55757), i32(57744), i32(416), i32(48442))
+			m.___assert_fail(i32(55801), i32(57706), i32(416), i32(48486))
 			panic("unreachable")
 		}
 		t13 := int32(load32(mem, uint64(uint32(v0))+40))
@@ -22202,7 +22202,7 @@ l0:
 		t16 := int32(load32(mem, uint64(uint32(v0))+32))
 		v4 = t16
 		if v4 == 0 {
-			m.___assert_fail(i32(37331), i32(57744), i32(50), i32(47076))
+			m.___assert_fail(i32(37375), i32(57706), i32(50), i32(47120))
 			panic("unreachable")
 		}
 		t17 := v0
@@ -22326,7 +22326,7 @@ func (m *Module) _rlk_attempt_abandon(v0 int32) {
 					}
 					t19 := int32(mem[uint32(v2+i32(-5))])
 					if t19 != 0 {
-						m.___assert_fail(i32(55757), i32(57744), i32(416), i32(48442))
+						m.___assert_fail(i32(55801), i32(57706), i32(416), i32(48486))
 						panic("unreachable")
 					}
 					t20 := int32(load32(mem, uint64(uint32(v0))+32))
@@ -22353,7 +22353,7 @@ func (m *Module) _rlk_attempt_abandon(v0 int32) {
 		t27 := int32(load32(mem, uint64(uint32(v0))+32))
 		v2 = t27
 		if v2 == 0 {
-			m.___assert_fail(i32(37331), i32(57744), i32(50), i32(47076))
+			m.___assert_fail(i32(37375), i32(57706), i32(50), i32(47120))
 			panic("unreachable")
 		}
 		t28 := v0
@@ -22572,7 +22572,7 @@ l0:
 				t14 := int32(load32(mem, uint64(uint32(v4))+4))
 				v5 = t14
 				t15 := int32(load32(mem, uint32(v5)))
-				if t15 != i32(85152) {
+				if t15 != i32(84704) {
 					goto l5
 				}
 				t16 := int32(mem[uint64(uint32(v5))+37])
@@ -22831,7 +22831,7 @@ l1:
 		t13 := int32(load32(mem, uint32(v1+i32(-72))))
 		v0 = t13
 		if v0 == 0 {
-			m.___assert_fail(i32(37331), i32(57744), i32(50), i32(47076))
+			m.___assert_fail(i32(37375), i32(57706), i32(50), i32(47120))
 			panic("unreachable")
 		}
 		v1 = v1 + i32(-104)
@@ -23546,7 +23546,7 @@ l23:
 		}
 		v6 = p47
 		if uint32(t48) < uint32(v6) {
-			m.___assert_fail(i32(37331), i32(57744), i32(50), i32(47076))
+			m.___assert_fail(i32(37375), i32(57706), i32(50), i32(47120))
 			panic("unreachable")
 		}
 		t49 := v0
@@ -23847,7 +23847,7 @@ func (m *Module) _rlk_check_answer(v0, v1, v2 int32, v3 int64) {
 			if t8 != 0 {
 				goto l5
 			}
-			store32(mem, uint64(uint32(v0))+1756, uint32(i32(85160)))
+			store32(mem, uint64(uint32(v0))+1756, uint32(i32(84712)))
 			m._rlk_node_wake_by(v0, v3)
 			mem = m.memory
 			return
@@ -23965,7 +23965,7 @@ func (m *Module) _rlk_check_read(v0, v1 int32, v2 int64) {
 			v4 = t22
 			t23 := int32(load32(mem, uint64(uint32(v0))+4))
 			store32(mem, uint32(v3), uint32(t23+i32(1)))
-			m._rlk_trace(v4, i32(47086), v3)
+			m._rlk_trace(v4, i32(47130), v3)
 			mem = m.memory
 			mem[uint64(uint32(v0))+1602] = byte(i32(1))
 			t24 := int64(load64(mem, uint32(v1)))
@@ -24243,7 +24243,7 @@ func (m *Module) _rlk_check_reviewed(v0, v1 int32) {
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(16)
 	m.___stack_pointer = v2
-	v3 = i32(85552)
+	v3 = i32(85104)
 	mem := m.memory
 	{
 		t1 := int32(load32(mem, uint64(uint32(v1))+4))
@@ -24258,7 +24258,7 @@ func (m *Module) _rlk_check_reviewed(v0, v1 int32) {
 		if t3 != 0 {
 			goto l0
 		}
-		v3 = i32(85748)
+		v3 = i32(85300)
 		t4 := m._rlk_guard_is_same_process(v0, v1)
 		mem = m.memory
 		if t4 == 0 {
@@ -24279,11 +24279,11 @@ func (m *Module) _rlk_check_reviewed(v0, v1 int32) {
 		t10 := int64(load64(mem, uint32(v1+i32(184))))
 		t11 := v4
 		v5 = t10
-		p12 := i32(85748)
+		p12 := i32(85300)
 		if uint64(t11) <= uint64(v5+i64(2)) {
 			p12 = i32(0)
 		}
-		p13 := i32(85748)
+		p13 := i32(85300)
 		if uint64(v5) <= uint64(v4+i64(2)) {
 			p13 = p12
 		}
@@ -24398,7 +24398,7 @@ l4:
 			if t44 == 0 {
 				goto l7
 			}
-			v3 = i32(85356)
+			v3 = i32(84908)
 			t45 := int32(mem[uint64(uint32(v2))+8])
 			t46 := int32(mem[uint64(uint32(v2))+9])
 			if t45|t46&i32(1) == 0 {
@@ -24665,7 +24665,7 @@ func (m *Module) _rlk_cluster_init(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 	mem := m.memory
 	{
 		if v6 == i64(0) {
-			m.___assert_fail(i32(69692), i32(57798), i32(125), i32(34201))
+			m.___assert_fail(i32(69736), i32(57760), i32(125), i32(34245))
 			panic("unreachable")
 		}
 		v8 = i32(0)
@@ -24717,7 +24717,7 @@ func (m *Module) _rlk_cluster_init(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 		t13 := m._rlk_random(v3)
 		mem = m.memory
 		store64(mem, uint32(v7), uint64(int64(uint64(t13)>>16)))
-		_ = m._snprintf(v0+i32(328), i32(13), i32(32247), v7)
+		_ = m._snprintf(v0+i32(328), i32(13), i32(32291), v7)
 		mem = m.memory
 		m._rlk_locks_init(v0)
 		mem = m.memory
@@ -25073,7 +25073,7 @@ func (m *Module) _rlk_cluster_fini(v0 int32) {
 		if t0 == 0 {
 			goto l0
 		}
-		m.___assert_fail(i32(62256), i32(57798), i32(211), i32(48469))
+		m.___assert_fail(i32(62218), i32(57760), i32(211), i32(48513))
 		panic("unreachable")
 	}
 l0:
@@ -28905,7 +28905,7 @@ func (m *Module) _rlk_group_answered(v0, v1, v2, v3, v4 int32) {
 		mem[uint64(uint32(v1))+566] = byte(i32(0))
 		t1 := int32(load32(mem, uint64(uint32(v1))+568))
 		store32(mem, uint64(uint32(v1))+568, uint32(t1+i32(1)))
-		memory_copy(mem, uint32(v1+i32(572)), uint32(i32(85944)), uint32(i32(196)))
+		memory_copy(mem, uint32(v1+i32(572)), uint32(i32(85496)), uint32(i32(196)))
 		m._rlk_term_wake(v0)
 		mem = m.memory
 		return
@@ -29389,7 +29389,7 @@ l1:
 						mem = m.memory
 					}
 				l26:
-					m._rlk_node_down(v9, i32(86140))
+					m._rlk_node_down(v9, i32(85692))
 					mem = m.memory
 					goto l27
 				}
@@ -29398,7 +29398,7 @@ l1:
 				if t88 == 0 {
 					goto l27
 				}
-				m._log_in_again(v9, i32(86336))
+				m._log_in_again(v9, i32(85888))
 				mem = m.memory
 			}
 		l27:
@@ -29447,10 +29447,10 @@ l1:
 							store32(mem, uint32(v2), uint32(v21+i32(1)))
 							store32(mem, uint64(uint32(v2))+4, uint32(v8+i32(44)))
 							store32(mem, uint64(uint32(v2))+8, uint32(v19))
-							m._rlk_trace(v20, i32(32490), v2)
+							m._rlk_trace(v20, i32(32534), v2)
 							mem = m.memory
 							store64(mem, uint32(v9+i32(1880)), uint64(i64(0)))
-							m._log_in_again(v9, i32(86532))
+							m._log_in_again(v9, i32(86084))
 							mem = m.memory
 							goto l31
 						}
@@ -29865,7 +29865,7 @@ l1:
 					t187 := v6
 					v10 = t186 + i32(1)
 					store32(mem, uint64(uint32(t187))+568, uint32(v10))
-					memory_copy(mem, uint32(v6+i32(572)), uint32(i32(86728)), uint32(i32(196)))
+					memory_copy(mem, uint32(v6+i32(572)), uint32(i32(86280)), uint32(i32(196)))
 				}
 			l57:
 				v4 = i64(1)
@@ -30198,7 +30198,7 @@ l1:
 				v14 = t250
 			}
 		l78:
-			memory_copy(mem, uint32(v2+i32(24)), uint32(i32(86728)), uint32(i32(196)))
+			memory_copy(mem, uint32(v2+i32(24)), uint32(i32(86280)), uint32(i32(196)))
 			{
 				if uint64(v14) > uint64(v1) {
 					goto l80
@@ -31143,7 +31143,7 @@ func (m *Module) _rlk_overlap_bars(v0, v1 int32) int32 {
 		}
 		store32(mem, uint32(v1), uint32(i32(35)))
 		store32(mem, uint32(v2), uint32(v12))
-		_ = m._snprintf(v1+i32(4), i32(192), i32(33182), v2)
+		_ = m._snprintf(v1+i32(4), i32(192), i32(33226), v2)
 		v8 = i32(1)
 	}
 l20:
@@ -32871,7 +32871,7 @@ func (m *Module) _rlk_term_screen(v0, v1, v2 int32, v3 int64) int32 {
 		if uint64(v5) < uint64(v6) {
 			p6 = t5
 		}
-		p7 := i32(86976)
+		p7 := i32(86528)
 		if uint64(p6) > uint64(v3) {
 			p7 = t2
 		}
@@ -35039,15 +35039,15 @@ l4:
 		v7 = t79
 		t80 := int64(load64(mem, uint64(uint32(v0))+72))
 		t82 := v3 + i32(16)
-		p81 := i32(84173)
+		p81 := i32(83734)
 		if uint64(t80) < uint64(v8) {
-			p81 = i32(31456)
+			p81 = i32(31500)
 		}
 		store32(mem, uint32(t82), uint32(p81))
 		t83 := int64(uint64(v8-v2) / uint64(i64(1000)))
 		store64(mem, uint64(uint32(v3))+8, uint64(t83))
 		store32(mem, uint32(v3), uint32(v7+i32(1)))
-		m._rlk_trace(v1, i32(40659), v3)
+		m._rlk_trace(v1, i32(40703), v3)
 		mem = m.memory
 		mem[uint64(uint32(v0))+192] = byte(i32(0))
 		v8 = i64(-1)
@@ -35188,7 +35188,7 @@ func (m *Module) _rlk_guard_erased(v0, v1 int32, v2, v3 int64) {
 		t16 := int64(uint64(v7-v3) / uint64(i64(1000)))
 		store64(mem, uint64(uint32(v4))+8, uint64(t16))
 		store32(mem, uint32(v4), uint32(v9+i32(1)))
-		m._rlk_trace(v5, i32(37518), v4)
+		m._rlk_trace(v5, i32(37562), v4)
 		mem = m.memory
 		v7 = i64(1)
 	}
@@ -35382,12 +35382,12 @@ func (m *Module) _rlk_guard_rechecked(v0, v1 int32) int32 {
 		t17 := int32(load32(mem, uint64(uint32(v0))+4))
 		store32(mem, uint32(v2), uint32(t17+i32(1)))
 		t19 := v2
-		p18 := i32(38210)
+		p18 := i32(38254)
 		if uint64(v5) < uint64(v6) {
-			p18 = i32(84173)
+			p18 = i32(83734)
 		}
 		store32(mem, uint64(uint32(t19))+4, uint32(p18))
-		m._rlk_trace(v4, i32(41352), v2)
+		m._rlk_trace(v4, i32(41396), v2)
 		mem = m.memory
 		store64(mem, uint64(uint32(v0))+184, uint64(i64(-1)))
 		t20 := int64(load64(mem, uint64(uint32(v1))+8))
@@ -35840,13 +35840,13 @@ func (m *Module) _rlk_guard_is_same_process(v0, v1 int32) int32 {
 		v3 = t5
 		store32(mem, uint64(uint32(v2))+16, uint32(v1))
 		store32(mem, uint64(uint32(v2))+20, uint32(v3+i32(1)))
-		_ = m._snprintf(v2+i32(32), i32(64), i32(32560), v2+i32(16))
+		_ = m._snprintf(v2+i32(32), i32(64), i32(32604), v2+i32(16))
 		mem = m.memory
 		goto l1
 	}
 l0:
 	store32(mem, uint32(v2), uint32(v1))
-	_ = m._snprintf(v2+i32(32), i32(64), i32(42615), v2)
+	_ = m._snprintf(v2+i32(32), i32(64), i32(42659), v2)
 l1:
 	t8 := m._strcmp(v2+i32(32), v0+i32(568))
 	v0 = t8
@@ -35873,7 +35873,7 @@ func (m *Module) _rlk_guard_logged_in(v0, v1 int32, v2 int64) {
 	t3 := v0
 	v5 = t2
 	mem[uint64(uint32(t3))+15] = byte(v5)
-	v4 = i32(84173)
+	v4 = i32(83734)
 	{
 		if v5 != 0 {
 			goto l0
@@ -35900,13 +35900,13 @@ l0:
 		v5 = t8
 		store32(mem, uint64(uint32(v3))+64, uint32(v4))
 		store32(mem, uint64(uint32(v3))+68, uint32(v5+i32(1)))
-		_ = m._snprintf(v3+i32(80), i32(64), i32(32560), v3+i32(64))
+		_ = m._snprintf(v3+i32(80), i32(64), i32(32604), v3+i32(64))
 		mem = m.memory
 		goto l2
 	}
 l1:
 	store32(mem, uint64(uint32(v3))+48, uint32(v4))
-	_ = m._snprintf(v3+i32(80), i32(64), i32(42615), v3+i32(48))
+	_ = m._snprintf(v3+i32(80), i32(64), i32(42659), v3+i32(48))
 	mem = m.memory
 l2:
 	v6 = v0 + i32(568)
@@ -35950,7 +35950,7 @@ l2:
 	}
 l3:
 	store32(mem, uint64(uint32(v3))+32, uint32(v3+i32(80)))
-	_ = m._snprintf(v6, i32(64), i32(42615), v3+i32(32))
+	_ = m._snprintf(v6, i32(64), i32(42659), v3+i32(32))
 	mem = m.memory
 	t24 := int32(load32(mem, uint32(v0)))
 	m._find_moved(t24, v2)
@@ -36020,7 +36020,7 @@ l5:
 			t34 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v0))+696, uint32(t34))
 			store32(mem, uint64(uint32(v3))+16, uint32(v4))
-			_ = m._snprintf(v0+i32(700), i32(192), i32(42615), v3+i32(16))
+			_ = m._snprintf(v0+i32(700), i32(192), i32(42659), v3+i32(16))
 			mem = m.memory
 			goto l11
 		}
@@ -36035,7 +36035,7 @@ l5:
 		v4 = t36
 		store32(mem, uint64(uint32(t37))+20, uint32(v4))
 		store32(mem, uint32(v3), uint32(v4+i32(1)))
-		_ = m._snprintf(v0+i32(700), i32(192), i32(33147), v3)
+		_ = m._snprintf(v0+i32(700), i32(192), i32(33191), v3)
 		mem = m.memory
 	}
 l11:
@@ -37467,7 +37467,7 @@ l1:
 	}
 	t10 := int64(uint64(p9) / uint64(i64(1000)))
 	store64(mem, uint32(t8), uint64(t10))
-	m._rlk_trace(v5, i32(37578), v2)
+	m._rlk_trace(v5, i32(37622), v2)
 	m.___stack_pointer = v2 + i32(16)
 }
 func (m *Module) _rlk_lease_is_long_enough(v0 int32, v1 int64) int32 {
@@ -40206,7 +40206,7 @@ func (m *Module) _rlk_lock_free(v0 int32) {
 		if t1 == 0 {
 			goto l0
 		}
-		m.___assert_fail(i32(56654), i32(57817), i32(244), i32(53555))
+		m.___assert_fail(i32(56698), i32(57779), i32(244), i32(53599))
 		mem = m.memory
 		panic("unreachable")
 	}
@@ -41066,7 +41066,7 @@ func (m *Module) _rlk_names_free(v0 int32) {
 	{
 		t0 := int32(load32(mem, uint32(v0+i32(224))))
 		if t0 != 0 {
-			m.___assert_fail(i32(69666), i32(57781), i32(133), i32(53540))
+			m.___assert_fail(i32(69710), i32(57743), i32(133), i32(53584))
 			panic("unreachable")
 		}
 		{
@@ -41791,7 +41791,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 	{
 		t1 := int32(mem[uint64(uint32(v1))+23])
 		if t1&i32(1) == 0 {
-			m.___assert_fail(i32(33589), i32(57870), i32(385), i32(42729))
+			m.___assert_fail(i32(33633), i32(57832), i32(385), i32(42773))
 			panic("unreachable")
 		}
 		{
@@ -41925,7 +41925,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 				mem[uint64(uint32(v0))+13] = byte(i32(0))
 				t34 := int32(load32(mem, uint64(uint32(v0))+4))
 				store32(mem, uint64(uint32(v4))+32, uint32(t34+i32(1)))
-				m._rlk_trace(v7, i32(47123), v4+i32(32))
+				m._rlk_trace(v7, i32(47167), v4+i32(32))
 				mem = m.memory
 				if v3 == i64(-1) {
 					goto l6
@@ -41968,7 +41968,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 					store32(mem, uint64(uint32(v0))+1280, uint32(t41))
 					t42 := int64(load64(mem, uint64(uint32(v2))+44))
 					store64(mem, uint64(uint32(v4))+16, uint64(i64_rotl(t42, i64(32))))
-					_ = m._snprintf(v0+i32(1284), i32(192), i32(40544), v4+i32(16))
+					_ = m._snprintf(v0+i32(1284), i32(192), i32(40588), v4+i32(16))
 					mem = m.memory
 					goto l9
 				}
@@ -41992,7 +41992,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 				store32(mem, uint64(uint32(v0))+696, uint32(t47))
 				t48 := int64(load64(mem, uint64(uint32(v2))+44))
 				store64(mem, uint32(v4), uint64(i64_rotl(t48, i64(32))))
-				_ = m._snprintf(v0+i32(700), i32(192), i32(40544), v4)
+				_ = m._snprintf(v0+i32(700), i32(192), i32(40588), v4)
 				mem = m.memory
 				goto l12
 			}
@@ -42308,11 +42308,11 @@ l6:
 			if t43 != 0 {
 				goto l10
 			}
-			v4 = i32(84173)
+			v4 = i32(83734)
 			goto l11
 		}
 	l10:
-		v4 = i32(83623)
+		v4 = i32(83184)
 		t44 := int32(mem[uint64(uint32(v0))+16])
 		if t44 != 0 {
 			goto l11
@@ -42336,7 +42336,7 @@ l11:
 	store32(mem, uint64(uint32(v3))+8, uint32(v0+i32(700)))
 	store32(mem, uint64(uint32(v3))+4, uint32(v4))
 	store32(mem, uint32(v3), uint32(v8+i32(1)))
-	m._rlk_trace(v5, i32(41049), v3)
+	m._rlk_trace(v5, i32(41093), v3)
 	mem = m.memory
 	{
 		t49 := int32(mem[uint64(uint32(v1))+14])
@@ -42873,7 +42873,7 @@ func (m *Module) _rlk_node_lost(v0, v1 int32) {
 	v5 = t6
 	store32(mem, uint64(uint32(v2))+4, uint32(v1+i32(4)))
 	store32(mem, uint32(v2), uint32(v5+i32(1)))
-	m._rlk_trace(v3, i32(42337), v2)
+	m._rlk_trace(v3, i32(42381), v2)
 	mem = m.memory
 	v6 = i32(0)
 	{
@@ -43016,7 +43016,7 @@ l0:
 			v5 = t30
 			t31 := int32(load32(mem, uint32(v5)))
 			t32 := int32(load32(mem, uint64(uint32(t31))+4))
-			m.t0[uint(t32)].(func(int32, int32, int32, int32))(v5, v0, v1, i32(87032))
+			m.t0[uint(t32)].(func(int32, int32, int32, int32))(v5, v0, v1, i32(86584))
 			mem = m.memory
 			t33 := int32(mem[uint64(uint32(v1))+22])
 			v5 = v1 + (i32(0)-t33)*i32(24)
@@ -43163,7 +43163,7 @@ l0:
 			v2 = t14
 			t15 := int32(load32(mem, uint32(v2)))
 			t16 := int32(load32(mem, uint64(uint32(t15))+4))
-			m.t0[uint(t16)].(func(int32, int32, int32, int32))(v2, v0, v1, i32(87032))
+			m.t0[uint(t16)].(func(int32, int32, int32, int32))(v2, v0, v1, i32(86584))
 			mem = m.memory
 			t17 := int32(mem[uint64(uint32(v1))+22])
 			v2 = v1 + (i32(0)-t17)*i32(24)
@@ -43634,7 +43634,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 						v3 = t77
 						t78 := int32(load32(mem, uint32(v3)))
 						t79 := int32(load32(mem, uint64(uint32(t78))+4))
-						m.t0[uint(t79)].(func(int32, int32, int32, int32))(v3, v0, v11, i32(87288))
+						m.t0[uint(t79)].(func(int32, int32, int32, int32))(v3, v0, v11, i32(86840))
 						mem = m.memory
 						t80 := int32(mem[uint64(uint32(v11))+22])
 						v13 = v11 + (i32(0)-t80)*i32(24)
@@ -43689,7 +43689,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 						v16 = t93
 						store32(mem, uint64(uint32(v2))+4, uint32(v13))
 						store32(mem, uint32(v2), uint32(v16+i32(1)))
-						m._rlk_trace(v3, i32(37648), v2)
+						m._rlk_trace(v3, i32(37692), v2)
 						mem = m.memory
 						t94 := int32(load32(mem, uint32(v0)))
 						v3 = t94
@@ -43709,7 +43709,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 					v3 = t99
 					t100 := int32(load32(mem, uint32(v3)))
 					t101 := int32(load32(mem, uint64(uint32(t100))+4))
-					m.t0[uint(t101)].(func(int32, int32, int32, int32))(v3, v0, v11, i32(87288))
+					m.t0[uint(t101)].(func(int32, int32, int32, int32))(v3, v0, v11, i32(86840))
 					mem = m.memory
 				}
 			l14:
@@ -43828,7 +43828,7 @@ func (m *Module) _rlk_node_why_log_in_anew(v0 int32, v1 int64) int32 {
 			if t2 == 0 {
 				goto l1
 			}
-			v2 = i32(87088)
+			v2 = i32(86640)
 			t3 := int64(load64(mem, uint64(uint32(v0))+32))
 			if uint64(t3) <= uint64(v1) {
 				goto l0
@@ -45526,21 +45526,21 @@ func (m *Module) _rlk_node_unsubscribed(v0, v1, v2 int32) {
 	t2 := int32(load32(mem, uint64(uint32(v0))+4))
 	v5 = t2
 	t4 := v3
-	p3 := i32(32926)
+	p3 := i32(32970)
 	if v2 != 0 {
 		p3 = v2
 	}
 	store32(mem, uint64(uint32(t4))+20, uint32(p3))
 	store32(mem, uint64(uint32(v3))+16, uint32(v5+i32(1)))
-	m._rlk_trace(v4, i32(42240), v3+i32(16))
+	m._rlk_trace(v4, i32(42284), v3+i32(16))
 	mem = m.memory
 	t6 := v3
-	p5 := i32(84173)
+	p5 := i32(83734)
 	if v2 != 0 {
 		p5 = v2
 	}
 	store32(mem, uint32(t6), uint32(p5))
-	_ = m._snprintf(v0+i32(1088), i32(192), i32(42615), v3)
+	_ = m._snprintf(v0+i32(1088), i32(192), i32(42659), v3)
 	mem = m.memory
 	t9 := v0
 	p8 := i32(0)
@@ -46283,7 +46283,7 @@ func (m *Module) _rlk_node_queue_rejoin(v0, v1 int32) {
 				goto l0
 			}
 			t12 := int32(load32(mem, uint64(uint32(v1))+224))
-			m._rlk_trace(t12, i32(49237), i32(0))
+			m._rlk_trace(t12, i32(49281), i32(0))
 			mem = m.memory
 			v8 = i32(8)
 			goto l1
@@ -47315,7 +47315,7 @@ func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 				store64(mem, uint64(uint32(t16))+240, uint64(p17))
 				t18 := int64(load64(mem, uint64(uint32(v4))+44))
 				store64(mem, uint32(v5), uint64(i64_rotl(t18, i64(32))))
-				_ = m._snprintf(v7+i32(1088), i32(192), i32(40544), v5)
+				_ = m._snprintf(v7+i32(1088), i32(192), i32(40588), v5)
 				mem = m.memory
 				m._rlk_votes_note_failure(v1, v2, i32(6), v3)
 				mem = m.memory
@@ -47327,7 +47327,7 @@ func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 					goto l6
 				}
 				t22 := int32(load32(mem, uint64(uint32(v1))+224))
-				m._rlk_trace(t22, i32(49237), i32(0))
+				m._rlk_trace(t22, i32(49281), i32(0))
 				mem = m.memory
 				v8 = i64(8)
 				goto l6
@@ -48668,7 +48668,7 @@ func (m *Module) _rlk_node_remove_if_due(v0 int32, v1 int64) int32 {
 		v7 = t34
 		t35 := int32(load32(mem, uint64(uint32(v0))+4))
 		store32(mem, uint32(v2), uint32(t35+i32(1)))
-		m._rlk_trace(v7, i32(33040), v2)
+		m._rlk_trace(v7, i32(33084), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(16)
@@ -52354,7 +52354,7 @@ func (m *Module) _serve(v0 int32) {
 										if uint32(v19) > uint32(i32(3)) {
 											goto l13
 										}
-										t40 := int32(load32(mem, uint32(v19<<2+i32(87344))))
+										t40 := int32(load32(mem, uint32(v19<<2+i32(86896))))
 										v18 = t40
 									}
 								l13:
@@ -52364,7 +52364,7 @@ func (m *Module) _serve(v0 int32) {
 										if uint32(v19) > uint32(i32(3)) {
 											goto l14
 										}
-										t42 := int32(load32(mem, uint32(v19<<2+i32(87344))))
+										t42 := int32(load32(mem, uint32(v19<<2+i32(86896))))
 										v17 = t42
 									}
 								l14:
@@ -53309,7 +53309,7 @@ func (m *Module) _rlk_slot_answered(v0, v1 int32) int32 {
 					if uint32(v10) > uint32(i32(3)) {
 						goto l23
 					}
-					t62 := int32(load32(mem, uint32(v10<<2+i32(87344))))
+					t62 := int32(load32(mem, uint32(v10<<2+i32(86896))))
 					v7 = t62
 				}
 			l23:
@@ -53319,7 +53319,7 @@ func (m *Module) _rlk_slot_answered(v0, v1 int32) int32 {
 					if uint32(v10) > uint32(i32(3)) {
 						goto l24
 					}
-					t64 := int32(load32(mem, uint32(v10<<2+i32(87344))))
+					t64 := int32(load32(mem, uint32(v10<<2+i32(86896))))
 					v5 = t64
 				}
 			l24:
@@ -54317,7 +54317,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 				mem = m.memory
 				store32(mem, uint64(uint32(v3))+4, uint32(t39))
 				store32(mem, uint32(v3), uint32(v10))
-				m._rlk_trace(v9, i32(42220), v3)
+				m._rlk_trace(v9, i32(42264), v3)
 				mem = m.memory
 				t40 := int32(load32(mem, uint64(uint32(v1))+224))
 				v9 = t40
@@ -54519,7 +54519,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 				goto l39
 			case 8:
 				t82 := int32(load32(mem, uint64(uint32(v1))+224))
-				m._rlk_trace(t82, i32(32815), i32(0))
+				m._rlk_trace(t82, i32(32859), i32(0))
 				mem = m.memory
 				store32(mem, uint32(v1+i32(164)), uint32(i32(0)))
 				store32(mem, uint32(v1+i32(148)), uint32(i32(0)))
@@ -55690,7 +55690,7 @@ func (m *Module) _not_renewed(v0, v1 int32) {
 	t3 := m._redlock_strerror(v1)
 	mem = m.memory
 	store32(mem, uint32(v2), uint32(t3))
-	m._rlk_trace(v3, i32(42425), v2)
+	m._rlk_trace(v3, i32(42469), v2)
 	mem = m.memory
 	{
 		t4 := int32(mem[uint64(uint32(v0))+236])
@@ -55767,12 +55767,12 @@ func (m *Module) _lose_lease(v0, v1 int32) {
 	t8 := int32(load32(mem, uint64(uint32(v0))+224))
 	v3 = t8
 	t10 := v2
-	p9 := i32(32745)
+	p9 := i32(32789)
 	if v1 == i32(-8) {
-		p9 = i32(34635)
+		p9 = i32(0x8777)
 	}
 	store32(mem, uint32(t10), uint32(p9))
-	m._rlk_trace(v3, i32(42231), v2)
+	m._rlk_trace(v3, i32(42275), v2)
 	mem = m.memory
 	{
 		{
@@ -56040,7 +56040,7 @@ func (m *Module) fn556(v0, v1 int32) {
 						m._rlk_timer_stop(t16+i32(96), v1+i32(40))
 						mem = m.memory
 						t17 := int32(load32(mem, uint64(uint32(v1))+224))
-						m._rlk_trace(t17, i32(33937), i32(0))
+						m._rlk_trace(t17, i32(33981), i32(0))
 						mem = m.memory
 						t18 := int32(load32(mem, uint64(uint32(v1))+232))
 						store32(mem, uint64(uint32(v6))+232, uint32(t18))
@@ -57067,7 +57067,7 @@ func (m *Module) _rlk_survey_start(v0, v1, v2 int32) {
 	mem := m.memory
 	store32(mem, uint64(uint32(v0))+16, uint32(v2))
 	store32(mem, uint64(uint32(v0))+12, uint32(v1))
-	store32(mem, uint32(v0), uint32(i32(87360)))
+	store32(mem, uint32(v0), uint32(i32(86912)))
 	store32(mem, uint32(v0+i32(56)), uint32(i32(69)))
 	t0 := int32(load32(mem, uint64(uint32(v1))+64))
 	t1 := v0
@@ -57476,7 +57476,7 @@ func (m *Module) fn573(v0, v1, v2, v3 int32) {
 				v5 = i32(9)
 			l4:
 				{
-					t21 := m._memcmp(v13+v5+i32(-9), i32(87368), i32(9))
+					t21 := m._memcmp(v13+v5+i32(-9), i32(86920), i32(9))
 					mem = m.memory
 					v6 = t21
 					var p22 int32
@@ -57936,7 +57936,7 @@ func (m *Module) _rlk_switch_note(v0, v1 int32, v2, v3 int64) {
 			}
 			t70 := int32(load32(mem, uint64(uint32(v0))+4))
 			store32(mem, uint32(v4), uint32(t70+i32(1)))
-			m._rlk_trace(v9, i32(58004), v4)
+			m._rlk_trace(v9, i32(57966), v4)
 			mem = m.memory
 			store64(mem, uint32(v0+i32(1568)), uint64(v3))
 			t71 := int64(load64(mem, uint64(uint32(v1))+16))
@@ -59009,13 +59009,13 @@ l2:
 l1:
 	mem := m.memory
 	store32(mem, uint64(uint32(v0))+24, uint32(i32(1936487540)))
-	t2 := int32(mem[uint32(v2+i32(32423))])
+	t2 := int32(mem[uint32(v2+i32(32467))])
 	mem[uint64(uint32(v0))+28] = byte(t2)
-	t3 := int32(mem[uint32(v3&i32(15)+i32(32423))])
+	t3 := int32(mem[uint32(v3&i32(15)+i32(32467))])
 	mem[uint64(uint32(v0))+31] = byte(t3)
-	t4 := int32(mem[uint32(int32(uint32(v3)>>4)&i32(15)+i32(32423))])
+	t4 := int32(mem[uint32(int32(uint32(v3)>>4)&i32(15)+i32(32467))])
 	mem[uint64(uint32(v0))+30] = byte(t4)
-	t5 := int32(mem[uint32(int32(uint32(v3)>>8)&i32(15)+i32(32423))])
+	t5 := int32(mem[uint32(int32(uint32(v3)>>8)&i32(15)+i32(32467))])
 	mem[uint64(uint32(v0))+29] = byte(t5)
 }
 func (m *Module) _rlk_token_ttl_read(v0, v1 int32) int32 {
@@ -59032,39 +59032,39 @@ func (m *Module) _rlk_token_ttl_read(v0, v1 int32) int32 {
 			goto l0
 		}
 		t1 := int32(int8(mem[uint64(uint32(v0))+28]))
-		t2 := m._memchr(i32(32423), t1, i32(16))
+		t2 := m._memchr(i32(32467), t1, i32(16))
 		mem = m.memory
 		v1 = t2
 		if v1 == 0 {
 			goto l0
 		}
 		t3 := int32(int8(mem[uint64(uint32(v0))+29]))
-		t4 := m._memchr(i32(32423), t3, i32(16))
+		t4 := m._memchr(i32(32467), t3, i32(16))
 		mem = m.memory
 		v3 = t4
 		if v3 == 0 {
 			goto l0
 		}
 		t5 := int32(int8(mem[uint64(uint32(v0))+30]))
-		t6 := m._memchr(i32(32423), t5, i32(16))
+		t6 := m._memchr(i32(32467), t5, i32(16))
 		mem = m.memory
 		v4 = t6
 		if v4 == 0 {
 			goto l0
 		}
 		t7 := int32(int8(mem[uint64(uint32(v0))+31]))
-		t8 := m._memchr(i32(32423), t7, i32(16))
+		t8 := m._memchr(i32(32467), t7, i32(16))
 		v0 = t8
 		if v0 == 0 {
 			goto l0
 		}
-		v5 = int64(uint32((v4-i32(32423))<<4 | (v3-i32(32423))<<8 | (v0 - i32(32423))))
-		v0 = v1 - i32(32423)
+		v5 = int64(uint32((v4-i32(32467))<<4 | (v3-i32(32467))<<8 | (v0 - i32(32467))))
+		v0 = v1 - i32(32467)
 		if v0 == 0 {
 			goto l1
 		}
 		v2 = v0 & i32(7)
-		if uint32(v1+(i32(32423)^i32(-1))) < uint32(i32(7)) {
+		if uint32(v1+(i32(32467)^i32(-1))) < uint32(i32(7)) {
 			goto l2
 		}
 		v1 = v0 & i32(-8)
@@ -59408,7 +59408,7 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 							if t14 != i32(14) {
 								goto l5
 							}
-							t15 := m._memcmp(v1, i32(56331), i32(14))
+							t15 := m._memcmp(v1, i32(56375), i32(14))
 							mem = m.memory
 							if t15 == 0 {
 								goto l4
@@ -60205,7 +60205,7 @@ func (m *Module) _on_survey_answer(v0, v1, v2 int32) {
 				if t40 != i32(14) {
 					goto l6
 				}
-				t41 := m._memcmp(v4+i32(168), i32(56331), i32(14))
+				t41 := m._memcmp(v4+i32(168), i32(56375), i32(14))
 				mem = m.memory
 				if t41 == 0 {
 					return
@@ -60385,7 +60385,7 @@ l4:
 				if t3 != i32(14) {
 					goto l3
 				}
-				t4 := m._memcmp(v3+i32(30), i32(56331), i32(14))
+				t4 := m._memcmp(v3+i32(30), i32(56375), i32(14))
 				if t4 == 0 {
 					goto l2
 				}
@@ -60681,7 +60681,7 @@ func (m *Module) _rlk_votes_open(v0 int32, v1 int64) {
 	{
 		t4 := int32(load32(mem, uint64(uint32(v3))+84))
 		if t4 == 0 {
-			m.___assert_fail(i32(69702), i32(48980), i32(51), i32(47220))
+			m.___assert_fail(i32(69746), i32(49024), i32(51), i32(47264))
 			panic("unreachable")
 		}
 		v5 = v3 + i32(84)
@@ -63476,7 +63476,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 				goto l1
 			}
 			t3 := int32(load32(mem, uint64(uint32(v5))+92))
-			t4 := m._rlk_error(t3, i32(-1), i32(57244), i32(0))
+			t4 := m._rlk_error(t3, i32(-1), i32(57288), i32(0))
 			mem = m.memory
 			v4 = t4
 			goto l0
@@ -63492,7 +63492,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 		l2:
 			store32(mem, uint32(v5), uint32(i32(16)))
 			t5 := int32(load32(mem, uint64(uint32(v5))+92))
-			t6 := m._rlk_error(t5, i32(-1), i32(57430), v5)
+			t6 := m._rlk_error(t5, i32(-1), i32(57474), v5)
 			mem = m.memory
 			v4 = t6
 			goto l0
@@ -63507,13 +63507,13 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 			}
 		l4:
 			t8 := v5
-			p7 := i32(62337)
+			p7 := i32(62299)
 			if v0 != 0 {
-				p7 = i32(64888)
+				p7 = i32(64850)
 			}
 			store32(mem, uint64(uint32(t8))+16, uint32(p7))
 			t9 := int32(load32(mem, uint64(uint32(v5))+92))
-			t10 := m._rlk_error(t9, i32(-1), i32(42615), v5+i32(16))
+			t10 := m._rlk_error(t9, i32(-1), i32(42659), v5+i32(16))
 			mem = m.memory
 			v4 = t10
 			goto l0
@@ -63679,10 +63679,10 @@ func (m *Module) _redlock_lock_free(v0 int32) {
 	}
 	return
 l6:
-	m.___assert_fail(i32(83092), i32(57852), i32(95), i32(53569))
+	m.___assert_fail(i32(82653), i32(57814), i32(95), i32(53613))
 	panic("unreachable")
 l3:
-	m.___assert_fail(i32(83239), i32(57852), i32(94), i32(53569))
+	m.___assert_fail(i32(82800), i32(57814), i32(94), i32(53613))
 	panic("unreachable")
 }
 func (m *Module) _redlock_acquire(v0 int32, v1 int64, v2, v3 int32) int32 {
@@ -64760,12 +64760,12 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 							v7 = i32(1)
 							goto l3
 						}
-						v6 = i32(46425)
+						v6 = i32(46469)
 						t1 := int32(mem[uint64(uint32(v4))+25])
 						if t1 != 0 {
 							goto l1
 						}
-						v6 = i32(53735)
+						v6 = i32(53779)
 						t2 := int32(mem[uint64(uint32(v4))+52])
 						if t2 != 0 {
 							goto l1
@@ -64783,7 +64783,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 						if v10 != 0 {
 							goto l4
 						}
-						v6 = i32(62348)
+						v6 = i32(62310)
 						goto l1
 					}
 				l4:
@@ -64839,7 +64839,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 							if v13 != 0 {
 								goto l6
 							}
-							v6 = i32(54013)
+							v6 = i32(54057)
 							goto l1
 						}
 						t17 := int64(load64(mem, uint32(v6)))
@@ -64926,7 +64926,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 				t28 := int32(load32(mem, uint64(uint32(v4))+60))
 				v11 = t28
 				store32(mem, uint32(v5), uint32(v6))
-				t29 := m._rlk_error(v11, i32(-1), i32(42615), v5)
+				t29 := m._rlk_error(v11, i32(-1), i32(42659), v5)
 				mem = m.memory
 				v6 = t29
 				goto l16
@@ -64934,7 +64934,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 		l14:
 			store32(mem, uint64(uint32(v5))+52, uint32(v13))
 			store32(mem, uint64(uint32(v5))+48, uint32(i32(65536)))
-			t30 := m._rlk_error(v14, i32(-1), i32(32440), v5+i32(48))
+			t30 := m._rlk_error(v14, i32(-1), i32(32484), v5+i32(48))
 			mem = m.memory
 			v6 = t30
 			if v6 != 0 {
@@ -64959,7 +64959,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 				t34 := int32(load32(mem, uint64(uint32(v4))+60))
 				v6 = t34
 				store32(mem, uint64(uint32(v5))+32, uint32(i32(2)))
-				t35 := m._rlk_error(v6, i32(-1), i32(37811), v5+i32(32))
+				t35 := m._rlk_error(v6, i32(-1), i32(37855), v5+i32(32))
 				mem = m.memory
 				v6 = t35
 				goto l18
@@ -65293,10 +65293,10 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 								if uint32(v6) < uint32(i32(6)) {
 									goto l43
 								}
-								v14 = i32(53855)
+								v14 = i32(53899)
 								t100 := int32(load32(mem, uint64(uint32(v5))+232))
 								v12 = t100 + v6
-								t101 := m._memcmp(v12+i32(-6), i32(53855), i32(6))
+								t101 := m._memcmp(v12+i32(-6), i32(53899), i32(6))
 								mem = m.memory
 								if t101 == 0 {
 									goto l44
@@ -65312,10 +65312,10 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 										if t103 != i64(8318822943511900730) {
 											goto l43
 										}
-										v14 = i32(36873)
+										v14 = i32(36917)
 										goto l44
 									}
-									v14 = i32(47067)
+									v14 = i32(47111)
 									goto l44
 								}
 							}
@@ -65329,7 +65329,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 						}
 					l44:
 						store32(mem, uint64(uint32(v5))+16, uint32(v14))
-						t105 := m._rlk_error(v15, i32(-1), i32(46322), v5+i32(16))
+						t105 := m._rlk_error(v15, i32(-1), i32(46366), v5+i32(16))
 						mem = m.memory
 						v6 = t105
 						if v6 != 0 {
@@ -65423,7 +65423,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 		store64(mem, uint64(uint32(v13))+16, uint64(t128))
 		t129 := int32(load32(mem, uint64(uint32(v4))+48))
 		store32(mem, uint64(uint32(v13))+64, uint32(t129))
-		m._rlk_lock_init(v13+i32(80), v1+i32(288), v11, v5+i32(200), i32(87380))
+		m._rlk_lock_init(v13+i32(80), v1+i32(288), v11, v5+i32(200), i32(86932))
 		mem = m.memory
 		store32(mem, uint32(v0), uint32(v13))
 		v6 = i32(0)
@@ -66461,7 +66461,7 @@ l2:
 			if uint32(v2) >= uint32(i32(3)) {
 				goto l4
 			}
-			t17 := int32(load32(mem, uint32(v2<<2+i32(87408))))
+			t17 := int32(load32(mem, uint32(v2<<2+i32(86960))))
 			v2 = t17
 			goto l8
 		}
@@ -66619,7 +66619,7 @@ l1:
 				}
 			l2:
 				t7 := int32(load32(mem, uint64(uint32(v4))+60))
-				t8 := m._rlk_error(t7, i32(-1), i32(55562), i32(0))
+				t8 := m._rlk_error(t7, i32(-1), i32(55606), i32(0))
 				mem = m.memory
 				v6 = t8
 				goto l4
@@ -66633,7 +66633,7 @@ l1:
 				v3 = t9
 				store32(mem, uint64(uint32(v5))+20, uint32(v7))
 				store32(mem, uint64(uint32(v5))+16, uint32(i32(65533)))
-				t10 := m._rlk_error(v3, i32(-1), i32(32440), v5+i32(16))
+				t10 := m._rlk_error(v3, i32(-1), i32(32484), v5+i32(16))
 				mem = m.memory
 				v6 = t10
 				goto l4
@@ -66648,7 +66648,7 @@ l1:
 			v6 = t12
 			store32(mem, uint64(uint32(v5))+36, uint32(v3))
 			store32(mem, uint64(uint32(v5))+32, uint32(i32(64)))
-			t13 := m._rlk_error(v6, i32(-1), i32(32577), v5+i32(32))
+			t13 := m._rlk_error(v6, i32(-1), i32(32621), v5+i32(32))
 			mem = m.memory
 			v6 = t13
 		}
@@ -66706,7 +66706,7 @@ l1:
 		store32(mem, uint64(uint32(t26))+248, uint32(p25))
 		t27 := int32(load32(mem, uint64(uint32(v3))+36))
 		store32(mem, uint32(v5), uint32(t27))
-		t28 := m._snprintf(v2+v7, i32(4), i32(32573), v5)
+		t28 := m._snprintf(v2+v7, i32(4), i32(32617), v5)
 		mem = m.memory
 		v1 = t28
 		store32(mem, uint64(uint32(v3))+240, uint32(v3+i32(24)))
@@ -66751,7 +66751,7 @@ l1:
 	l9:
 		t37 := int32(load32(mem, uint64(uint32(v5))+52))
 		t38 := int32(load32(mem, uint64(uint32(v4))+28))
-		m._rlk_slots_init(v3+i32(16), t37+i32(80), i32(87388), t38)
+		m._rlk_slots_init(v3+i32(16), t37+i32(80), i32(86940), t38)
 		mem = m.memory
 		store32(mem, uint32(v0), uint32(v3+i32(312)))
 		v6 = i32(0)
@@ -67073,7 +67073,7 @@ func (m *Module) _create_slot(v0, v1, v2 int32) int32 {
 		store32(mem, uint32(v3), uint32(v1))
 		t5 := v0
 		v1 = v4 + v0 + i32(673)
-		t6 := m._snprintf(t5+v1, i32(4), i32(32573), v3)
+		t6 := m._snprintf(t5+v1, i32(4), i32(32617), v3)
 		mem = m.memory
 		v6 = t6
 		store32(mem, uint64(uint32(v4))+224, uint32(v5))
@@ -67395,12 +67395,12 @@ func (m *Module) _rlk_admit(v0 int32) {
 			v4 = t5
 			store32(mem, uint64(uint32(v1))+16, uint32(v2))
 			t7 := v1
-			p6 := i32(84173)
+			p6 := i32(83734)
 			if v4 != 0 {
-				p6 = i32(32204)
+				p6 = i32(32248)
 			}
 			store32(mem, uint64(uint32(t7))+20, uint32(p6))
-			m._rlk_node_error_set(v0+i32(9580), v3, i32(41294), v1+i32(16))
+			m._rlk_node_error_set(v0+i32(9580), v3, i32(41338), v1+i32(16))
 			mem = m.memory
 			mem[uint32(v0+i32(9576))] = byte(i32(1))
 			m._rlk_restart_guard_finish(v0, i64(0), i64(0))
@@ -67423,11 +67423,11 @@ func (m *Module) _rlk_admit(v0 int32) {
 		t13 := int64(load32(mem, uint32(v2+i32(12))))
 		t14 := int64(uint64(t13*v5+i64(999)) / uint64(i64(1000)))
 		store64(mem, uint32(t12), uint64(v5*i64(1000)+t14+i64(2000)))
-		_ = m._snprintf(v1+i32(64), i32(24), i32(32529), v1)
+		_ = m._snprintf(v1+i32(64), i32(24), i32(32573), v1)
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+28, uint32(v1+i32(32)))
 		store32(mem, uint64(uint32(v1))+24, uint32(v1+i32(64)))
-		t16 := int32(load32(mem, uint64(uint32(i32(91280)))+272))
+		t16 := int32(load32(mem, uint64(uint32(i32(90832)))+272))
 		m._rlk_restart_guard_run_script(v0, i32(105), t16, v1+i32(24), i32(2))
 	}
 l1:
@@ -67498,7 +67498,7 @@ func (m *Module) _decide(v0 int32) {
 			p11 = 1
 		}
 		v4 = p10 & p11
-		t12 := int32(load32(mem, uint64(uint32(i32(91280)))+272))
+		t12 := int32(load32(mem, uint64(uint32(i32(90832)))+272))
 		v8 = t12
 		v9 = v1 + i32(64)
 		v3 = i32(0)
@@ -67535,7 +67535,7 @@ func (m *Module) _decide(v0 int32) {
 				store64(mem, uint64(uint32(v1))+16, uint64(i64(172800000000)))
 				store64(mem, uint64(uint32(v1))+56, uint64(i64(0)))
 				store64(mem, uint64(uint32(v1))+48, uint64(i64(0)))
-				_ = m._snprintf(v1+i32(48), i32(24), i32(32529), v1+i32(16))
+				_ = m._snprintf(v1+i32(48), i32(24), i32(32573), v1+i32(16))
 				mem = m.memory
 				t21 := int64(load32(mem, uint64(uint32(v6))+8))
 				t22 := v1
@@ -67543,7 +67543,7 @@ func (m *Module) _decide(v0 int32) {
 				t23 := int64(load32(mem, uint32(v6+i32(12))))
 				t24 := int64(uint64(t23*v10+i64(999)) / uint64(i64(1000)))
 				store64(mem, uint32(t22), uint64(v10*i64(1000)+t24+i64(2000)))
-				_ = m._snprintf(v1+i32(80), i32(24), i32(32529), v1)
+				_ = m._snprintf(v1+i32(80), i32(24), i32(32573), v1)
 				mem = m.memory
 				store32(mem, uint64(uint32(v1))+44, uint32(v1+i32(48)))
 				store32(mem, uint64(uint32(v1))+40, uint32(v1+i32(80)))
@@ -67555,7 +67555,7 @@ func (m *Module) _decide(v0 int32) {
 			t26 := int32(load32(mem, uint64(uint32(v5))+4))
 			t27 := int32(load32(mem, uint64(uint32(t26))+4))
 			store32(mem, uint64(uint32(v1))+32, uint32(t27+i32(1)))
-			m._rlk_node_error_set(v7+i32(9580), i32(1), i32(32071), v1+i32(32))
+			m._rlk_node_error_set(v7+i32(9580), i32(1), i32(32115), v1+i32(32))
 			mem = m.memory
 			m._rlk_restart_guard_finish(v7, i64(0), i64(0))
 			mem = m.memory
@@ -67589,7 +67589,7 @@ func (m *Module) _on_verdict(v0, v1, v2 int32) {
 			default:
 				goto l2
 			case 4:
-				m._refuse_for_error(v0, v1, i32(34827))
+				m._refuse_for_error(v0, v1, i32(34871))
 				mem = m.memory
 				goto l0
 			case 0:
@@ -67606,12 +67606,12 @@ func (m *Module) _on_verdict(v0, v1, v2 int32) {
 						goto l4
 					}
 					t7 := int32(load32(mem, uint64(uint32(v4))+28))
-					t8 := m._strcmp(t7, i32(32419))
+					t8 := m._strcmp(t7, i32(32463))
 					mem = m.memory
 					if t8 != 0 {
 						goto l4
 					}
-					m._scan_for_locks(v0, i32(69721))
+					m._scan_for_locks(v0, i32(69765))
 					mem = m.memory
 					goto l0
 				}
@@ -67625,19 +67625,19 @@ func (m *Module) _on_verdict(v0, v1, v2 int32) {
 						goto l5
 					}
 					t12 := int32(load32(mem, uint64(uint32(v4))+28))
-					t13 := m._strcmp(t12, i32(56064))
+					t13 := m._strcmp(t12, i32(56108))
 					mem = m.memory
 					if t13 != 0 {
 						goto l5
 					}
 					t14 := int32(load32(mem, uint32(v0+i32(1676))))
 					t16 := v3
-					p15 := i32(55953)
+					p15 := i32(55997)
 					if t14 != 0 {
-						p15 = i32(44924)
+						p15 = i32(44968)
 					}
 					store32(mem, uint32(t16), uint32(p15))
-					m._rlk_node_error_set(v0+i32(9580), i32(1), i32(56261), v3)
+					m._rlk_node_error_set(v0+i32(9580), i32(1), i32(56305), v3)
 					mem = m.memory
 					mem[uint32(v0+i32(9576))] = byte(i32(1))
 					m._rlk_restart_guard_finish(v0, i64(0), i64(0))
@@ -67656,7 +67656,7 @@ func (m *Module) _on_verdict(v0, v1, v2 int32) {
 					goto l2
 				}
 				t21 := int32(load32(mem, uint64(uint32(v1))+28))
-				t22 := m._strcmp(t21, i32(38216))
+				t22 := m._strcmp(t21, i32(38260))
 				mem = m.memory
 				if t22 != 0 {
 					goto l2
@@ -67701,7 +67701,7 @@ func (m *Module) _refuse_for_error(v0, v1, v2 int32) {
 		store32(mem, uint64(uint32(v3))+4, uint32(i32(128)))
 		store32(mem, uint32(v3), uint32(v2))
 		store32(mem, uint64(uint32(v3))+8, uint32(v3+i32(152)|i32(4)))
-		m._rlk_node_error_set(v0+i32(9580), i32(25), i32(40519), v3)
+		m._rlk_node_error_set(v0+i32(9580), i32(25), i32(40563), v3)
 		mem = m.memory
 		goto l1
 	}
@@ -67750,9 +67750,9 @@ func (m *Module) _scan_for_locks(v0, v1 int32) {
 	}
 l1:
 	store32(mem, uint64(uint32(v2))+44, uint32(v1))
-	store32(mem, uint64(uint32(v2))+40, uint32(i32(69721)))
-	store32(mem, uint64(uint32(v2))+32, uint32(i32(62382)))
-	t9 := int32(load32(mem, uint64(uint32(i32(91280)))+288))
+	store32(mem, uint64(uint32(v2))+40, uint32(i32(69765)))
+	store32(mem, uint64(uint32(v2))+32, uint32(i32(62344)))
+	t9 := int32(load32(mem, uint64(uint32(i32(90832)))+288))
 	t10 := v2
 	v5 = t9
 	store32(mem, uint64(uint32(t10))+36, uint32(v5))
@@ -67811,7 +67811,7 @@ func (m *Module) _on_scanned(v0, v1, v2 int32) {
 			default:
 				goto l2
 			case 4:
-				m._refuse_for_error(v0, v1, i32(0x888a))
+				m._refuse_for_error(v0, v1, i32(34998))
 				mem = m.memory
 				return
 			case 0:
@@ -67831,7 +67831,7 @@ func (m *Module) _on_scanned(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		m._rlk_link_unexpected(v0, i32(62382))
+		m._rlk_link_unexpected(v0, i32(62344))
 		mem = m.memory
 		return
 	l4:
@@ -67853,7 +67853,7 @@ func (m *Module) _on_scanned(v0, v1, v2 int32) {
 		{
 			t8 := int32(load32(mem, uint64(uint32(v1))+28))
 			v1 = t8
-			t9 := m._strcmp(v1, i32(69721))
+			t9 := m._strcmp(v1, i32(69765))
 			mem = m.memory
 			if t9 != 0 {
 				goto l6
@@ -67878,7 +67878,7 @@ func (m *Module) _found_lock(v0, v1 int32) {
 	m._rlk_server_text(v0, v2+i32(16), i32(64), t1, t2)
 	mem = m.memory
 	store32(mem, uint32(v2), uint32(v2+i32(16)))
-	m._rlk_node_error_set(v0+i32(9580), i32(1), i32(32174), v2)
+	m._rlk_node_error_set(v0+i32(9580), i32(1), i32(32218), v2)
 	mem = m.memory
 	mem[uint32(v0+i32(9576))] = byte(i32(1))
 	m._rlk_restart_guard_finish(v0, i64(0), i64(0))
@@ -68066,7 +68066,7 @@ func (m *Module) _rlk_link_check(v0 int32) {
 			if t0 == 0 {
 				goto l0
 			}
-			m._rlk_link_write_bytes(v0, i32(107), i32(98400), i32(83887), i32(43))
+			m._rlk_link_write_bytes(v0, i32(107), i32(97952), i32(83448), i32(43))
 			mem = m.memory
 			goto l1
 		}
@@ -68076,7 +68076,7 @@ func (m *Module) _rlk_link_check(v0 int32) {
 			if t1 == 0 {
 				goto l2
 			}
-			m._rlk_link_write_bytes(v0, i32(108), i32(98400), i32(83984), i32(32))
+			m._rlk_link_write_bytes(v0, i32(108), i32(97952), i32(83545), i32(32))
 			mem = m.memory
 			goto l1
 		}
@@ -68086,7 +68086,7 @@ func (m *Module) _rlk_link_check(v0 int32) {
 			if t2 == 0 {
 				goto l3
 			}
-			m._rlk_link_write_bytes(v0, i32(109), i32(98400), i32(83957), i32(26))
+			m._rlk_link_write_bytes(v0, i32(109), i32(97952), i32(83518), i32(26))
 			mem = m.memory
 			goto l1
 		}
@@ -68095,9 +68095,9 @@ func (m *Module) _rlk_link_check(v0 int32) {
 		if t3 == 0 {
 			goto l1
 		}
-		m._rlk_link_write_bytes(v0, i32(110), i32(98400), i32(83957), i32(26))
+		m._rlk_link_write_bytes(v0, i32(110), i32(97952), i32(83518), i32(26))
 		mem = m.memory
-		m._rlk_link_write_bytes(v0, i32(111), i32(98400), i32(84116), i32(14))
+		m._rlk_link_write_bytes(v0, i32(111), i32(97952), i32(83677), i32(14))
 		mem = m.memory
 	}
 l1:
@@ -68110,7 +68110,7 @@ l1:
 		if t5 != 0 {
 			goto l4
 		}
-		m._rlk_link_write_bytes(v0, i32(112), i32(98400), i32(83931), i32(25))
+		m._rlk_link_write_bytes(v0, i32(112), i32(97952), i32(83492), i32(25))
 		mem = m.memory
 	}
 l4:
@@ -68125,12 +68125,12 @@ l4:
 			if uint32(t8) < uint32(i32(7)) {
 				goto l6
 			}
-			m._rlk_link_write_bytes(v0, i32(113), i32(98400), i32(84017), i32(92))
+			m._rlk_link_write_bytes(v0, i32(113), i32(97952), i32(83578), i32(92))
 			mem = m.memory
 			goto l5
 		}
 	l6:
-		m._rlk_link_write_bytes(v0, i32(113), i32(98400), i32(84131), i32(39))
+		m._rlk_link_write_bytes(v0, i32(113), i32(97952), i32(83692), i32(39))
 		mem = m.memory
 	}
 l5:
@@ -68150,8 +68150,8 @@ l5:
 		v2 = t11
 	}
 l8:
-	m._rlk_encode_get(v1+i32(48), v2, i32(84173))
-	m._rlk_link_write(v0, i32(114), i32(98400))
+	m._rlk_encode_get(v1+i32(48), v2, i32(83734))
+	m._rlk_link_write(v0, i32(114), i32(97952))
 }
 func (m *Module) _on_both(v0, v1, v2 int32) {
 	m._on_replication(v0, v1, v2)
@@ -68181,7 +68181,7 @@ func (m *Module) _on_replication(v0, v1, v2 int32) {
 						goto l3
 					}
 					v6 = v5 + v6
-					t4 := m._memcmp(v6, i32(0xff11), i32(5))
+					t4 := m._memcmp(v6, i32(65259), i32(5))
 					mem = m.memory
 					if t4 != 0 {
 						goto l3
@@ -68191,7 +68191,7 @@ func (m *Module) _on_replication(v0, v1, v2 int32) {
 				}
 			l3:
 				{
-					t5 := m._strstr(v5, i32(0xff11))
+					t5 := m._strstr(v5, i32(65259))
 					mem = m.memory
 					v6 = t5
 					if v6 != 0 {
@@ -68233,7 +68233,7 @@ func (m *Module) _on_replication(v0, v1, v2 int32) {
 				goto l6
 			}
 			v1 = v5 + v6
-			t13 := m._memcmp(v1, i32(65303), i32(15))
+			t13 := m._memcmp(v1, i32(65265), i32(15))
 			mem = m.memory
 			if t13 != 0 {
 				goto l6
@@ -68242,7 +68242,7 @@ func (m *Module) _on_replication(v0, v1, v2 int32) {
 			goto l1
 		}
 	l6:
-		t14 := m._strstr(v5, i32(65303))
+		t14 := m._strstr(v5, i32(65265))
 		mem = m.memory
 		v1 = t14
 		if v1 == 0 {
@@ -68281,7 +68281,7 @@ l1:
 			goto l7
 		}
 	l8:
-		t21 := m._strcspn(v3, i32(84168))
+		t21 := m._strcspn(v3, i32(83729))
 		mem = m.memory
 		v1 = t21
 		p22 := i32(63)
@@ -68344,7 +68344,7 @@ l7:
 	mem[uint64(uint32(v0))+11136] = byte(i32(0))
 	return
 l14:
-	t30 := m._strncmp(v4, i32(44974), i32(6))
+	t30 := m._strncmp(v4, i32(45018), i32(6))
 	mem = m.memory
 	t31 := v0
 	var p32 int32
@@ -68406,7 +68406,7 @@ l0:
 			goto l2
 		}
 	l3:
-		t9 := m._strstr(v3, i32(65319))
+		t9 := m._strstr(v3, i32(65281))
 		mem = m.memory
 		v1 = t9
 		if v1 == 0 {
@@ -68445,7 +68445,7 @@ l2:
 			return
 		}
 	l5:
-		t16 := m._strcspn(v4, i32(84168))
+		t16 := m._strcspn(v4, i32(83729))
 		mem = m.memory
 		v1 = t16
 		p17 := i32(63)
@@ -68549,14 +68549,14 @@ l0:
 					goto l3
 				}
 				v1 = v3 + v5
-				t8 := m._memcmp(v1, i32(65267), i32(19))
+				t8 := m._memcmp(v1, i32(65229), i32(19))
 				mem = m.memory
 				if t8 == 0 {
 					goto l4
 				}
 			}
 		l3:
-			t9 := m._strstr(v3, i32(65267))
+			t9 := m._strstr(v3, i32(65229))
 			mem = m.memory
 			v1 = t9
 			if v1 == 0 {
@@ -68630,7 +68630,7 @@ l2:
 					goto l3
 				}
 				v4 = v3 + v4
-				t8 := m._memcmp(v4, i32(65328), i32(26))
+				t8 := m._memcmp(v4, i32(65290), i32(26))
 				mem = m.memory
 				if t8 == 0 {
 					goto l4
@@ -68638,7 +68638,7 @@ l2:
 			}
 		l3:
 			{
-				t9 := m._strstr(v3, i32(65328))
+				t9 := m._strstr(v3, i32(65290))
 				mem = m.memory
 				v4 = t9
 				if v4 != 0 {
@@ -68670,7 +68670,7 @@ l2:
 				goto l8
 			}
 			v1 = v3 + v4
-			t15 := m._memcmp(v1, i32(65241), i32(14))
+			t15 := m._memcmp(v1, i32(65203), i32(14))
 			mem = m.memory
 			if t15 == 0 {
 				goto l9
@@ -68678,7 +68678,7 @@ l2:
 		}
 	l8:
 		{
-			t16 := m._strstr(v3, i32(65241))
+			t16 := m._strstr(v3, i32(65203))
 			mem = m.memory
 			v1 = t16
 			if v1 != 0 {
@@ -68720,7 +68720,7 @@ func (m *Module) _on_incarnation(v0, v1, v2 int32) {
 	store64(mem, uint32(v3+i32(216)), uint64(t5))
 	t6 := int64(load64(mem, uint64(uint32(v0))+11096))
 	store64(mem, uint64(uint32(v3))+208, uint64(t6))
-	v4 = i32(84173)
+	v4 = i32(83734)
 	{
 		t7 := int32(load32(mem, uint32(v1)))
 		if t7 != i32(1) {
@@ -68739,7 +68739,7 @@ l0:
 			goto l1
 		}
 		store32(mem, uint32(v3), uint32(v4))
-		_ = m._snprintf(v5, i32(96), i32(42615), v3)
+		_ = m._snprintf(v5, i32(96), i32(42659), v3)
 		mem = m.memory
 		t12 := v4
 		v5 = v0 + i32(11464)
@@ -68967,7 +68967,7 @@ func (m *Module) _connect_to_host(v0 int32) {
 							v4 = t17
 							store32(mem, uint64(uint32(v1))+36, uint32(v3))
 							store32(mem, uint64(uint32(v1))+32, uint32(v4+i32(1)))
-							m._rlk_trace(v2, i32(36051), v1+i32(32))
+							m._rlk_trace(v2, i32(36095), v1+i32(32))
 							mem = m.memory
 							mem[uint64(uint32(v0))+8261] = byte(i32(1))
 							store32(mem, uint64(uint32(v0))+9292, uint32(i32(0)))
@@ -68976,7 +68976,7 @@ func (m *Module) _connect_to_host(v0 int32) {
 					l8:
 						store32(mem, uint64(uint32(v0))+9292, uint32(v4))
 						store32(mem, uint64(uint32(v1))+16, uint32(v3))
-						m._rlk_node_error_set(v2, i32(7), i32(42355), v1+i32(16))
+						m._rlk_node_error_set(v2, i32(7), i32(42399), v1+i32(16))
 						mem = m.memory
 						t18 := int32(load32(mem, uint64(uint32(v0))+11664))
 						m._rlk_link_fail(v0, t18, v0+i32(11668))
@@ -69043,7 +69043,7 @@ func (m *Module) _connect_to_host(v0 int32) {
 		}
 		store32(mem, uint64(uint32(v1))+4, uint32(v3))
 		store32(mem, uint32(v1), uint32(i32(63)))
-		_ = m._snprintf(v0+i32(8262), i32(64), i32(40544), v1)
+		_ = m._snprintf(v0+i32(8262), i32(64), i32(40588), v1)
 	}
 l1:
 	m._connect_to_next(v0)
@@ -69087,7 +69087,7 @@ func (m *Module) _connect_to_master(v0 int32) {
 		if v3 != 0 {
 			goto l2
 		}
-		m._rlk_link_fail(v0, i32(0), i32(84173))
+		m._rlk_link_fail(v0, i32(0), i32(83734))
 		mem = m.memory
 		goto l1
 	l2:
@@ -69133,7 +69133,7 @@ func (m *Module) _use_found(v0, v1 int32) {
 	}
 l1:
 	store32(mem, uint64(uint32(v2))+32, uint32(v1+i32(1028)))
-	_ = m._snprintf(v2+i32(48), i32(128), i32(42615), v2+i32(32))
+	_ = m._snprintf(v2+i32(48), i32(128), i32(42659), v2+i32(32))
 	mem = m.memory
 	m._rlk_link_forget_lookup(v0)
 	mem = m.memory
@@ -69160,7 +69160,7 @@ l1:
 			t11 := int32(load32(mem, uint64(uint32(v3))+4))
 			store32(mem, uint64(uint32(v2))+16, uint32(t11+i32(1)))
 			store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(48)))
-			m._rlk_trace(v1, i32(36051), v2+i32(16))
+			m._rlk_trace(v1, i32(36095), v2+i32(16))
 			mem = m.memory
 			mem[uint32(v0+i32(8261))] = byte(i32(1))
 			store32(mem, uint32(v0+i32(9292)), uint32(i32(0)))
@@ -69169,7 +69169,7 @@ l1:
 	l3:
 		store32(mem, uint32(v0+i32(9292)), uint32(v1))
 		store32(mem, uint32(v2), uint32(v2+i32(48)))
-		m._rlk_node_error_set(v0+i32(11664), i32(7), i32(42355), v2)
+		m._rlk_node_error_set(v0+i32(11664), i32(7), i32(42399), v2)
 		mem = m.memory
 		t12 := int32(load32(mem, uint64(uint32(v0))+11664))
 		m._rlk_link_fail(v0, t12, v0+i32(11668))
@@ -69215,7 +69215,7 @@ l0:
 	mem[uint32(v0+i32(9572))] = byte(i32(0))
 	mem[uint32(v0+i32(9296))] = byte(v1)
 	{
-		t6 := m._rlk_io_open(v0+i32(6940), i32(87420), v0, v0+i32(7232), v0+i32(11664))
+		t6 := m._rlk_io_open(v0+i32(6940), i32(86972), v0, v0+i32(7232), v0+i32(11664))
 		mem = m.memory
 		if t6 != 0 {
 			goto l1
@@ -69389,9 +69389,9 @@ func (m *Module) fn704(v0 int32, v1 int64) {
 					v0 = t9
 					t10 := int32(load32(mem, uint64(uint32(v4))+4))
 					v4 = t10
-					store32(mem, uint64(uint32(v2))+20, uint32(i32(34785)))
+					store32(mem, uint64(uint32(v2))+20, uint32(i32(34829)))
 					store32(mem, uint64(uint32(v2))+16, uint32(v4+i32(1)))
-					m._rlk_trace(v0, i32(36051), v2+i32(16))
+					m._rlk_trace(v0, i32(36095), v2+i32(16))
 					mem = m.memory
 					mem[uint32(v3+i32(8261))] = byte(i32(1))
 					store32(mem, uint32(v3+i32(9292)), uint32(i32(0)))
@@ -69401,8 +69401,8 @@ func (m *Module) fn704(v0 int32, v1 int64) {
 				}
 			l4:
 				store32(mem, uint32(v3+i32(9292)), uint32(v0))
-				store32(mem, uint32(v2), uint32(i32(34785)))
-				m._rlk_node_error_set(v3+i32(11664), i32(7), i32(42355), v2)
+				store32(mem, uint32(v2), uint32(i32(34829)))
+				m._rlk_node_error_set(v3+i32(11664), i32(7), i32(42399), v2)
 				mem = m.memory
 				t11 := int32(load32(mem, uint64(uint32(v3))+11664))
 				m._rlk_link_fail(v3, t11, v3+i32(11668))
@@ -69420,7 +69420,7 @@ func (m *Module) fn704(v0 int32, v1 int64) {
 					if t12 == 0 {
 						goto l5
 					}
-					m._rlk_node_error_set(v3+i32(11664), i32(1), i32(50164), i32(0))
+					m._rlk_node_error_set(v3+i32(11664), i32(1), i32(50208), i32(0))
 					mem = m.memory
 					goto l6
 				}
@@ -69548,7 +69548,7 @@ l1:
 }
 func (m *Module) _on_vanished(v0 int32) {
 	m._rlk_link_close(v0)
-	m._rlk_link_lost(v0, i32(87440))
+	m._rlk_link_lost(v0, i32(86992))
 }
 func (m *Module) _rlk_link_move(v0, v1, v2, v3 int32) {
 	mem := m.memory
@@ -69715,7 +69715,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				mem = m.memory
 				v1 = t1
 				if v1 < i32(0) {
-					t5 := int32(load32(mem, uint32(m.___tls_base+i32(101240))))
+					t5 := int32(load32(mem, uint32(m.___tls_base+i32(100792))))
 					t6 := m._strerror(t5)
 					mem = m.memory
 					v3 = t6
@@ -69726,14 +69726,14 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				if t2 == 0 {
 					goto l1
 				}
-				t3 := int32(load32(mem, uint32(m.___tls_base+i32(101240))))
+				t3 := int32(load32(mem, uint32(m.___tls_base+i32(100792))))
 				t4 := m._strerror(t3)
 				mem = m.memory
 				v3 = t4
 				goto l2
 			}
 		l1:
-			v3 = i32(46910)
+			v3 = i32(46954)
 			t7 := int32(load32(mem, uint64(uint32(v2))+24))
 			if t7&i32(57344) == i32(0x8000) {
 				goto l4
@@ -69771,14 +69771,14 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				if v6 > i32(-1) {
 					goto l8
 				}
-				t12 := int32(load32(mem, uint32(m.___tls_base+i32(101240))))
+				t12 := int32(load32(mem, uint32(m.___tls_base+i32(100792))))
 				t13 := m._strerror(t12)
 				mem = m.memory
 				v3 = t13
 				goto l9
 			}
 		l8:
-			v3 = i32(87648)
+			v3 = i32(87200)
 			if uint32(v6) > uint32(i32(0x20000)) {
 				goto l9
 			}
@@ -69794,15 +69794,15 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 			t17 := m._strlen(v6)
 			mem = m.memory
 			store32(mem, uint64(uint32(t16))+12, uint32(t17))
-			v3 = i32(65556)
-			v7 = i32(84173)
-			t18 := m._rlk_line_is_utf8(v6, i32(84173))
+			v3 = i32(65518)
+			v7 = i32(83734)
+			t18 := m._rlk_line_is_utf8(v6, i32(83734))
 			mem = m.memory
 			if t18 == 0 {
 				goto l9
 			}
-			store32(mem, uint32(v0), uint32(i32(84173)))
-			store32(mem, uint64(uint32(v0))+4, uint32(i32(84173)))
+			store32(mem, uint32(v0), uint32(i32(83734)))
+			store32(mem, uint64(uint32(v0))+4, uint32(i32(83734)))
 			{
 				t19 := int32(load32(mem, uint64(uint32(v0))+8))
 				v3 = t19
@@ -69835,7 +69835,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 						if t24 == 0 {
 							goto l13
 						}
-						v3 = i32(54158)
+						v3 = i32(54202)
 						goto l9
 					}
 				l13:
@@ -69858,11 +69858,11 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				if t27 != 0 {
 					goto l15
 				}
-				v3 = i32(31138)
+				v3 = i32(31182)
 				goto l9
 			}
 		l15:
-			v3 = i32(87648)
+			v3 = i32(87200)
 			t28 := int32(load32(mem, uint32(v0)))
 			t29 := m._strlen(t28)
 			mem = m.memory
@@ -69873,7 +69873,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 			mem = m.memory
 			p31 := i32(0)
 			if uint32(t30) > uint32(i32(0xffff)) {
-				p31 = i32(87648)
+				p31 = i32(87200)
 			}
 			v3 = p31
 		}
@@ -69960,7 +69960,7 @@ func (m *Module) _redlock_credentials_set(v0, v1, v2 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		p1 := i32(84173)
+		p1 := i32(83734)
 		if v1 != 0 {
 			p1 = v1
 		}
@@ -70133,8 +70133,8 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 	v7 = v4 + i32(4)
 	store32(mem, uint64(uint32(t2))+20, uint32(v7))
 	store64(mem, uint64(uint32(v0))+12, uint64(i64(0)))
-	store32(mem, uint64(uint32(v0))+8, uint32(i32(84173)))
-	store32(mem, uint64(uint32(v0))+4, uint32(i32(84173)))
+	store32(mem, uint64(uint32(v0))+8, uint32(i32(83734)))
+	store32(mem, uint64(uint32(v0))+4, uint32(i32(83734)))
 	store32(mem, uint32(v0), uint32(v6))
 	{
 		{
@@ -70142,17 +70142,17 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 			if t3 == 0 {
 				goto l0
 			}
-			t4 := int32(load16(mem, uint64(uint32(i32(0)))+50640))
+			t4 := int32(load16(mem, uint64(uint32(i32(0)))+50684))
 			store16(mem, uint32(v7+i32(40)), uint16(t4))
-			t5 := int64(load64(mem, uint64(uint32(i32(0)))+50632))
+			t5 := int64(load64(mem, uint64(uint32(i32(0)))+50676))
 			store64(mem, uint32(v7+i32(32)), uint64(t5))
-			t6 := int64(load64(mem, uint64(uint32(i32(0)))+50624))
+			t6 := int64(load64(mem, uint64(uint32(i32(0)))+50668))
 			store64(mem, uint32(v7+i32(24)), uint64(t6))
-			t7 := int64(load64(mem, uint64(uint32(i32(0)))+50616))
+			t7 := int64(load64(mem, uint64(uint32(i32(0)))+50660))
 			store64(mem, uint32(v7+i32(16)), uint64(t7))
-			t8 := int64(load64(mem, uint64(uint32(i32(0)))+50608))
+			t8 := int64(load64(mem, uint64(uint32(i32(0)))+50652))
 			store64(mem, uint32(v7+i32(8)), uint64(t8))
-			t9 := int64(load64(mem, uint64(uint32(i32(0)))+50600))
+			t9 := int64(load64(mem, uint64(uint32(i32(0)))+50644))
 			store64(mem, uint32(v7), uint64(t9))
 			t10 := int32(load32(mem, uint64(uint32(v1))+8))
 			t11 := int32(load32(mem, uint64(uint32(v1))+4))
@@ -70166,11 +70166,11 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 		if v3 == 0 {
 			goto l2
 		}
-		t14 := int32(mem[uint64(uint32(i32(0)))+83517])
+		t14 := int32(mem[uint64(uint32(i32(0)))+83078])
 		mem[uint32(v7+i32(16))] = byte(t14)
-		t15 := int64(load64(mem, uint64(uint32(i32(0)))+83509))
+		t15 := int64(load64(mem, uint64(uint32(i32(0)))+83070))
 		store64(mem, uint32(v7+i32(8)), uint64(t15))
-		t16 := int64(load64(mem, uint64(uint32(i32(0)))+83501))
+		t16 := int64(load64(mem, uint64(uint32(i32(0)))+83062))
 		store64(mem, uint32(v7), uint64(t16))
 		v7 = i32(-1)
 		{
@@ -70220,7 +70220,7 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 	l3:
 		store32(mem, uint64(uint32(v5))+4, uint32(v1))
 		store32(mem, uint32(v5), uint32(v3))
-		_ = m._snprintf(v5+i32(16), i32(512), i32(42330), v5)
+		_ = m._snprintf(v5+i32(16), i32(512), i32(42374), v5)
 		mem = m.memory
 		t26 := int32(load32(mem, uint64(uint32(v0))+20))
 		v1 = t26
@@ -70322,7 +70322,7 @@ func (m *Module) _rlk_credentials_explain(v0, v1 int32) {
 						if v6 == 0 {
 							goto l1
 						}
-						v7 = i32(54235)
+						v7 = i32(54279)
 						if v4 == 0 {
 							goto l2
 						}
@@ -70360,7 +70360,7 @@ func (m *Module) _rlk_credentials_explain(v0, v1 int32) {
 					if v6 == 0 {
 						goto l5
 					}
-					v7 = i32(52599)
+					v7 = i32(52643)
 					if v4 == 0 {
 						goto l2
 					}
@@ -70386,7 +70386,7 @@ func (m *Module) _rlk_credentials_explain(v0, v1 int32) {
 		store32(mem, uint32(v2), uint32(v7))
 		store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(8)|i32(4)))
 		t12 := int32(load32(mem, uint64(uint32(v2))+8))
-		m._rlk_node_error_set(v1, t12, i32(42383), v2)
+		m._rlk_node_error_set(v1, t12, i32(42427), v2)
 	}
 l4:
 	m.___stack_pointer = v2 + i32(208)
@@ -70628,7 +70628,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			t3 := v2
 			v1 = t2
 			store32(mem, uint64(uint32(t3))+44, uint32(v1))
-			t4 := m._rlk_wire_is_error(v1, i32(62811))
+			t4 := m._rlk_wire_is_error(v1, i32(62773))
 			mem = m.memory
 			v3 = t4
 			v1 = i32(1)
@@ -70661,7 +70661,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 					goto l9
 				}
 				t6 := int32(load32(mem, uint64(uint32(v1))+28))
-				t7 := m._strcmp(t6, i32(62399))
+				t7 := m._strcmp(t6, i32(62361))
 				mem = m.memory
 				if t7 == 0 {
 					goto l7
@@ -70669,7 +70669,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			}
 		l9:
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(87728)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(87280)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 3:
@@ -70726,14 +70726,14 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 					}
 				l15:
 					store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-					store32(mem, uint64(uint32(v2))+44, uint32(i32(87728)))
+					store32(mem, uint64(uint32(v2))+44, uint32(i32(87280)))
 					store32(mem, uint32(v2), uint32(i32(6)))
 					goto l7
 				}
 			}
 		l12:
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(87728)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(87280)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 1, 4, 6:
@@ -70774,7 +70774,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 						goto l7
 					l21:
 						store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-						store32(mem, uint64(uint32(v2))+44, uint32(i32(87728)))
+						store32(mem, uint64(uint32(v2))+44, uint32(i32(87280)))
 						store32(mem, uint32(v2), uint32(i32(6)))
 						goto l7
 					}
@@ -70803,7 +70803,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 				goto l7
 			}
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(87728)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(87280)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 7:
@@ -70879,7 +70879,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 							goto l7
 						default:
 							store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-							store32(mem, uint64(uint32(v2))+44, uint32(i32(87728)))
+							store32(mem, uint64(uint32(v2))+44, uint32(i32(87280)))
 							store32(mem, uint32(v2), uint32(i32(6)))
 							goto l7
 						}
@@ -70888,7 +70888,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			}
 		l24:
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(87728)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(87280)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		}
@@ -70902,7 +70902,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 		}
 		t46 := int32(load32(mem, uint64(uint32(v2))+44))
 		var p47 int32
-		if t46 != i32(87728) {
+		if t46 != i32(87280) {
 			p47 = 1
 		}
 		v1 = p47
@@ -70943,7 +70943,7 @@ func (m *Module) _decode_fenced(v0, v1, v2 int32) {
 	}
 l0:
 	store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-	store32(mem, uint64(uint32(v2))+44, uint32(i32(87728)))
+	store32(mem, uint64(uint32(v2))+44, uint32(i32(87280)))
 	store32(mem, uint32(v2), uint32(i32(6)))
 	return
 l1:
@@ -70996,7 +70996,7 @@ l2:
 		v8 = t14 + i64(4)
 		if uint64(v8) > uint64(i64(5)) {
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(87728)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(87280)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			return
 		}
@@ -71012,19 +71012,19 @@ l2:
 		case 4:
 			store64(mem, uint64(uint32(v2))+24, uint64(v5))
 			store32(mem, uint32(v2), uint32(i32(1)))
-			t15 := m._is_text(v4, i32(66124))
+			t15 := m._is_text(v4, i32(66127))
 			mem = m.memory
 			mem[uint64(uint32(v2))+8] = byte(t15)
 			return
 		case 1:
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(54)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(87760)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(87312)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			return
 		default:
 			if v0 != i32(3) {
 				store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-				store32(mem, uint64(uint32(v2))+44, uint32(i32(87728)))
+				store32(mem, uint64(uint32(v2))+44, uint32(i32(87280)))
 				store32(mem, uint32(v2), uint32(i32(6)))
 				return
 			}
@@ -71041,7 +71041,7 @@ l8:
 		return
 	}
 	store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-	store32(mem, uint64(uint32(v2))+44, uint32(i32(87728)))
+	store32(mem, uint64(uint32(v2))+44, uint32(i32(87280)))
 	store32(mem, uint32(v2), uint32(i32(6)))
 }
 func (m *Module) _read_place(v0, v1, v2 int32) int32 {
@@ -71237,7 +71237,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 								goto l8
 							default:
 								store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-								store32(mem, uint64(uint32(v2))+44, uint32(i32(87728)))
+								store32(mem, uint64(uint32(v2))+44, uint32(i32(87280)))
 								v0 = i32(6)
 								store32(mem, uint32(v2), uint32(i32(6)))
 								goto l8
@@ -71275,7 +71275,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 								goto l12
 							}
 							t18 := int32(load32(mem, uint64(uint32(v1))+28))
-							t19 := m._strcmp(t18, i32(62399))
+							t19 := m._strcmp(t18, i32(62361))
 							mem = m.memory
 							if t19 != 0 {
 								goto l12
@@ -71291,7 +71291,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 						}
 					l12:
 						store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-						store32(mem, uint64(uint32(v2))+44, uint32(i32(87728)))
+						store32(mem, uint64(uint32(v2))+44, uint32(i32(87280)))
 						v0 = i32(6)
 						store32(mem, uint32(v2), uint32(i32(6)))
 						v1 = i32(0)
@@ -71319,7 +71319,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 				goto l2
 			}
 			t4 := int32(load32(mem, uint64(uint32(v1))+28))
-			t5 := m._rlk_reply_denies(t4, i32(82628))
+			t5 := m._rlk_reply_denies(t4, i32(82189))
 			mem = m.memory
 			if t5 == 0 {
 				goto l2
@@ -71368,7 +71368,7 @@ func (m *Module) _rlk_target_of(v0, v1 int32) {
 	t8 := int32(load32(mem, uint64(uint32(v1))+9292))
 	t9 := v0
 	v3 = t8
-	p10 := i32(84173)
+	p10 := i32(83734)
 	if v3 != 0 {
 		p10 = v3<<6 + v1 + i32(8198)
 	}
@@ -71413,7 +71413,7 @@ func (m *Module) _rlk_dial_failed(v0, v1 int32) {
 	v2 = t0 - i32(16)
 	m.___stack_pointer = v2
 	mem := m.memory
-	t1 := int32(load32(mem, uint32(m.___tls_base+i32(101240))))
+	t1 := int32(load32(mem, uint32(m.___tls_base+i32(100792))))
 	t2 := _rlk_errno_code(t1)
 	mem = m.memory
 	v3 = t2
@@ -71427,14 +71427,14 @@ func (m *Module) _rlk_dial_failed(v0, v1 int32) {
 			goto l1
 		}
 	l0:
-		t4 := int32(load32(mem, uint32(m.___tls_base+i32(101240))))
+		t4 := int32(load32(mem, uint32(m.___tls_base+i32(100792))))
 		t5 := m._strerror(t4)
 		mem = m.memory
 		v0 = t5
 	}
 l1:
 	store32(mem, uint32(v2), uint32(v0))
-	m._rlk_node_error_set(v1, v3, i32(42615), v2)
+	m._rlk_node_error_set(v1, v3, i32(42659), v2)
 	m.___stack_pointer = v2 + i32(16)
 }
 func (m *Module) _rlk_dial(v0, v1 int32) int32 {
@@ -71445,7 +71445,7 @@ func (m *Module) _rlk_dial(v0, v1 int32) int32 {
 	v3 = m.___tls_base
 	_rlk_socket_prepare()
 	mem := m.memory
-	store32(mem, uint32(v3+i32(101240)), uint32(i32(0)))
+	store32(mem, uint32(v3+i32(100792)), uint32(i32(0)))
 	{
 		{
 			t1 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -71467,7 +71467,7 @@ func (m *Module) _rlk_dial(v0, v1 int32) int32 {
 		v0 = t6
 	}
 l1:
-	t7 := int32(load32(mem, uint32(m.___tls_base+i32(101240))))
+	t7 := int32(load32(mem, uint32(m.___tls_base+i32(100792))))
 	v4 = t7
 	{
 		t8 := _rlk_hiredis_version_matches(v0, v1+i32(4), i32(192))
@@ -71483,7 +71483,7 @@ l1:
 				mem = m.memory
 				goto l4
 			}
-			store32(mem, uint32(m.___tls_base+i32(101240)), uint32(v4))
+			store32(mem, uint32(m.___tls_base+i32(100792)), uint32(v4))
 			t10 := _rlk_errno_code(v4)
 			mem = m.memory
 			v3 = t10
@@ -71497,19 +71497,19 @@ l1:
 					goto l7
 				}
 			l6:
-				t12 := int32(load32(mem, uint32(m.___tls_base+i32(101240))))
+				t12 := int32(load32(mem, uint32(m.___tls_base+i32(100792))))
 				t13 := m._strerror(t12)
 				mem = m.memory
 				v4 = t13
 			}
 		l7:
 			store32(mem, uint32(v2), uint32(v4))
-			m._rlk_node_error_set(v1, v3, i32(42615), v2)
+			m._rlk_node_error_set(v1, v3, i32(42659), v2)
 			mem = m.memory
 			goto l8
 		}
 		v0 = i32(0)
-		m._rlk_node_error_set(v1, i32(1), i32(31213), i32(0))
+		m._rlk_node_error_set(v1, i32(1), i32(31257), i32(0))
 		mem = m.memory
 		goto l4
 	}
@@ -71546,14 +71546,14 @@ func (m *Module) _rlk_dial_start_tls(v0, v1, v2, v3 int32) int32 {
 			t3 := int32(load32(mem, uint32(v7)))
 			store32(mem, uint32(v7), uint32(t3+i32(1)))
 			t4 := int32(load32(mem, uint64(uint32(v5))+40))
-			m._rlk_trace(t4, i32(56699), i32(0))
+			m._rlk_trace(t4, i32(56743), i32(0))
 			mem = m.memory
 			goto l2
 		case 1:
 			t5 := int32(load32(mem, uint64(uint32(v5))+40))
 			v7 = t5
 			store32(mem, uint64(uint32(v4))+16, uint32(v4+i32(32)))
-			m._rlk_trace(v7, i32(56008), v4+i32(16))
+			m._rlk_trace(v7, i32(56052), v4+i32(16))
 			mem = m.memory
 			m._rlk_warn_of_tls_files(v5, v4+i32(32))
 			mem = m.memory
@@ -71583,8 +71583,8 @@ l3:
 func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 	var v3 int32
 	mem := m.memory
-	store32(mem, uint64(uint32(v2))+4, uint32(i32(66118)))
-	store32(mem, uint32(v2), uint32(i32(60900)))
+	store32(mem, uint64(uint32(v2))+4, uint32(i32(66121)))
+	store32(mem, uint32(v2), uint32(i32(60862)))
 	v3 = i32(2)
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+8))
@@ -71592,12 +71592,12 @@ func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 		if t1 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v2))+8, uint32(i32(62429)))
+		store32(mem, uint64(uint32(v2))+8, uint32(i32(62391)))
 		t2 := int32(load32(mem, uint64(uint32(v0))+4))
 		t3 := v2
 		v3 = t2
 		t4 := int32(mem[uint32(v3)])
-		p5 := i32(34193)
+		p5 := i32(34237)
 		if t4 != 0 {
 			p5 = v3
 		}
@@ -71608,7 +71608,7 @@ func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 	}
 l0:
 	v2 = v2 + v3<<2
-	store32(mem, uint32(v2), uint32(i32(62826)))
+	store32(mem, uint32(v2), uint32(i32(62788)))
 	store32(mem, uint32(v2+i32(4)), uint32(v1))
 	return v3 + i32(2)
 }
@@ -71619,7 +71619,7 @@ func (m *Module) _rlk_dial_auth_args(v0, v1 int32) int32 {
 		t0 := int32(load32(mem, uint64(uint32(v0))+8))
 		t1 := int32(mem[uint32(t0)])
 		if t1 != 0 {
-			store32(mem, uint32(v1), uint32(i32(62429)))
+			store32(mem, uint32(v1), uint32(i32(62391)))
 			v2 = i32(1)
 			{
 				t2 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -71650,7 +71650,7 @@ func (m *Module) _rlk_dial_lacks_hello(v0 int32) int32 {
 		t1 := int32(load32(m.memory, uint64(uint32(v0))+28))
 		v2 = t1
 		v3 = i32(0)
-		v0 = i32(87824)
+		v0 = i32(87376)
 	l1:
 		{
 			t2 := int32(load32(m.memory, uint32(v0)))
@@ -71703,8 +71703,8 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 			}
 			m._rlk_server_error_quote(v5+i32(24), v7, v0+i32(24))
 			mem = m.memory
-			v1 = i32(84173)
-			v2 = i32(32926)
+			v1 = i32(83734)
+			v2 = i32(32970)
 			goto l1
 		}
 	l0:
@@ -71716,16 +71716,16 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 			m._rlk_node_error_of_tls(v5+i32(24), v3+i32(24))
 			mem = m.memory
 			t6 := int32(mem[uint64(uint32(v0))+20])
-			p7 := i32(60424)
+			p7 := i32(60386)
 			if t6 != 0 {
-				p7 = i32(32926)
+				p7 = i32(32970)
 			}
 			v2 = p7
-			v1 = i32(84173)
+			v1 = i32(83734)
 			goto l1
 		}
 	l2:
-		p8 := i32(56108)
+		p8 := i32(56152)
 		if v6 != 0 {
 			p8 = v7
 		}
@@ -71736,7 +71736,7 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 		mem = m.memory
 		t10 := int32(load32(mem, uint64(uint32(v1))+4))
 		v7 = t10
-		v1 = i32(84173)
+		v1 = i32(83734)
 		{
 			t11 := int32(mem[uint64(uint32(v0))+20])
 			if t11 != 0 {
@@ -71766,13 +71766,13 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 							if t14 == 0 {
 								goto l6
 							}
-							v1 = i32(31591)
+							v1 = i32(31635)
 							if v2&i32(255) == 0 {
 								goto l3
 							}
 						}
 					l6:
-						v1 = i32(31012)
+						v1 = i32(31056)
 						t15 := int32(mem[uint32(v3+i32(28))])
 						if t15 == 0 {
 							goto l7
@@ -71793,26 +71793,26 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 				if t19 != 0 {
 					goto l8
 				}
-				v1 = i32(69775)
+				v1 = i32(69819)
 				if v2&i32(255) == 0 {
 					goto l3
 				}
 			}
 		l8:
-			v1 = i32(84173)
+			v1 = i32(83734)
 		}
 	l3:
 		if v7 != i32(4) {
 			goto l9
 		}
 		store32(mem, uint64(uint32(v5))+24, uint32(i32(10)))
-		v2 = i32(31471)
+		v2 = i32(31515)
 		goto l1
 	l9:
 		t20 := int32(mem[uint32(v3+i32(28))])
-		p21 := i32(32926)
+		p21 := i32(32970)
 		if t20 != 0 {
-			p21 = i32(60424)
+			p21 = i32(60386)
 		}
 		v2 = p21
 	}
@@ -71821,7 +71821,7 @@ l1:
 	store32(mem, uint64(uint32(v5))+8, uint32(v1))
 	store32(mem, uint64(uint32(v5))+4, uint32(v5+i32(24)|i32(4)))
 	t22 := int32(load32(mem, uint64(uint32(v5))+24))
-	m._rlk_node_error_set(v4, t22, i32(41169), v5)
+	m._rlk_node_error_set(v4, t22, i32(41213), v5)
 	m.___stack_pointer = v5 + i32(224)
 }
 func (m *Module) _rlk_dial_silence(v0, v1, v2 int32) {
@@ -71833,11 +71833,11 @@ func (m *Module) _rlk_dial_silence(v0, v1, v2 int32) {
 		if t0 == 0 {
 			goto l0
 		}
-		m._rlk_node_error_set(v2, i32(11), i32(33306), i32(0))
+		m._rlk_node_error_set(v2, i32(11), i32(33350), i32(0))
 		return
 	}
 l0:
-	m._rlk_node_error_set(v2, i32(9), i32(49125), i32(0))
+	m._rlk_node_error_set(v2, i32(9), i32(49169), i32(0))
 }
 func (m *Module) _rlk_dial_error_rank(v0, v1 int32) int32 {
 	var v2 int32
@@ -71935,7 +71935,7 @@ func (m *Module) _rlk_wire_script(v0 int32) int32 {
 			if uint32(v0) >= uint32(i32(5)) {
 				goto l1
 			}
-			t2 := int32(load32(mem, uint32(v0<<2+i32(87940))))
+			t2 := int32(load32(mem, uint32(v0<<2+i32(87492))))
 			return t2
 		}
 	l0:
@@ -71950,7 +71950,7 @@ func (m *Module) _rlk_wire_script(v0 int32) int32 {
 			if uint32(v2) >= uint32(i32(6)) {
 				goto l1
 			}
-			t5 := int32(load32(mem, uint32(v2<<2+i32(87960))))
+			t5 := int32(load32(mem, uint32(v2<<2+i32(87512))))
 			return t5
 		}
 	l2:
@@ -72459,7 +72459,7 @@ func (m *Module) _rlk_encode_get(v0, v1, v2 int32) {
 	m.___stack_pointer = v3
 	mem := m.memory
 	store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
-	store32(mem, uint64(uint32(v3))+20, uint32(i32(60379)))
+	store32(mem, uint64(uint32(v3))+20, uint32(i32(60341)))
 	store32(mem, uint64(uint32(v3))+16, uint32(v2))
 	store32(mem, uint64(uint32(v3))+12, uint32(i32(1)))
 	t1 := m._strlen(v1)
@@ -72554,13 +72554,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				}
 				store32(mem, uint64(uint32(t5))+108, uint32(p4))
 				t7 := v3
-				p6 := i32(62382)
+				p6 := i32(62344)
 				if v5 != 0 {
-					p6 = i32(64829)
+					p6 = i32(64791)
 				}
 				store32(mem, uint64(uint32(t7))+20, uint32(p6))
 				t8 := v3 + i32(112)
-				v6 = i32(91280) + v4<<4
+				v6 = i32(90832) + v4<<4
 				p9 := v6
 				if v5 != 0 {
 					p9 = v6 + i32(4)
@@ -72794,9 +72794,9 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 					v2 = v3 + i32(8) + v2<<2
 					t53 := int32(load32(mem, uint32(v1)))
 					t55 := v2 + i32(12)
-					p54 := i32(69721)
+					p54 := i32(69765)
 					if t53 == i32(2) {
-						p54 = i32(67475)
+						p54 = i32(67478)
 					}
 					store32(mem, uint32(t55), uint32(p54))
 					store32(mem, uint32(v2+i32(100)), uint32(i32(1)))
@@ -72823,25 +72823,25 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 					t59 := int32(mem[uint64(uint32(v1))+56])
 					if t59 != i32(2) {
 						store32(mem, uint64(uint32(v3))+8, uint32(i32(1)))
-						store32(mem, uint64(uint32(v3))+20, uint32(i32(62766)))
+						store32(mem, uint64(uint32(v3))+20, uint32(i32(62728)))
 						v2 = i32(4)
 						v6 = i32(0)
 						goto l25
 					}
-					store32(mem, uint32(v3+i32(24)), uint32(i32(59136)))
+					store32(mem, uint32(v3+i32(24)), uint32(i32(59098)))
 					store64(mem, uint32(v3+i32(112)), uint64(i64(0x400000004)))
-					store32(mem, uint32(v3+i32(28)), uint32(i32(62816)))
-					store32(mem, uint32(v3+i32(32)), uint32(i32(48250)))
+					store32(mem, uint32(v3+i32(28)), uint32(i32(62778)))
+					store32(mem, uint32(v3+i32(32)), uint32(i32(48294)))
 					v2 = i32(6)
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(6)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(60361)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(60323)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(4)))
 					v6 = i32(3)
 					goto l25
 				case 0:
 					store32(mem, uint32(v3+i32(24)), uint32(v11+i32(68)))
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(4)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(61251)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(61213)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(2)))
 					t60 := int32(load32(mem, uint64(uint32(v11))+64))
 					v2 = t60
@@ -72851,15 +72851,15 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 					store32(mem, uint32(v3+i32(24)), uint32(v11+i32(68)))
 					t61 := int32(load32(mem, uint64(uint32(v1))+8))
 					store32(mem, uint32(v3+i32(28)), uint32(t61))
-					store32(mem, uint32(v3+i32(32)), uint32(i32(58858)))
-					store32(mem, uint32(v3+i32(36)), uint32(i32(58855)))
+					store32(mem, uint32(v3+i32(32)), uint32(i32(58820)))
+					store32(mem, uint32(v3+i32(36)), uint32(i32(58817)))
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
 					t62 := int32(load32(mem, uint64(uint32(v11))+64))
 					store32(mem, uint32(v3+i32(112)), uint32(t62))
 					store64(mem, uint32(v3+i32(120)), uint64(i64(0x200000002)))
 					t63 := int32(load32(mem, uint64(uint32(v1))+12))
 					store32(mem, uint32(v3+i32(116)), uint32(t63))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(60368)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(60330)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(5)))
 					store32(mem, uint64(uint32(v3))+340, uint32(i32(1)))
 					t64 := int64(load32(mem, uint64(uint32(v1))+16))
@@ -72951,7 +72951,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(v3+i32(8)+v6<<2+i32(100)), uint32(v2))
 				goto l33
 			}
-			m.___assert_fail(i32(48211), i32(57886), i32(484), i32(53724))
+			m.___assert_fail(i32(48255), i32(57848), i32(484), i32(53768))
 			mem = m.memory
 			panic("unreachable")
 		l19:
@@ -72964,13 +72964,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(t78))+108, uint32(p77))
 			t80 := v3
-			p79 := i32(62382)
+			p79 := i32(62344)
 			if v5 != 0 {
-				p79 = i32(64829)
+				p79 = i32(64791)
 			}
 			store32(mem, uint64(uint32(t80))+20, uint32(p79))
 			t81 := v3 + i32(112)
-			v6 = i32(91280) + v4<<4
+			v6 = i32(90832) + v4<<4
 			p82 := v6
 			if v5 != 0 {
 				p82 = v6 + i32(4)
@@ -72981,7 +72981,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 			mem = m.memory
 			store32(mem, uint32(t81), uint32(t84))
 			store32(mem, uint32(v3+i32(24)), uint32(v6))
-			v6 = i32(36873)
+			v6 = i32(36917)
 			{
 				t85 := int32(mem[uint64(uint32(v1))+53])
 				v16 = t85
@@ -72991,7 +72991,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				if uint32(v4) > uint32(i32(8)) {
 					goto l35
 				}
-				v6 = i32(52222)
+				v6 = i32(52266)
 				if i32_shl(i32(1), v4)&i32(416) != 0 {
 					goto l34
 				}
@@ -72999,7 +72999,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				t86 := int64(load64(mem, uint64(uint32(v1))+24))
 				p87 := i32(0)
 				if t86 != i64(0) {
-					p87 = i32(53855)
+					p87 = i32(53899)
 				}
 				p88 := i32(0)
 				if v4 != 0 {
@@ -73392,9 +73392,9 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 					}
 					v2 = v3 + i32(8) + v6<<2
 					t153 := v2 + i32(12)
-					p152 := i32(69721)
+					p152 := i32(69765)
 					if v13 == i32(2) {
-						p152 = i32(67475)
+						p152 = i32(67478)
 					}
 					store32(mem, uint32(t153), uint32(p152))
 					store32(mem, uint32(v2+i32(100)), uint32(i32(1)))
@@ -73448,13 +73448,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				t163 := int32(load32(mem, uint32(v1)))
 				t164 := v6 + i32(12)
 				v11 = t163
-				p165 := i32(69721)
+				p165 := i32(69765)
 				if v11 == i32(3) {
-					p165 = i32(66118)
+					p165 = i32(66121)
 				}
 				p166 := p165
 				if v11 == i32(2) {
-					p166 = i32(67475)
+					p166 = i32(67478)
 				}
 				store32(mem, uint32(t164), uint32(p166))
 				store32(mem, uint32(v6+i32(100)), uint32(i32(1)))
@@ -73476,7 +73476,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 			if v11 == 0 {
 				goto l65
 			}
-			t169 := m._strstr(v11, i32(47006))
+			t169 := m._strstr(v11, i32(47050))
 			mem = m.memory
 			var p170 int32
 			if t169 != i32(0) {
@@ -73487,23 +73487,23 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 	l65:
 		memory_zero(mem, uint32(v3+i32(44)), uint32(i32(368)))
 		store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
-		store32(mem, uint64(uint32(v3))+20, uint32(i32(60368)))
-		store32(mem, uint64(uint32(v3))+16, uint32(i32(48264)))
+		store32(mem, uint64(uint32(v3))+20, uint32(i32(60330)))
+		store32(mem, uint64(uint32(v3))+16, uint32(i32(48308)))
 		store32(mem, uint64(uint32(v3))+12, uint32(v6))
 		t171 := m._strlen(v2)
 		mem = m.memory
 		store32(mem, uint32(v3+i32(112)), uint32(t171))
 		store32(mem, uint32(v3+i32(24)), uint32(v2))
-		store32(mem, uint32(v3+i32(28)), uint32(i32(48257)))
+		store32(mem, uint32(v3+i32(28)), uint32(i32(48301)))
 		store64(mem, uint32(v3+i32(116)), uint64(i64(0x20000000d)))
 		t173 := v3 + i32(32)
-		p172 := i32(58858)
+		p172 := i32(58820)
 		if v6 != 0 {
-			p172 = i32(58852)
+			p172 = i32(58814)
 		}
 		store32(mem, uint32(t173), uint32(p172))
-		store32(mem, uint32(v3+i32(36)), uint32(i32(58855)))
-		store32(mem, uint32(v3+i32(40)), uint32(i32(67475)))
+		store32(mem, uint32(v3+i32(36)), uint32(i32(58817)))
+		store32(mem, uint32(v3+i32(40)), uint32(i32(67478)))
 		store64(mem, uint32(v3+i32(124)), uint64(i64(0x100000002)))
 		store32(mem, uint64(uint32(v3))+8, uint32(i32(6)))
 		m._put_all(v0, v3+i32(8))
@@ -73590,40 +73590,40 @@ func (m *Module) _add_ticket(v0, v1 int32) {
 	t19 := int32(load32(mem, uint64(uint32(t18))+8))
 	t20 := v0 + i32(391)
 	v2 = t19
-	t21 := int32(mem[uint32(v2&i32(15)+i32(87920))])
+	t21 := int32(mem[uint32(v2&i32(15)+i32(87472))])
 	mem[uint32(t20)] = byte(t21)
-	t22 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(87920))])
+	t22 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(87472))])
 	mem[uint32(v0+i32(384))] = byte(t22)
-	t23 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(87920))])
+	t23 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(87472))])
 	mem[uint32(v0+i32(390))] = byte(t23)
-	t24 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(87920))])
+	t24 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(87472))])
 	mem[uint32(v0+i32(389))] = byte(t24)
-	t25 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(87920))])
+	t25 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(87472))])
 	mem[uint32(v0+i32(388))] = byte(t25)
-	t26 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(87920))])
+	t26 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(87472))])
 	mem[uint32(v0+i32(387))] = byte(t26)
-	t27 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(87920))])
+	t27 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(87472))])
 	mem[uint32(v0+i32(386))] = byte(t27)
-	t28 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(87920))])
+	t28 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(87472))])
 	mem[uint32(v0+i32(385))] = byte(t28)
 	t29 := int32(load32(mem, uint32(v1+i32(40))))
 	t30 := v0 + i32(399)
 	v2 = t29
-	t31 := int32(mem[uint32(v2&i32(15)+i32(87920))])
+	t31 := int32(mem[uint32(v2&i32(15)+i32(87472))])
 	mem[uint32(t30)] = byte(t31)
-	t32 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(87920))])
+	t32 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(87472))])
 	mem[uint32(v0+i32(392))] = byte(t32)
-	t33 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(87920))])
+	t33 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(87472))])
 	mem[uint32(v0+i32(398))] = byte(t33)
-	t34 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(87920))])
+	t34 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(87472))])
 	mem[uint32(v0+i32(397))] = byte(t34)
-	t35 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(87920))])
+	t35 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(87472))])
 	mem[uint32(v0+i32(396))] = byte(t35)
-	t36 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(87920))])
+	t36 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(87472))])
 	mem[uint32(v0+i32(395))] = byte(t36)
-	t37 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(87920))])
+	t37 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(87472))])
 	mem[uint32(v0+i32(394))] = byte(t37)
-	t38 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(87920))])
+	t38 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(87472))])
 	mem[uint32(v0+i32(393))] = byte(t38)
 	v2 = v0 + i32(336)
 	{
@@ -73739,21 +73739,21 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 	m.___stack_pointer = v2
 	v3 = i32(0)
 	mem := m.memory
-	t1 := int64(load64(mem, uint64(uint32(i32(0)))+87880))
+	t1 := int64(load64(mem, uint64(uint32(i32(0)))+87432))
 	store64(mem, uint32(v2+i32(48)+i32(24)), uint64(t1))
-	t2 := int64(load64(mem, uint64(uint32(i32(0)))+87872))
+	t2 := int64(load64(mem, uint64(uint32(i32(0)))+87424))
 	store64(mem, uint32(v2+i32(48)+i32(16)), uint64(t2))
-	t3 := int64(load64(mem, uint64(uint32(i32(0)))+87864))
+	t3 := int64(load64(mem, uint64(uint32(i32(0)))+87416))
 	store64(mem, uint64(uint32(v2))+56, uint64(t3))
-	t4 := int64(load64(mem, uint64(uint32(i32(0)))+87856))
+	t4 := int64(load64(mem, uint64(uint32(i32(0)))+87408))
 	store64(mem, uint64(uint32(v2))+48, uint64(t4))
-	t5 := int64(load64(mem, uint64(uint32(i32(0)))+87912))
+	t5 := int64(load64(mem, uint64(uint32(i32(0)))+87464))
 	store64(mem, uint32(v2+i32(16)+i32(24)), uint64(t5))
-	t6 := int64(load64(mem, uint64(uint32(i32(0)))+87904))
+	t6 := int64(load64(mem, uint64(uint32(i32(0)))+87456))
 	store64(mem, uint32(v2+i32(16)+i32(16)), uint64(t6))
-	t7 := int64(load64(mem, uint64(uint32(i32(0)))+87896))
+	t7 := int64(load64(mem, uint64(uint32(i32(0)))+87448))
 	store64(mem, uint64(uint32(v2))+24, uint64(t7))
-	t8 := int64(load64(mem, uint64(uint32(i32(0)))+87888))
+	t8 := int64(load64(mem, uint64(uint32(i32(0)))+87440))
 	store64(mem, uint64(uint32(v2))+16, uint64(t8))
 	{
 		t9 := int32(mem[uint64(uint32(v1))+53])
@@ -73782,15 +73782,15 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 		default:
 			goto l0
 		case 0, 2:
-			store32(mem, uint64(uint32(v2))+64, uint32(i32(58855)))
-			v6 = i32(58858)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(58858)))
+			store32(mem, uint64(uint32(v2))+64, uint32(i32(58817)))
+			v6 = i32(58820)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(58820)))
 			v3 = i32(5)
 			goto l5
 		case 1:
-			v6 = i32(60864)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(60864)))
-			store32(mem, uint64(uint32(v2))+68, uint32(i32(58855)))
+			v6 = i32(60826)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(60826)))
+			store32(mem, uint64(uint32(v2))+68, uint32(i32(58817)))
 			t14 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v2))+64, uint32(t14))
 			t15 := int32(load32(mem, uint64(uint32(v1))+20))
@@ -73804,9 +73804,9 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 			v3 = i32(6)
 			goto l5
 		case 4:
-			v6 = i32(60864)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(60864)))
-			store32(mem, uint64(uint32(v2))+68, uint32(i32(60390)))
+			v6 = i32(60826)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(60826)))
+			store32(mem, uint64(uint32(v2))+68, uint32(i32(60352)))
 			t18 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v2))+64, uint32(t18))
 			v3 = i32(6)
@@ -73814,7 +73814,7 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 		}
 	l5:
 		store32(mem, uint32(v2), uint32(v4))
-		_ = m._snprintf(v2+i32(4), i32(12), i32(32697), v2)
+		_ = m._snprintf(v2+i32(4), i32(12), i32(32741), v2)
 		mem = m.memory
 		store32(mem, uint32(v2+i32(48)+v3<<2), uint32(v2+i32(4)))
 		v7 = v3 + i32(1)
@@ -73823,7 +73823,7 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 			if t20 != i32(1) {
 				goto l6
 			}
-			store32(mem, uint32(v2+i32(48)+v7<<2), uint32(i32(60379)))
+			store32(mem, uint32(v2+i32(48)+v7<<2), uint32(i32(60341)))
 			v7 = v3 + i32(2)
 		}
 	l6:
@@ -73930,9 +73930,9 @@ l0:
 }
 func (m *Module) _rlk_group_witnesses_name(v0 int32) int32 {
 	t0 := int32(load32(m.memory, uint32(v0+i32(5468))))
-	p1 := i32(36448)
+	p1 := i32(36492)
 	if t0 == i32(1) {
-		p1 = i32(0x9444)
+		p1 = i32(38000)
 	}
 	return p1
 }
@@ -73956,7 +73956,7 @@ func (m *Module) _rlk_group_name_master(v0, v1 int32) {
 				goto l0
 			case 0, 3, 5, 7, 9, 12, 29, 55, 57:
 				v4 = v2 + i32(24) | i32(4)
-				t3 := m._strstr(v4, i32(36310))
+				t3 := m._strstr(v4, i32(36354))
 				mem = m.memory
 				if t3 != 0 {
 					goto l0
@@ -73965,7 +73965,7 @@ func (m *Module) _rlk_group_name_master(v0, v1 int32) {
 				default:
 					goto l0
 				case 0, 3, 5, 7, 9, 12, 29, 57:
-					m._rlk_node_error_set(v1, v3, i32(44898), i32(0))
+					m._rlk_node_error_set(v1, v3, i32(44942), i32(0))
 					mem = m.memory
 					t4 := int32(load32(mem, uint64(uint32(v0))+260))
 					m._rlk_address_show(v2+i32(224), v0+i32(4), t4)
@@ -73974,16 +73974,16 @@ func (m *Module) _rlk_group_name_master(v0, v1 int32) {
 					mem = m.memory
 					v0 = t5
 					store32(mem, uint32(v2+i32(16)), uint32(v4))
-					store32(mem, uint32(v2), uint32(i32(83381)))
+					store32(mem, uint32(v2), uint32(i32(82942)))
 					store32(mem, uint64(uint32(v2))+4, uint32(i32(48)))
 					t7 := v2
-					p6 := i32(84173)
+					p6 := i32(83734)
 					if uint32(v0) > uint32(i32(48)) {
-						p6 = i32(71515)
+						p6 = i32(71559)
 					}
 					store32(mem, uint64(uint32(t7))+12, uint32(p6))
 					store32(mem, uint64(uint32(v2))+8, uint32(v2+i32(224)))
-					_ = m._rlk_append(v1+i32(4), i32(192), i32(42282), v2)
+					_ = m._rlk_append(v1+i32(4), i32(192), i32(42326), v2)
 				}
 			}
 		}
@@ -74165,15 +74165,15 @@ l4:
 			m._rlk_address_show(v3+i32(128), v10+i32(44), t32)
 			mem = m.memory
 			store32(mem, uint64(uint32(v3))+112, uint32(v3+i32(128)))
-			m._rlk_node_error_set(v2, i32(64), i32(45976), v3+i32(112))
+			m._rlk_node_error_set(v2, i32(64), i32(46020), v3+i32(112))
 			mem = m.memory
 			goto l10
 		}
 	l9:
 		t33 := int32(load32(mem, uint32(v0+i32(5468))))
-		p34 := i32(36448)
+		p34 := i32(36492)
 		if t33 == i32(1) {
-			p34 = i32(0x9444)
+			p34 = i32(38000)
 		}
 		v8 = p34
 		{
@@ -74185,7 +74185,7 @@ l4:
 			store32(mem, uint64(uint32(v3))+8, uint32(i32(64)))
 			store32(mem, uint64(uint32(v3))+4, uint32(v8))
 			store32(mem, uint32(v3), uint32(v7))
-			m._rlk_node_error_set(v2, i32(58), i32(57374), v3)
+			m._rlk_node_error_set(v2, i32(58), i32(57418), v3)
 			mem = m.memory
 			goto l10
 		}
@@ -74220,11 +74220,11 @@ l4:
 								if !(t41 == 0) {
 									goto l16
 								}
-								v0 = i32(53184)
+								v0 = i32(53228)
 								goto l17
 							}
 						l16:
-							v0 = i32(48692)
+							v0 = i32(48736)
 							t42 := m._is_absent(v6)
 							mem = m.memory
 							if t42 != 0 {
@@ -74236,7 +74236,7 @@ l4:
 						v7 = t43
 						store32(mem, uint64(uint32(v3))+84, uint32(v8))
 						store32(mem, uint64(uint32(v3))+80, uint32(v0))
-						m._rlk_node_error_set(v2, v7, i32(41765), v3+i32(80))
+						m._rlk_node_error_set(v2, v7, i32(41809), v3+i32(80))
 						mem = m.memory
 						goto l18
 					}
@@ -74246,7 +74246,7 @@ l4:
 					store32(mem, uint64(uint32(v3))+68, uint32(v9))
 					store32(mem, uint64(uint32(v3))+72, uint32(v8))
 					store32(mem, uint64(uint32(v3))+76, uint32(v7))
-					m._rlk_node_error_set(v2, i32(57), i32(32611), v3+i32(64))
+					m._rlk_node_error_set(v2, i32(57), i32(32655), v3+i32(64))
 					mem = m.memory
 					{
 						if v5 == 0 {
@@ -74254,12 +74254,12 @@ l4:
 						}
 						store32(mem, uint64(uint32(v3))+48, uint32(v5))
 						t46 := v3
-						p45 := i32(52604)
+						p45 := i32(52648)
 						if v5 == i32(1) {
-							p45 = i32(39367)
+							p45 = i32(39411)
 						}
 						store32(mem, uint64(uint32(t46))+52, uint32(p45))
-						_ = m._rlk_append(v2+i32(4), i32(192), i32(48721), v3+i32(48))
+						_ = m._rlk_append(v2+i32(4), i32(192), i32(48765), v3+i32(48))
 						mem = m.memory
 						goto l10
 					}
@@ -74268,7 +74268,7 @@ l4:
 						goto l20
 					}
 					store32(mem, uint64(uint32(v3))+32, uint32(v13))
-					_ = m._rlk_append(v2+i32(4), i32(192), i32(32664), v3+i32(32))
+					_ = m._rlk_append(v2+i32(4), i32(192), i32(32708), v3+i32(32))
 					mem = m.memory
 					goto l10
 				l20:
@@ -74287,7 +74287,7 @@ l4:
 			store32(mem, uint64(uint32(v3))+24, uint32(v9))
 			store32(mem, uint64(uint32(v3))+20, uint32(v12))
 			store32(mem, uint64(uint32(v3))+16, uint32(v7))
-			m._rlk_node_error_set(v2, i32(61), i32(41611), v3+i32(16))
+			m._rlk_node_error_set(v2, i32(61), i32(41655), v3+i32(16))
 			mem = m.memory
 			goto l10
 		}
@@ -74298,7 +74298,7 @@ l4:
 		store32(mem, uint64(uint32(v3))+96, uint32(t50))
 		store32(mem, uint64(uint32(v3))+100, uint32(v7))
 		store32(mem, uint64(uint32(v3))+104, uint32(v8))
-		m._rlk_node_error_set(v2, i32(57), i32(49343), v3+i32(96))
+		m._rlk_node_error_set(v2, i32(57), i32(49387), v3+i32(96))
 	}
 l10:
 	m.___stack_pointer = v3 + i32(416)
@@ -74339,32 +74339,32 @@ func (m *Module) _add_witness(v0, v1 int32) {
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(304)
 	m.___stack_pointer = v2
-	v3 = i32(84173)
+	v3 = i32(83734)
 	mem := m.memory
 	{
 		t1 := int32(mem[uint64(uint32(v1))+564])
 		if t1 != 0 {
 			goto l0
 		}
-		v3 = i32(84173)
+		v3 = i32(83734)
 		t2 := int32(mem[uint64(uint32(v1))+560])
 		if t2 != 0 {
 			goto l0
 		}
-		v3 = i32(83381)
+		v3 = i32(82942)
 		{
 			t3 := int32(load32(mem, uint64(uint32(v1))+572))
 			switch t3 + i32(-2) {
 			case 0, 3, 5, 7, 9, 12, 29, 57:
 				goto l0
 			default:
-				v3 = i32(84173)
+				v3 = i32(83734)
 			}
 		}
 	}
 l0:
 	v0 = v0 + i32(4)
-	_ = m._rlk_append(v0, i32(192), i32(65208), i32(0))
+	_ = m._rlk_append(v0, i32(192), i32(65170), i32(0))
 	mem = m.memory
 	t5 := int32(load32(mem, uint32(v1+i32(300))))
 	m._rlk_address_show(v2+i32(32), v1+i32(44), t5)
@@ -74376,13 +74376,13 @@ l0:
 	store32(mem, uint32(v2), uint32(v3))
 	store32(mem, uint64(uint32(v2))+4, uint32(i32(48)))
 	t8 := v2
-	p7 := i32(84173)
+	p7 := i32(83734)
 	if uint32(v4) > uint32(i32(48)) {
-		p7 = i32(71515)
+		p7 = i32(71559)
 	}
 	store32(mem, uint64(uint32(t8))+12, uint32(p7))
 	store32(mem, uint64(uint32(v2))+8, uint32(v2+i32(32)))
-	_ = m._rlk_append(v0, i32(192), i32(42282), v2)
+	_ = m._rlk_append(v0, i32(192), i32(42326), v2)
 	m.___stack_pointer = v2 + i32(304)
 }
 func (m *Module) _rlk_groups_open(v0, v1, v2 int32) int32 {
@@ -74595,7 +74595,7 @@ l23:
 				if v5 != i32(0) {
 					p42 = 1
 				}
-				m._rlk_group_init(t39, t40, i32(87984), t41, p42)
+				m._rlk_group_init(t39, t40, i32(87536), t41, p42)
 				mem = m.memory
 				store32(mem, uint64(uint32(v6))+3796, uint32(v0))
 				t43 := int32(load32(mem, uint64(uint32(v0))+324))
@@ -74917,7 +74917,7 @@ func (m *Module) _warn_of_url(v0, v1 int32) {
 			t10 := int32(load32(mem, uint32(v0+i32(36))))
 			store32(mem, uint64(uint32(v2))+4, uint32(t10))
 			store32(mem, uint32(v2), uint32(v3))
-			m._rlk_warn(v4, i32(9), int64(uint64(v5)>>32)^v5|i64(1), v3, i32(55211), v2)
+			m._rlk_warn(v4, i32(9), int64(uint64(v5)>>32)^v5|i64(1), v3, i32(55255), v2)
 			mem = m.memory
 			goto l7
 		}
@@ -74985,7 +74985,7 @@ func (m *Module) _warn_of_url(v0, v1 int32) {
 		store32(mem, uint64(uint32(v2))+24, uint32(t21))
 		store32(mem, uint64(uint32(v2))+16, uint32(v3))
 		store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(32)))
-		m._rlk_warn(v8, i32(9), (int64(uint64(v5)>>32)^v5^i64(-1))&i64(-2), v3, i32(42130), v2+i32(16))
+		m._rlk_warn(v8, i32(9), (int64(uint64(v5)>>32)^v5^i64(-1))&i64(-2), v3, i32(42174), v2+i32(16))
 	}
 l7:
 	m.___stack_pointer = v2 + i32(304)
@@ -75021,7 +75021,7 @@ func (m *Module) _rlk_key_format_has_hash_tag(v0 int32) int32 {
 			v2 = i32(0)
 		l3:
 			{
-				t1 := m._strncmp(v0, i32(42615), i32(2))
+				t1 := m._strncmp(v0, i32(42659), i32(2))
 				if t1 == 0 {
 					goto l1
 				}
@@ -75082,12 +75082,12 @@ func (m *Module) _rlk_hash_tag_check(v0, v1 int32) int32 {
 		if t1 == 0 {
 			goto l0
 		}
-		v2 = i32(35324)
+		v2 = i32(35368)
 		t2 := int32(load32(mem, uint64(uint32(v0))+1672))
 		if uint32(t2) > uint32(i32(1)) {
 			goto l0
 		}
-		v2 = i32(82267)
+		v2 = i32(81828)
 		t3 := int32(mem[uint32(v1)])
 		v3 = t3
 		if v3 == 0 {
@@ -75096,7 +75096,7 @@ func (m *Module) _rlk_hash_tag_check(v0, v1 int32) int32 {
 		v0 = i32(0)
 	l3:
 		{
-			t4 := m._strncmp(v1, i32(42615), i32(2))
+			t4 := m._strncmp(v1, i32(42659), i32(2))
 			mem = m.memory
 			if t4 == 0 {
 				goto l0
@@ -75135,7 +75135,7 @@ func (m *Module) _rlk_hash_tag_check(v0, v1 int32) int32 {
 			}
 		l2:
 		}
-		p11 := i32(82267)
+		p11 := i32(81828)
 		if uint32(v1) > uint32(v0+i32(1)) {
 			p11 = i32(0)
 		}
@@ -75150,7 +75150,7 @@ func (m *Module) _rlk_hash_tag_init(v0, v1, v2, v3, v4 int32) {
 	v5 = t0 - i32(16)
 	m.___stack_pointer = v5
 	v6 = i32(0)
-	v7 = i32(84173)
+	v7 = i32(83734)
 	mem := m.memory
 	{
 		{
@@ -75172,7 +75172,7 @@ func (m *Module) _rlk_hash_tag_init(v0, v1, v2, v3, v4 int32) {
 			v9 = v3
 		l5:
 			{
-				t3 := m._strncmp(v9, i32(42615), i32(2))
+				t3 := m._strncmp(v9, i32(42659), i32(2))
 				mem = m.memory
 				if t3 == 0 {
 					goto l2
@@ -75217,7 +75217,7 @@ func (m *Module) _rlk_hash_tag_init(v0, v1, v2, v3, v4 int32) {
 			}
 		}
 	l2:
-		t10 := int32(load32(mem, uint32(v2<<2+i32(88012))))
+		t10 := int32(load32(mem, uint32(v2<<2+i32(87564))))
 		v7 = t10
 		v8 = v7
 	}
@@ -75246,7 +75246,7 @@ l7:
 	store32(mem, uint32(v5), uint32(v6))
 	store32(mem, uint64(uint32(v5))+4, uint32(v4))
 	store32(mem, uint64(uint32(v5))+12, uint32(v4+v6))
-	_ = m._snprintf(v0+i32(8), i32(1072), i32(41015), v5)
+	_ = m._snprintf(v0+i32(8), i32(1072), i32(41059), v5)
 	m.___stack_pointer = v5 + i32(16)
 }
 func (m *Module) _rlk_hash_tag_apply(v0, v1, v2, v3 int32) int32 {
@@ -75526,12 +75526,12 @@ func (m *Module) _rlk_group_find_missing(v0, v1 int32) {
 					store32(mem, uint64(uint32(v2))+4, uint32(v14))
 					t15 := int32(mem[uint64(uint32(v2))+16])
 					t17 := v2
-					p16 := i32(84173)
+					p16 := i32(83734)
 					if t15 != 0 {
-						p16 = i32(83686)
+						p16 = i32(83247)
 					}
 					store32(mem, uint32(t17), uint32(p16))
-					_ = m._rlk_append(v8, i32(328), i32(41173), v2)
+					_ = m._rlk_append(v8, i32(328), i32(41217), v2)
 					mem = m.memory
 					t19 := int32(load32(mem, uint64(uint32(v10))+832))
 					v12 = t19
@@ -75679,16 +75679,16 @@ func (m *Module) _rlk_group_warn(v0, v1 int32) {
 		store32(mem, uint32(v2+i32(20)), uint32(int32(uint32(t19)>>1)+i32(1)))
 		store32(mem, uint64(uint32(v2))+4, uint32(v4))
 		t21 := v2 + i32(16)
-		p20 := i32(46391)
+		p20 := i32(46435)
 		if v4 == i32(1) {
-			p20 = i32(38674)
+			p20 = i32(38718)
 		}
 		store32(mem, uint32(t21), uint32(p20))
 		store32(mem, uint32(v2+i32(24)), uint32(v2+i32(32)))
 		store32(mem, uint64(uint32(v2))+12, uint32(v8))
 		store32(mem, uint64(uint32(v2))+8, uint32(v3))
 		store32(mem, uint32(v2), uint32(v6))
-		m._rlk_warn(v5, i32(9), int64(uint64(v7)>>32)^v7|i64(1)+int64(uint32(v4))+v10<<32, v6, i32(41968), v2)
+		m._rlk_warn(v5, i32(9), int64(uint64(v7)>>32)^v7|i64(1)+int64(uint32(v4))+v10<<32, v6, i32(42012), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(1072)
@@ -75938,8 +75938,8 @@ func (m *Module) _rlk_term_record_identify(v0 int32) {
 			goto l0
 		}
 		store32(mem, uint32(v0+i32(10064)), uint32(i32(129)))
-		store32(mem, uint64(uint32(v1))+12, uint32(i32(60612)))
-		store32(mem, uint64(uint32(v1))+8, uint32(i32(60646)))
+		store32(mem, uint64(uint32(v1))+12, uint32(i32(60574)))
+		store32(mem, uint64(uint32(v1))+8, uint32(i32(60608)))
 		m._rlk_link_ask(v0, i32(122), i32(2), v1+i32(8), i32(0))
 	}
 l0:
@@ -75997,7 +75997,7 @@ func (m *Module) _on_nodes(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		m._rlk_link_fail(v0, i32(1), i32(34721))
+		m._rlk_link_fail(v0, i32(1), i32(34765))
 		mem = m.memory
 		goto l0
 	l3:
@@ -76035,7 +76035,7 @@ func (m *Module) _rlk_term_record_write(v0, v1 int32) {
 			if t4 != 0 {
 				goto l0
 			}
-			m._rlk_link_fail(v0, i32(1), i32(44362))
+			m._rlk_link_fail(v0, i32(1), i32(44406))
 			mem = m.memory
 			goto l1
 		}
@@ -76056,25 +76056,25 @@ func (m *Module) _rlk_term_record_write(v0, v1 int32) {
 		}
 	l3:
 		store32(mem, uint64(uint32(v2))+80, uint32(v3))
-		_ = m._snprintf(v2+i32(304), i32(1078), i32(47499), v2+i32(80))
+		_ = m._snprintf(v2+i32(304), i32(1078), i32(47543), v2+i32(80))
 		mem = m.memory
 		store32(mem, uint32(v0+i32(10060)), uint32(v1))
-		t9 := int32(load32(mem, uint64(uint32(i32(91280)))+304))
+		t9 := int32(load32(mem, uint64(uint32(i32(90832)))+304))
 		store32(mem, uint64(uint32(v2))+92, uint32(t9))
-		store32(mem, uint64(uint32(v2))+88, uint32(i32(62382)))
+		store32(mem, uint64(uint32(v2))+88, uint32(i32(62344)))
 		t10 := int32(load32(mem, uint64(uint32(v2))+1392))
 		store32(mem, uint64(uint32(v2))+104, uint32(t10))
 		t11 := int64(load64(mem, uint64(uint32(v2))+1416))
 		store64(mem, uint64(uint32(v2))+64, uint64(t11))
 		store32(mem, uint64(uint32(v2))+100, uint32(v2+i32(304)))
-		store32(mem, uint64(uint32(v2))+96, uint32(i32(67475)))
-		_ = m._snprintf(v2+i32(176), i32(24), i32(32529), v2+i32(64))
+		store32(mem, uint64(uint32(v2))+96, uint32(i32(67478)))
+		_ = m._snprintf(v2+i32(176), i32(24), i32(32573), v2+i32(64))
 		mem = m.memory
 		t13 := int64(load64(mem, uint64(uint32(v2))+136))
 		store64(mem, uint64(uint32(v2))+48, uint64(t13))
 		store32(mem, uint64(uint32(v2))+108, uint32(v2+i32(176)))
 		v1 = v2 + i32(176) + i32(24)
-		_ = m._snprintf(v1, i32(24), i32(32529), v2+i32(48))
+		_ = m._snprintf(v1, i32(24), i32(32573), v2+i32(48))
 		mem = m.memory
 		store32(mem, uint64(uint32(v2))+112, uint32(v1))
 		t15 := int32(mem[uint32(v0+i32(10040))])
@@ -76082,32 +76082,32 @@ func (m *Module) _rlk_term_record_write(v0, v1 int32) {
 		t16 := int64(load64(mem, uint64(uint32(v2))+144))
 		store64(mem, uint64(uint32(v2))+32, uint64(t16))
 		t18 := v2
-		p17 := i32(69721)
+		p17 := i32(69765)
 		if v1 != 0 {
-			p17 = i32(67475)
+			p17 = i32(67478)
 		}
 		store32(mem, uint64(uint32(t18))+116, uint32(p17))
 		v1 = v2 + i32(224)
-		_ = m._snprintf(v1, i32(24), i32(32529), v2+i32(32))
+		_ = m._snprintf(v1, i32(24), i32(32573), v2+i32(32))
 		mem = m.memory
 		store32(mem, uint64(uint32(v2))+120, uint32(v1))
 		t20 := int64(load64(mem, uint64(uint32(v2))+152))
 		store64(mem, uint64(uint32(v2))+16, uint64(t20))
 		v1 = v2 + i32(248)
-		_ = m._snprintf(v1, i32(24), i32(32529), v2+i32(16))
+		_ = m._snprintf(v1, i32(24), i32(32573), v2+i32(16))
 		mem = m.memory
 		store32(mem, uint64(uint32(v2))+124, uint32(v1))
 		t22 := int64(load64(mem, uint64(uint32(v2))+160))
 		store64(mem, uint32(v2), uint64(t22))
 		v1 = v2 + i32(272)
-		_ = m._snprintf(v1, i32(24), i32(32529), v2)
+		_ = m._snprintf(v1, i32(24), i32(32573), v2)
 		mem = m.memory
 		store32(mem, uint64(uint32(v2))+128, uint32(v1))
 		t24 := int32(mem[uint64(uint32(v2))+168])
 		t26 := v2
-		p25 := i32(69721)
+		p25 := i32(69765)
 		if t24 != 0 {
-			p25 = i32(67475)
+			p25 = i32(67478)
 		}
 		store32(mem, uint64(uint32(t26))+132, uint32(p25))
 		m._rlk_link_ask(v0, i32(130), i32(12), v2+i32(88), i32(0))
@@ -76117,8 +76117,8 @@ func (m *Module) _rlk_term_record_write(v0, v1 int32) {
 			goto l1
 		}
 		store32(mem, uint32(v0+i32(10064)), uint32(i32(129)))
-		store32(mem, uint64(uint32(v2))+1660, uint32(i32(60612)))
-		store32(mem, uint64(uint32(v2))+1656, uint32(i32(60646)))
+		store32(mem, uint64(uint32(v2))+1660, uint32(i32(60574)))
+		store32(mem, uint64(uint32(v2))+1656, uint32(i32(60608)))
 		m._rlk_link_ask(v0, i32(122), i32(2), v2+i32(1656), i32(0))
 	}
 l1:
@@ -76190,7 +76190,7 @@ func (m *Module) _on_written(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		m._rlk_link_unexpected(v0, i32(33500))
+		m._rlk_link_unexpected(v0, i32(33544))
 		mem = m.memory
 		goto l0
 	l4:
@@ -76217,8 +76217,8 @@ func (m *Module) _rlk_term_record_check(v0 int32) {
 	v1 = t0 - i32(16)
 	m.___stack_pointer = v1
 	mem := m.memory
-	store32(mem, uint64(uint32(v1))+12, uint32(i32(47026)))
-	store32(mem, uint64(uint32(v1))+8, uint32(i32(60982)))
+	store32(mem, uint64(uint32(v1))+12, uint32(i32(47070)))
+	store32(mem, uint64(uint32(v1))+8, uint32(i32(60944)))
 	t1 := int32(load32(mem, uint32(v0)))
 	m._rlk_encode_args(t1+i32(48), i32(2), v1+i32(8), i32(0))
 	mem = m.memory
@@ -76240,7 +76240,7 @@ func (m *Module) _rlk_term_record_check(v0 int32) {
 		v3 = t4
 	}
 l1:
-	m._rlk_encode_get(v2+i32(48), v3, i32(47501))
+	m._rlk_encode_get(v2+i32(48), v3, i32(47545))
 	m._rlk_link_write(v0, i32(132), i32(0))
 	m.___stack_pointer = v1 + i32(16)
 }
@@ -76271,7 +76271,7 @@ func (m *Module) _on_read(v0, v1, v2 int32) {
 					goto l1
 				}
 				t5 := int32(load32(mem, uint64(uint32(v1))+28))
-				t6 := m._rlk_wire_is_error(t5, i32(64465))
+				t6 := m._rlk_wire_is_error(t5, i32(64427))
 				mem = m.memory
 				v0 = t6 ^ i32(1)
 				goto l2
@@ -76288,7 +76288,7 @@ func (m *Module) _on_read(v0, v1, v2 int32) {
 		t8 := int32(mem[uint64(uint32(v0))+10056])
 		store32(mem, uint64(uint32(v3))+8, uint32(t8))
 		store64(mem, uint32(v3), uint64(v7))
-		_ = m._snprintf(v3+i32(16), i32(48), i32(57365), v3)
+		_ = m._snprintf(v3+i32(16), i32(48), i32(57409), v3)
 		if v6 != 0 {
 			goto l3
 		}
@@ -76323,7 +76323,7 @@ func (m *Module) _rlk_read_sentinel_id(v0, v1 int32) int32 {
 		t2 := int32(load32(mem, uint64(uint32(v1))+28))
 		memory_copy(mem, uint32(v0), uint32(t2), uint32(v3))
 		mem[uint32(v0+v3)] = byte(i32(0))
-		t3 := m._strspn(v0, i32(58452))
+		t3 := m._strspn(v0, i32(58414))
 		var p4 int32
 		if t3 == v3 {
 			p4 = 1
@@ -76361,7 +76361,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 						goto l2
 					}
 					t6 := int32(load32(mem, uint64(uint32(v5))+28))
-					t7 := m._memcmp(t6, i32(55701), i32(5))
+					t7 := m._memcmp(t6, i32(55745), i32(5))
 					mem = m.memory
 					if t7 != 0 {
 						goto l2
@@ -76386,7 +76386,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 				}
 			l3:
 				v6 = i32(0)
-				v7 = i32(84173)
+				v7 = i32(83734)
 			l4:
 				if uint32(v2) >= uint32(i32(2)) {
 					v4 = i32(1)
@@ -76406,7 +76406,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 							goto l7
 						}
 						t16 := int32(load32(mem, uint64(uint32(v5))+28))
-						t17 := m._memcmp(t16, i32(37936), i32(19))
+						t17 := m._memcmp(t16, i32(37980), i32(19))
 						mem = m.memory
 						if t17 != 0 {
 							goto l7
@@ -76527,7 +76527,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 											}
 										l22:
 											v5 = i32(0)
-											v6 = i32(84173)
+											v6 = i32(83734)
 										l23:
 											v3 = i32(1)
 										l28:
@@ -76567,7 +76567,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 											}
 										l26:
 											v4 = i32(0)
-											v3 = i32(84173)
+											v3 = i32(83734)
 										l27:
 											{
 												if uint32(v5+i32(-1)) > uint32(i32(254)) {
@@ -76575,7 +76575,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 												}
 												memory_copy(mem, uint32(v7), uint32(v6), uint32(v5))
 												mem[uint32(v0+v5+i32(100))] = byte(i32(0))
-												t49 := m._strspn(v7, i32(82991))
+												t49 := m._strspn(v7, i32(82552))
 												mem = m.memory
 												if t49 != v5 {
 													goto l29
@@ -76635,7 +76635,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 														goto l33
 													}
 													t58 := int32(load32(mem, uint64(uint32(v5))+28))
-													t59 := m._memcmp(t58, i32(48708), i32(12))
+													t59 := m._memcmp(t58, i32(48752), i32(12))
 													mem = m.memory
 													if t59 != 0 {
 														goto l33
@@ -76743,8 +76743,8 @@ func (m *Module) _rlk_read_sentinel_address(v0, v1 int32) int32 {
 			goto l0
 		}
 		v5 = i32(0)
-		v4 = i32(84173)
-		v6 = i32(84173)
+		v4 = i32(83734)
+		v6 = i32(83734)
 		v7 = i32(0)
 		{
 			t4 := int32(load32(mem, uint64(uint32(v1))+40))
@@ -76780,7 +76780,7 @@ func (m *Module) _rlk_read_sentinel_address(v0, v1 int32) int32 {
 			}
 			memory_copy(mem, uint32(v3), uint32(v6), uint32(v7))
 			mem[uint32(v0+v7+i32(100))] = byte(i32(0))
-			t13 := m._strspn(v3, i32(82991))
+			t13 := m._strspn(v3, i32(82552))
 			mem = m.memory
 			if t13 != v7 {
 				goto l3
@@ -76922,10 +76922,10 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 					}
 				l4:
 					v18 = i32(0)
-					v19 = i32(84173)
+					v19 = i32(83734)
 				l5:
 					v20 = i32(0)
-					v21 = i32(84173)
+					v21 = i32(83734)
 					{
 						if v15 != 0 {
 							goto l7
@@ -76975,7 +76975,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 					}
 					memory_copy(mem, uint32(v6), uint32(v19), uint32(v18))
 					mem[uint32(v3+i32(8)+v18+i32(44))] = byte(i32(0))
-					t28 := m._strspn(v6, i32(82991))
+					t28 := m._strspn(v6, i32(82552))
 					mem = m.memory
 					if t28 != v18 {
 						goto l2
@@ -77042,7 +77042,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 							goto l15
 						}
 						t36 := int32(load32(mem, uint64(uint32(v17))+28))
-						t37 := m._memcmp(t36, i32(38096), i32(5))
+						t37 := m._memcmp(t36, i32(38140), i32(5))
 						mem = m.memory
 						if t37 != 0 {
 							goto l15
@@ -77075,7 +77075,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 								if v21 != i32(6) {
 									goto l17
 								}
-								t44 := m._memcmp(v4, i32(46402), i32(6))
+								t44 := m._memcmp(v4, i32(46446), i32(6))
 								mem = m.memory
 								if t44 != 0 {
 									goto l17
@@ -77127,7 +77127,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 							goto l20
 						}
 						t52 := int32(load32(mem, uint64(uint32(v17))+28))
-						t53 := m._memcmp(t52, i32(55701), i32(5))
+						t53 := m._memcmp(t52, i32(55745), i32(5))
 						mem = m.memory
 						if t53 != 0 {
 							goto l20
@@ -77146,7 +77146,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 						t57 := int32(load32(mem, uint64(uint32(v4))+28))
 						memory_copy(mem, uint32(v3+i32(8)), uint32(t57), uint32(v16))
 						mem[uint32(v3+i32(8)+v16)] = byte(i32(0))
-						t58 := m._strspn(v3+i32(8), i32(58452))
+						t58 := m._strspn(v3+i32(8), i32(58414))
 						mem = m.memory
 						if t58 != v16 {
 							goto l13
@@ -77418,7 +77418,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 				}
 				memory_copy(mem, uint32(v4+i32(8)), uint32(v12), uint32(v16))
 				mem[uint32(v4+i32(8)+v16)] = byte(i32(0))
-				t53 := m._strspn(v4+i32(8), i32(58452))
+				t53 := m._strspn(v4+i32(8), i32(58414))
 				mem = m.memory
 				if t53 != v16 {
 					goto l2
@@ -77507,7 +77507,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 							if v16 != i32(9) {
 								goto l6
 							}
-							t67 := m._memcmp(v3, i32(53174), i32(9))
+							t67 := m._memcmp(v3, i32(53218), i32(9))
 							mem = m.memory
 							if t67 == 0 {
 								goto l7
@@ -77543,7 +77543,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 							if v16 != i32(6) {
 								goto l9
 							}
-							t73 := m._memcmp(v3, i32(49336), i32(6))
+							t73 := m._memcmp(v3, i32(49380), i32(6))
 							mem = m.memory
 							if t73 != 0 {
 								goto l9
@@ -77675,7 +77675,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 							}
 							memory_copy(mem, uint32(v11), uint32(int32(v34)), uint32(v19))
 							mem[uint32(v4+i32(8)+v19+i32(304))] = byte(i32(0))
-							t102 := m._strspn(v11, i32(82991))
+							t102 := m._strspn(v11, i32(82552))
 							mem = m.memory
 							if t102 == v19 {
 								goto l16
@@ -77702,7 +77702,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 						}
 						memory_copy(mem, uint32(v10), uint32(v18), uint32(v15))
 						mem[uint32(v4+i32(8)+v15+i32(44))] = byte(i32(0))
-						t105 := m._strspn(v10, i32(82991))
+						t105 := m._strspn(v10, i32(82552))
 						mem = m.memory
 						v16 = t105
 						if v12 == 0 {
@@ -77797,7 +77797,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 								if v16 != i32(6) {
 									goto l24
 								}
-								t117 := m._memcmp(v3, i32(45726), i32(6))
+								t117 := m._memcmp(v3, i32(45770), i32(6))
 								mem = m.memory
 								if t117 != 0 {
 									goto l24
@@ -77833,7 +77833,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 								if v12 != i32(5) {
 									goto l26
 								}
-								t123 := m._memcmp(v21, i32(64882), i32(5))
+								t123 := m._memcmp(v21, i32(64844), i32(5))
 								mem = m.memory
 								if t123 != 0 {
 									goto l26
@@ -78106,7 +78106,7 @@ func (m *Module) _rlk_url_next_host(v0, v1, v2 int32) int32 {
 		{
 			t1 := int32(load32(mem, uint32(v0)))
 			v4 = t1
-			t2 := m._strcspn(v4, i32(83686))
+			t2 := m._strcspn(v4, i32(83247))
 			mem = m.memory
 			v5 = t2
 			if v5 != 0 {
@@ -78118,11 +78118,11 @@ func (m *Module) _rlk_url_next_host(v0, v1, v2 int32) int32 {
 	l0:
 		store32(mem, uint64(uint32(v3))+20, uint32(v4))
 		store32(mem, uint64(uint32(v3))+16, uint32(v5))
-		_ = m._snprintf(v1, i32(256), i32(40544), v3+i32(16))
+		_ = m._snprintf(v1, i32(256), i32(40588), v3+i32(16))
 		mem = m.memory
 		t4 := int32(load32(mem, uint32(v0)))
 		v5 = t4 + v5 + i32(1)
-		t5 := m._strcspn(v5, i32(83686))
+		t5 := m._strcspn(v5, i32(83247))
 		mem = m.memory
 		t6 := v0
 		t7 := v5
@@ -78147,7 +78147,7 @@ func (m *Module) _rlk_url_lists_host(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		v0 = v0 + i32(1680)
-		t1 := m._strcspn(v0, i32(83686))
+		t1 := m._strcspn(v0, i32(83247))
 		mem = m.memory
 		v4 = t1
 		if v4 == 0 {
@@ -78158,11 +78158,11 @@ func (m *Module) _rlk_url_lists_host(v0, v1, v2 int32) int32 {
 		{
 			store32(mem, uint64(uint32(v3))+20, uint32(v0))
 			store32(mem, uint64(uint32(v3))+16, uint32(v4))
-			_ = m._snprintf(v3+i32(32), i32(256), i32(40544), v3+i32(16))
+			_ = m._snprintf(v3+i32(32), i32(256), i32(40588), v3+i32(16))
 			mem = m.memory
 			t3 := v3
 			v0 = v0 + v4 + i32(1)
-			t4 := m._strcspn(v0, i32(83686))
+			t4 := m._strcspn(v0, i32(83247))
 			mem = m.memory
 			v4 = t4
 			store32(mem, uint64(uint32(t3))+300, uint32(v4))
@@ -78188,7 +78188,7 @@ func (m *Module) _rlk_url_lists_host(v0, v1, v2 int32) int32 {
 			}
 		l2:
 			v0 = v0 + v4 + i32(1)
-			t9 := m._strcspn(v0, i32(83686))
+			t9 := m._strcspn(v0, i32(83247))
 			mem = m.memory
 			v4 = t9
 			if v4 != 0 {
@@ -78225,7 +78225,7 @@ func (m *Module) _rlk_url_same_group(v0, v1 int32) int32 {
 	l2:
 		{
 			{
-				t4 := m._strcspn(v0, i32(83686))
+				t4 := m._strcspn(v0, i32(83247))
 				mem = m.memory
 				v3 = t4
 				if v3 != 0 {
@@ -78237,11 +78237,11 @@ func (m *Module) _rlk_url_same_group(v0, v1 int32) int32 {
 		l1:
 			store32(mem, uint64(uint32(v2))+20, uint32(v0))
 			store32(mem, uint64(uint32(v2))+16, uint32(v3))
-			_ = m._snprintf(v2+i32(32), i32(256), i32(40544), v2+i32(16))
+			_ = m._snprintf(v2+i32(32), i32(256), i32(40588), v2+i32(16))
 			mem = m.memory
 			t6 := v2
 			v0 = v0 + v3 + i32(1)
-			t7 := m._strcspn(v0, i32(83686))
+			t7 := m._strcspn(v0, i32(83247))
 			mem = m.memory
 			v5 = t7
 			store32(mem, uint64(uint32(t6))+300, uint32(v5))
@@ -78298,7 +78298,7 @@ func (m *Module) _has_three_hosts(v0 int32) int32 {
 	mem := m.memory
 	{
 		v0 = v0 + i32(1680)
-		t1 := m._strcspn(v0, i32(83686))
+		t1 := m._strcspn(v0, i32(83247))
 		mem = m.memory
 		v2 = t1
 		if v2 != 0 {
@@ -78314,11 +78314,11 @@ l2:
 	{
 		store32(mem, uint64(uint32(v1))+20, uint32(v0))
 		store32(mem, uint64(uint32(v1))+16, uint32(v2))
-		_ = m._snprintf(v1+i32(32), i32(256), i32(40544), v1+i32(16))
+		_ = m._snprintf(v1+i32(32), i32(256), i32(40588), v1+i32(16))
 		mem = m.memory
 		t3 := v1
 		v0 = v0 + v2 + i32(1)
-		t4 := m._strcspn(v0, i32(83686))
+		t4 := m._strcspn(v0, i32(83247))
 		mem = m.memory
 		v2 = t4
 		store32(mem, uint64(uint32(t3))+300, uint32(v2))
@@ -78332,7 +78332,7 @@ l2:
 		}
 		v3 = v3 + i32(1)
 		v0 = v0 + v2 + i32(1)
-		t7 := m._strcspn(v0, i32(83686))
+		t7 := m._strcspn(v0, i32(83247))
 		mem = m.memory
 		v2 = t7
 		if v2 != 0 {
@@ -78363,7 +78363,7 @@ func (m *Module) _rlk_url_set_voter(v0, v1 int32) {
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(mem, uint32(v1<<2+i32(88024))))
+		t2 := int32(load32(mem, uint32(v1<<2+i32(87576))))
 		v3 = t2
 	}
 l1:
@@ -78371,7 +78371,7 @@ l1:
 	v1 = v0 + i32(4)
 	{
 		v4 = v0 + i32(1680)
-		t3 := m._strcspn(v4, i32(83686))
+		t3 := m._strcspn(v4, i32(83247))
 		mem = m.memory
 		v5 = t3
 		if v5 == 0 {
@@ -78379,11 +78379,11 @@ l1:
 		}
 		store32(mem, uint64(uint32(v2))+36, uint32(v4))
 		store32(mem, uint64(uint32(v2))+32, uint32(v5))
-		_ = m._snprintf(v1, i32(256), i32(40544), v2+i32(32))
+		_ = m._snprintf(v1, i32(256), i32(40588), v2+i32(32))
 		mem = m.memory
 		t5 := v2
 		v5 = v0 + v5 + i32(1681)
-		t6 := m._strcspn(v5, i32(83686))
+		t6 := m._strcspn(v5, i32(83247))
 		mem = m.memory
 		store32(mem, uint64(uint32(t5))+52, uint32(t6))
 		store32(mem, uint64(uint32(v2))+48, uint32(v5))
@@ -78399,7 +78399,7 @@ l2:
 	store32(mem, uint64(uint32(v2))+8, uint32(v3))
 	store32(mem, uint32(v2), uint32(i32(143)))
 	store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(48)))
-	_ = m._snprintf(v0+i32(1396), i32(272), i32(41543), v2)
+	_ = m._snprintf(v0+i32(1396), i32(272), i32(41587), v2)
 	m.___stack_pointer = v2 + i32(320)
 }
 func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
@@ -78409,19 +78409,19 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 	m.___stack_pointer = v2
 	mem := m.memory
 	store32(mem, uint64(uint32(v2))+52, uint32(v1))
-	t1 := m._strcspn(v1, i32(83071))
+	t1 := m._strcspn(v1, i32(82632))
 	mem = m.memory
 	t2 := m._strchr(v1+t1, i32(64))
 	mem = m.memory
 	v3 = t2
-	t3 := m._strstr(v1, i32(58235))
+	t3 := m._strstr(v1, i32(58197))
 	mem = m.memory
 	v4 = t3
 	{
 		if v3 == 0 {
 			goto l0
 		}
-		v5 = i32(67518)
+		v5 = i32(67562)
 		if v4 == 0 {
 			goto l1
 		}
@@ -78429,35 +78429,35 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 			goto l1
 		}
 	l0:
-		t4 := m._strcspn(v1, i32(83059))
+		t4 := m._strcspn(v1, i32(82620))
 		mem = m.memory
 		t5 := v1
 		v4 = t4
 		v5 = t5 + v4
 		{
-			t6 := m._strcspn(v5, i32(83060))
+			t6 := m._strcspn(v5, i32(82621))
 			mem = m.memory
 			v3 = v5 + t6
 			t7 := int32(mem[uint32(v3)])
 			if t7 != i32(64) {
 				goto l2
 			}
-			v5 = i32(64622)
-			t8 := m._strcspn(v1, i32(71542))
+			v5 = i32(64584)
+			t8 := m._strcspn(v1, i32(71586))
 			mem = m.memory
 			if uint32(t8) < uint32(v4) {
 				goto l1
 			}
 		}
 	l2:
-		t9 := m._strcspn(v3, i32(83070))
+		t9 := m._strcspn(v3, i32(82631))
 		mem = m.memory
 		v1 = v3 + t9
-		t10 := m._strcspn(v1, i32(83065))
+		t10 := m._strcspn(v1, i32(82626))
 		mem = m.memory
 		v1 = v1 + t10
-		v5 = i32(64622)
-		t11 := m._strcspn(v1, i32(83060))
+		v5 = i32(64584)
+		t11 := m._strcspn(v1, i32(82621))
 		mem = m.memory
 		t12 := int32(mem[uint32(v1+t11)])
 		if t12 == i32(64) {
@@ -78480,12 +78480,12 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					if v7 != 0 {
 						goto l3
 					}
-					v5 = i32(36510)
+					v5 = i32(36554)
 					goto l1
 				l3:
 					t14 := int32(load32(mem, uint64(uint32(v2))+52))
 					v1 = t14
-					t15 := m._strcspn(v1, i32(83070))
+					t15 := m._strcspn(v1, i32(82631))
 					mem = m.memory
 					t16 := v2
 					t17 := v1
@@ -78515,23 +78515,23 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						v1 = t21
 						t22 := int32(load32(mem, uint64(uint32(v0))+1668))
 						if t22 != i32(1) {
-							p38 := i32(60136)
+							p38 := i32(60098)
 							if v1 == i32(1) {
-								p38 = i32(59843)
+								p38 = i32(59805)
 							}
 							v5 = p38
 							goto l7
 						}
-						p23 := i32(63533)
+						p23 := i32(63495)
 						if v1 == i32(1) {
-							p23 = i32(62994)
+							p23 = i32(62956)
 						}
 						v5 = p23
 						goto l7
 					}
 				l5:
 					{
-						t24 := m._strcspn(v1, i32(82956))
+						t24 := m._strcspn(v1, i32(82517))
 						mem = m.memory
 						if uint32(t24) >= uint32(v5) {
 							t29 := int64(load64(mem, uint64(uint32(v2))+56))
@@ -78543,7 +78543,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 								goto l7
 							}
 							{
-								t31 := m._strspn(v3, i32(65463))
+								t31 := m._strspn(v3, i32(65425))
 								mem = m.memory
 								t32 := int32(mem[uint32(v0+t31+i32(4))])
 								if t32 != 0 {
@@ -78556,18 +78556,18 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 										store32(mem, uint64(uint32(v2))+32, uint32(v3))
 										t36 := v0 + v4 + i32(1680)
 										v1 = i32(4096) - v4
-										t37 := m._snprintf(t36, v1, i32(83374), v2+i32(32))
+										t37 := m._snprintf(t36, v1, i32(82935), v2+i32(32))
 										mem = m.memory
 										if uint32(t37) < uint32(v1) {
 											goto l12
 										}
-										v5 = i32(64761)
+										v5 = i32(64723)
 										goto l7
 									}
-									v5 = i32(36248)
+									v5 = i32(36292)
 									goto l7
 								}
-								v5 = i32(44686)
+								v5 = i32(44730)
 								goto l7
 							}
 						}
@@ -78576,16 +78576,16 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						{
 							t26 := int32(load32(mem, uint64(uint32(v0))+1668))
 							if t26 != i32(1) {
-								p28 := i32(60051)
+								p28 := i32(60013)
 								if v1 == i32(1) {
-									p28 = i32(59757)
+									p28 = i32(59719)
 								}
 								v5 = p28
 								goto l7
 							}
-							p27 := i32(63447)
+							p27 := i32(63409)
 							if v1 == i32(1) {
-								p27 = i32(62907)
+								p27 = i32(62869)
 							}
 							v5 = p27
 							goto l7
@@ -78622,7 +78622,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				}
 				v1 = t47 + p48
 				store32(mem, uint64(uint32(t46))+52, uint32(v1))
-				t49 := m._strcspn(v1, i32(83071))
+				t49 := m._strcspn(v1, i32(82632))
 				mem = m.memory
 				t50 := v2
 				v5 = t49
@@ -78634,9 +78634,9 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						goto l15
 					}
 					t51 := int32(load32(mem, uint32(v0)))
-					p52 := i32(63870)
+					p52 := i32(63832)
 					if t51 == i32(1) {
-						p52 = i32(63335)
+						p52 = i32(63297)
 					}
 					v5 = p52
 					goto l7
@@ -78644,7 +78644,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 			l15:
 				t53 := int64(load64(mem, uint64(uint32(v2))+56))
 				store64(mem, uint64(uint32(v2))+24, uint64(t53))
-				v5 = i32(50485)
+				v5 = i32(50529)
 				t54 := v2 + i32(24)
 				v1 = v0 + i32(5776)
 				t55 := m._rlk_url_decode(t54, v1, i32(128))
@@ -78652,10 +78652,10 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				if t55 == 0 {
 					goto l7
 				}
-				v5 = i32(82892)
+				v5 = i32(82453)
 				t56 := int32(load32(mem, uint64(uint32(v2))+56))
 				v3 = t56
-				t57 := m._strcspn(v3, i32(65199))
+				t57 := m._strcspn(v3, i32(65161))
 				mem = m.memory
 				t58 := int32(load32(mem, uint64(uint32(v2))+60))
 				v4 = t58
@@ -78667,13 +78667,13 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				if t59 != 0 {
 					goto l7
 				}
-				v5 = i32(69816)
-				t60 := m._strcspn(v3, i32(30973))
+				v5 = i32(69860)
+				t60 := m._strcspn(v3, i32(31017))
 				mem = m.memory
 				if uint32(t60) < uint32(v4) {
 					goto l7
 				}
-				v5 = i32(45126)
+				v5 = i32(45170)
 				t61 := m._rlk_url_is_shown_safely(v1)
 				mem = m.memory
 				if t61 == 0 {
@@ -78683,7 +78683,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				mem = m.memory
 				p63 := i32(0)
 				if t62 != 0 {
-					p63 = i32(45126)
+					p63 = i32(45170)
 				}
 				v5 = p63
 			}
@@ -78706,7 +78706,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 		}
 		v1 = t68 + p69
 		store32(mem, uint64(uint32(t67))+52, uint32(v1))
-		t70 := m._strcspn(v1, i32(83072))
+		t70 := m._strcspn(v1, i32(82633))
 		mem = m.memory
 		t71 := v2
 		v5 = t70
@@ -78742,15 +78742,15 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					goto l17
 				}
 				t78 := int32(load32(mem, uint32(v0)))
-				p79 := i32(66042)
+				p79 := i32(66045)
 				if t78 == i32(1) {
-					p79 = i32(65973)
+					p79 = i32(65976)
 				}
 				v5 = p79
 				goto l1
 			}
 		l17:
-			v5 = i32(35504)
+			v5 = i32(35548)
 			if v3 == 0 {
 				goto l1
 			}
@@ -78794,7 +78794,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							if t129 != 0 {
 								goto l32
 							}
-							v5 = i32(46243)
+							v5 = i32(46287)
 							goto l1
 						}
 					l32:
@@ -78814,16 +78814,16 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					{
 						t125 := int32(load32(mem, uint64(uint32(v0))+1668))
 						if t125 != i32(1) {
-							p127 := i32(60240)
+							p127 := i32(60202)
 							if v1 == i32(1) {
-								p127 = i32(59948)
+								p127 = i32(59910)
 							}
 							v5 = p127
 							goto l1
 						}
-						p126 := i32(63767)
+						p126 := i32(63729)
 						if v1 == i32(1) {
-							p126 = i32(63231)
+							p126 = i32(63193)
 						}
 						v5 = p126
 						goto l1
@@ -78837,7 +78837,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					if t87 != i32(1) {
 						goto l20
 					}
-					t88 := m._strncmp(v1, i32(65122), i32(18))
+					t88 := m._strncmp(v1, i32(65084), i32(18))
 					mem = m.memory
 					t89 := v1
 					v5 = t88
@@ -78848,14 +78848,14 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					v1 = t89 + p90
 					{
 						if v5 != 0 {
-							t98 := m._strncmp(v1, i32(65024), i32(18))
+							t98 := m._strncmp(v1, i32(64986), i32(18))
 							mem = m.memory
 							v5 = t98
 							if v5 != 0 {
 								t108 := int32(load32(mem, uint32(v0)))
-								p109 := i32(64292)
+								p109 := i32(64254)
 								if t108 == i32(1) {
-									p109 = i32(64132)
+									p109 = i32(64094)
 								}
 								v5 = p109
 								goto l1
@@ -78866,13 +78866,13 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 								p99 = i32(0)
 							}
 							v1 = t100 + p99
-							v5 = i32(53891)
+							v5 = i32(53935)
 							t101 := int32(mem[uint32(v3)])
 							if t101 != 0 {
 								goto l22
 							}
 							store32(mem, uint64(uint32(v2))+56, uint32(v1))
-							t102 := m._strcspn(v1, i32(83075))
+							t102 := m._strcspn(v1, i32(82636))
 							mem = m.memory
 							t103 := v2
 							v5 = t102
@@ -78880,14 +78880,14 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							t104 := int64(load64(mem, uint64(uint32(v2))+56))
 							store64(mem, uint64(uint32(v2))+8, uint64(t104))
 							v1 = v1 + v5
-							v5 = i32(72287)
+							v5 = i32(72331)
 							t105 := m._rlk_url_decode(v2+i32(8), v3, i32(512))
 							mem = m.memory
 							if t105 == 0 {
 								goto l22
 							}
 							t106 := int32(mem[uint32(v3)])
-							p107 := i32(31089)
+							p107 := i32(31133)
 							if t106 != 0 {
 								p107 = i32(0)
 							}
@@ -78897,13 +78897,13 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							}
 							goto l1
 						}
-						v5 = i32(53891)
+						v5 = i32(53935)
 						t91 := int32(mem[uint32(v7)])
 						if t91 != 0 {
 							goto l22
 						}
 						store32(mem, uint64(uint32(v2))+56, uint32(v1))
-						t92 := m._strcspn(v1, i32(83075))
+						t92 := m._strcspn(v1, i32(82636))
 						mem = m.memory
 						t93 := v2
 						v5 = t92
@@ -78911,14 +78911,14 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						t94 := int64(load64(mem, uint64(uint32(v2))+56))
 						store64(mem, uint32(v2), uint64(t94))
 						v1 = v1 + v5
-						v5 = i32(72287)
+						v5 = i32(72331)
 						t95 := m._rlk_url_decode(v2, v7, i32(512))
 						mem = m.memory
 						if t95 == 0 {
 							goto l22
 						}
 						t96 := int32(mem[uint32(v7)])
-						p97 := i32(31089)
+						p97 := i32(31133)
 						if t96 != 0 {
 							p97 = i32(0)
 						}
@@ -78931,16 +78931,16 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				}
 			l20:
 				{
-					t110 := m._strncmp(v1, i32(64955), i32(7))
+					t110 := m._strncmp(v1, i32(64917), i32(7))
 					mem = m.memory
 					v5 = t110
 					if v5 == 0 {
 						goto l25
 					}
 					t111 := int32(load32(mem, uint32(v0)))
-					p112 := i32(58661)
+					p112 := i32(58623)
 					if t111 == i32(1) {
-						p112 = i32(58573)
+						p112 = i32(58535)
 					}
 					v5 = p112
 					goto l1
@@ -78951,7 +78951,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					if t113 == 0 {
 						goto l26
 					}
-					v5 = i32(53862)
+					v5 = i32(53906)
 					goto l1
 				}
 			l26:
@@ -78991,7 +78991,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					v1 = v1 + v4
 				}
 			l28:
-				t122 := m._strcspn(v1, i32(83075))
+				t122 := m._strcspn(v1, i32(82636))
 				mem = m.memory
 				v5 = t122
 				if v5 != 0 {
@@ -79007,7 +79007,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 			goto l1
 		}
 	l29:
-		v5 = i32(65944)
+		v5 = i32(65947)
 	}
 l1:
 	m.___stack_pointer = v2 + i32(64)
@@ -79110,7 +79110,7 @@ func (m *Module) _dial_found(v0, v1 int32) {
 		}
 	l0:
 		store32(mem, uint32(v2), uint32(v1+i32(1028)))
-		m._rlk_node_error_set(v2+i32(8), i32(7), i32(42355), v2)
+		m._rlk_node_error_set(v2+i32(8), i32(7), i32(42399), v2)
 		mem = m.memory
 		{
 			t9 := int32(mem[uint64(uint32(v0))+6141])
@@ -79156,7 +79156,7 @@ func (m *Module) _dial(v0 int32) {
 	m.___stack_pointer = v1
 	mem := m.memory
 	{
-		t1 := m._rlk_io_open(v0+i32(5880), i32(88036), v0, v0+i32(5884), v1+i32(8))
+		t1 := m._rlk_io_open(v0+i32(5880), i32(87588), v0, v0+i32(5884), v1+i32(8))
 		mem = m.memory
 		if t1 != 0 {
 			goto l0
@@ -79344,7 +79344,7 @@ l0:
 				p13 = i32(1)
 			}
 			v3 = p13
-			v4 = v3*i32(12) + i32(88256)
+			v4 = v3*i32(12) + i32(87808)
 		l3:
 			{
 				store32(mem, uint64(uint32(v2))+12, uint32(v0+i32(9576)))
@@ -79417,7 +79417,7 @@ func (m *Module) _on_retry(v0 int32, v1 int64) {
 		if t1 != i32(3) {
 			goto l0
 		}
-		memory_copy(mem, uint32(v2+i32(8)), uint32(i32(88328)), uint32(i32(196)))
+		memory_copy(mem, uint32(v2+i32(8)), uint32(i32(87880)), uint32(i32(196)))
 		{
 			t2 := int32(mem[uint64(uint32(v3))+4580])
 			if t2 != 0 {
@@ -79571,7 +79571,7 @@ func (m *Module) fn795(v0, v1, v2, v3 int32) {
 		p2 = i32(134)
 	}
 	v3 = p2
-	v6 = v1*i32(12) + i32(88256)
+	v6 = v1*i32(12) + i32(87808)
 	t3 := int32(mem[uint32(v4+i32(64))])
 	v2 = t3
 	{
@@ -79637,7 +79637,7 @@ func (m *Module) fn795(v0, v1, v2, v3 int32) {
 			return
 		}
 		t21 := int32(load32(mem, uint64(uint32(v0))+4048))
-		m._rlk_group_failed(t21, v0, i32(88056))
+		m._rlk_group_failed(t21, v0, i32(87608))
 	}
 }
 func (m *Module) _try_host(v0, v1 int32) {
@@ -79687,7 +79687,7 @@ l1:
 			store32(mem, uint32(v2), uint32(i32(63)))
 			store32(mem, uint64(uint32(v2))+1048, uint32(i32(1)))
 			store32(mem, uint64(uint32(v2))+4, uint32(v3))
-			_ = m._snprintf(v2+i32(24), i32(64), i32(40544), v2)
+			_ = m._snprintf(v2+i32(24), i32(64), i32(40588), v2)
 			mem = m.memory
 			m._dial_found(v0, v2+i32(24))
 			mem = m.memory
@@ -79724,7 +79724,7 @@ l1:
 			t14 := m._strerror(v3)
 			mem = m.memory
 			store32(mem, uint64(uint32(v2))+16, uint32(t14))
-			_ = m._snprintf(v2+i32(1052), i32(128), i32(42615), v2+i32(16))
+			_ = m._snprintf(v2+i32(1052), i32(128), i32(42659), v2+i32(16))
 			mem = m.memory
 			m._dial_found(v0, v2+i32(24))
 			mem = m.memory
@@ -79854,7 +79854,7 @@ func (m *Module) _rlk_witness_hang_up(v0, v1 int32) {
 		if t2 != 0 {
 			goto l0
 		}
-		memory_copy(mem, uint32(v2+i32(8)), uint32(i32(88328)), uint32(i32(196)))
+		memory_copy(mem, uint32(v2+i32(8)), uint32(i32(87880)), uint32(i32(196)))
 		v3 = i32(0)
 		{
 			t3 := int32(mem[uint32(v1+i32(4580))])
@@ -80287,7 +80287,7 @@ l2:
 			p58 = i32(1)
 		}
 		v2 = p58
-		v5 = v2*i32(12) + i32(88256)
+		v5 = v2*i32(12) + i32(87808)
 	l15:
 		{
 			store32(mem, uint64(uint32(v1))+236, uint32(v6+i32(9576)))
@@ -80394,7 +80394,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 	t0 := m.___stack_pointer
 	v3 = t0 - i32(496)
 	m.___stack_pointer = v3
-	v4 = v2 - i32(88256)
+	v4 = v2 - i32(87808)
 	v5 = v4 / i32(12)
 	mem := m.memory
 	{
@@ -80460,9 +80460,9 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 						if t16 == i32(1) {
 							goto l4
 						}
-						v7 = i32(44326)
-						v2 = i32(44326)
-						t17 := m._rlk_reply_says(v6, i32(56494))
+						v7 = i32(44370)
+						v2 = i32(44370)
+						t17 := m._rlk_reply_says(v6, i32(56538))
 						mem = m.memory
 						if t17 == 0 {
 							goto l5
@@ -80470,27 +80470,27 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 						goto l6
 					}
 				l4:
-					v2 = i32(52543)
-					t18 := m._rlk_reply_says(v6, i32(44909))
+					v2 = i32(52587)
+					t18 := m._rlk_reply_says(v6, i32(44953))
 					mem = m.memory
 					if t18 != 0 {
 						goto l6
 					}
-					v2 = i32(45205)
-					t19 := m._rlk_reply_says(v6, i32(54817))
+					v2 = i32(45249)
+					t19 := m._rlk_reply_says(v6, i32(54861))
 					mem = m.memory
 					if t19 != 0 {
 						goto l6
 					}
-					v7 = i32(47792)
-					t20 := m._rlk_reply_says(v6, i32(35780))
+					v7 = i32(47836)
+					t20 := m._rlk_reply_says(v6, i32(35824))
 					mem = m.memory
 					if t20 != 0 {
 						goto l6
 					}
 				}
 			l5:
-				t21 := m._rlk_reply_says(v6, i32(54849))
+				t21 := m._rlk_reply_says(v6, i32(54893))
 				mem = m.memory
 				p22 := i32(0)
 				if t21 != 0 {
@@ -80563,18 +80563,18 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 				goto l11
 			}
 			store32(mem, uint64(uint32(v3))+32, uint32(v2))
-			m._rlk_node_error_set(v3+i32(248), i32(59), i32(42615), v3+i32(32))
+			m._rlk_node_error_set(v3+i32(248), i32(59), i32(42659), v3+i32(32))
 			mem = m.memory
 			goto l12
 		l11:
 			{
 				t34 := int32(load32(mem, uint64(uint32(v1))+28))
-				t35 := m._strcmp(t34, i32(33118))
+				t35 := m._strcmp(t34, i32(33162))
 				mem = m.memory
 				if t35 != 0 {
 					goto l13
 				}
-				m._rlk_node_error_set(v3+i32(248), i32(10), i32(49058), i32(0))
+				m._rlk_node_error_set(v3+i32(248), i32(10), i32(49102), i32(0))
 				mem = m.memory
 				goto l12
 			}
@@ -80583,9 +80583,9 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 				if v7 != i32(1) {
 					goto l14
 				}
-				t36 := int64(load64(mem, uint32(v5*i32(12)+i32(88256))))
+				t36 := int64(load64(mem, uint32(v5*i32(12)+i32(87808))))
 				store64(mem, uint32(v3), uint64(t36))
-				m._rlk_node_error_set(v3+i32(248), i32(25), i32(40611), v3)
+				m._rlk_node_error_set(v3+i32(248), i32(25), i32(40655), v3)
 				mem = m.memory
 				goto l12
 			}
@@ -80599,7 +80599,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 					goto l15
 				}
 				store32(mem, uint64(uint32(v3))+16, uint32(v3+i32(48)|i32(4)))
-				m._rlk_node_error_set(v3+i32(248), i32(60), i32(42539), v3+i32(16))
+				m._rlk_node_error_set(v3+i32(248), i32(60), i32(42583), v3+i32(16))
 				mem = m.memory
 				goto l12
 			}
@@ -80763,7 +80763,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 			goto l0
 		}
 	l27:
-		m._fail_with(v0, i32(10), i32(31488))
+		m._fail_with(v0, i32(10), i32(31532))
 	}
 l0:
 	m.___stack_pointer = v3 + i32(496)
@@ -80819,7 +80819,7 @@ func (m *Module) fn805(v0, v1 int32) {
 			goto l5
 		}
 	l3:
-		m._fail_with(v0, i32(1), i32(48753))
+		m._fail_with(v0, i32(1), i32(48797))
 		mem = m.memory
 		return
 	l4:
@@ -81030,7 +81030,7 @@ func (m *Module) fn805(v0, v1 int32) {
 		return
 	}
 l2:
-	m._fail_with(v0, i32(1), i32(36199))
+	m._fail_with(v0, i32(1), i32(36243))
 }
 func (m *Module) _fail_with(v0, v1, v2 int32) {
 	var v3 int32
@@ -81039,7 +81039,7 @@ func (m *Module) _fail_with(v0, v1, v2 int32) {
 	m.___stack_pointer = v3
 	mem := m.memory
 	store32(mem, uint32(v3), uint32(v2))
-	m._rlk_node_error_set(v3+i32(8), v1, i32(42615), v3)
+	m._rlk_node_error_set(v3+i32(8), v1, i32(42659), v3)
 	mem = m.memory
 	{
 		t1 := int32(mem[uint64(uint32(v0))+6141])
@@ -81149,7 +81149,7 @@ func (m *Module) _create_bounded_array(v0, v1 int32) int32 {
 		}
 	}
 l0:
-	store32(mem, uint64(uint32(v2))+60, uint32(i32(35831)))
+	store32(mem, uint64(uint32(v2))+60, uint32(i32(35875)))
 	return i32(0)
 }
 func (m *Module) _create_bounded_string(v0, v1, v2 int32) int32 {
@@ -81162,7 +81162,7 @@ func (m *Module) _create_bounded_string(v0, v1, v2 int32) int32 {
 		t2 := m.t0[uint(t1)].(func(int32, int32, int32) int32)(v0, v1, v2)
 		return t2
 	}
-	store32(mem, uint64(uint32(v3))+60, uint32(i32(49076)))
+	store32(mem, uint64(uint32(v3))+60, uint32(i32(49120)))
 	return i32(0)
 }
 func (m *Module) _rlk_slots_free(v0 int32) {
@@ -81784,7 +81784,7 @@ l0:
 										t8 := int32(load32(mem, uint64(uint32(v0))+528))
 										t9 := int32(load32(mem, uint64(uint32(v0))+536))
 										t10 := int32(load32(mem, uint64(uint32(t8+t9<<3))+4))
-										if t10 != i32(98400) {
+										if t10 != i32(97952) {
 											goto l3
 										}
 										t11 := int32(load32(mem, uint64(uint32(v6))+132))
@@ -81889,7 +81889,7 @@ l0:
 										if uint32(v5) < uint32(i32(5)) {
 											goto l4
 										}
-										t27 := m._memcmp(v11, i32(84110), i32(5))
+										t27 := m._memcmp(v11, i32(83671), i32(5))
 										mem = m.memory
 										if t27 != 0 {
 											goto l4
@@ -81897,10 +81897,10 @@ l0:
 										v5 = i32(5)
 										store32(mem, uint64(uint32(v0))+128, uint32(i32(5)))
 										store64(mem, uint64(uint32(v7))+4, uint64(i64(0)))
-										t28 := int32(mem[uint64(uint32(i32(0)))+62401])
+										t28 := int32(mem[uint64(uint32(i32(0)))+62363])
 										mem[uint32(v0+i32(178))] = byte(t28)
 										v9 = v0 + i32(176)
-										t29 := int32(load16(mem, uint64(uint32(i32(0)))+62399))
+										t29 := int32(load16(mem, uint64(uint32(i32(0)))+62361))
 										store16(mem, uint32(v9), uint16(t29))
 										store64(mem, uint32(v7+i32(12)), uint64(i64(0)))
 										store32(mem, uint32(v7+i32(20)), uint32(i32(0)))
@@ -82075,7 +82075,7 @@ l0:
 						if v7 == 0 {
 							t62 := int32(load32(mem, uint64(uint32(v6))+176))
 							t63 := int32(load32(mem, uint32(t62)))
-							t64 := m.t0[uint(t63)].(func(int32, int32, int32) int32)(v3+i32(16), i32(88528), i32(28))
+							t64 := m.t0[uint(t63)].(func(int32, int32, int32) int32)(v3+i32(16), i32(88080), i32(28))
 							mem = m.memory
 							t65 := v3
 							v7 = t64
@@ -82158,7 +82158,7 @@ l0:
 			l23:
 				p81 := i32(0)
 				if uint32(v7) > uint32(v6) {
-					p81 = i32(49076)
+					p81 = i32(49120)
 				}
 				v6 = p81
 				goto l22
@@ -82237,7 +82237,7 @@ l0:
 							goto l22
 						}
 						mem[uint64(uint32(v0))+696] = byte(i32(0))
-						v6 = i32(33236)
+						v6 = i32(33280)
 						goto l27
 					}
 				l25:
@@ -82251,11 +82251,11 @@ l0:
 						if v6 == i32(6) {
 							goto l28
 						}
-						p92 := i32(33603)
+						p92 := i32(33647)
 						if v6 == i32(12) {
-							p92 = i32(33236)
+							p92 = i32(33280)
 						}
-						p93 := i32(33236)
+						p93 := i32(33280)
 						if v5 != 0 {
 							p93 = p92
 						}
@@ -82269,7 +82269,7 @@ l0:
 			l27:
 				store32(mem, uint32(v3), uint32(v6))
 				v6 = v0 + i32(568)
-				_ = m._snprintf(v6, i32(128), i32(42615), v3)
+				_ = m._snprintf(v6, i32(128), i32(42659), v3)
 				mem = m.memory
 				t96 := int32(load32(mem, uint64(uint32(v3))+12))
 				m._rlk_slots_free(t96)
@@ -82278,7 +82278,7 @@ l0:
 			}
 		}
 	l21:
-		store32(mem, uint32(v0+i32(68)), uint32(i32(31213)))
+		store32(mem, uint32(v0+i32(68)), uint32(i32(31257)))
 	l19:
 		t110 := int32(load32(mem, uint32(v0+i32(68))))
 		v0 = t110
@@ -82603,7 +82603,7 @@ l14:
 		mem = m.memory
 		goto l14
 	l15:
-		t13 := int32(load32(mem, uint32(m.___tls_base+i32(101240))))
+		t13 := int32(load32(mem, uint32(m.___tls_base+i32(100792))))
 		v4 = t13
 		if v4 == i32(27) {
 			goto l14
@@ -83010,7 +83010,7 @@ l1:
 			}
 			t9 := int32(load32(mem, uint64(uint32(v3))+4))
 			v2 = t9
-			t10 := int32(load32(mem, uint32(m.___tls_base+i32(101240))))
+			t10 := int32(load32(mem, uint32(m.___tls_base+i32(100792))))
 			t12 := v0
 			p11 := i32(0)
 			if v2 == i32(1) {
@@ -83143,7 +83143,7 @@ l1:
 			}
 			mem[uint32(t37)] = byte(p38)
 			store32(mem, uint32(v1), uint32(v2))
-			_ = m._snprintf(v5+i32(8), i32(128), i32(42615), v1)
+			_ = m._snprintf(v5+i32(8), i32(128), i32(42659), v1)
 			mem = m.memory
 			t40 := int32(load32(mem, uint64(uint32(v0))+8))
 			m._redisAsyncHandleRead(t40)
@@ -83238,7 +83238,7 @@ func (m *Module) _send_all(v0 int32) {
 				t13 := m._strerror(v3)
 				mem = m.memory
 				store32(mem, uint32(v1), uint32(t13))
-				_ = m._snprintf(v2+i32(8), i32(128), i32(42615), v1)
+				_ = m._snprintf(v2+i32(8), i32(128), i32(42659), v1)
 				mem = m.memory
 			}
 		l7:
@@ -83435,7 +83435,7 @@ func (m *Module) _rlk_io_open(v0, v1, v2, v3, v4 int32) int32 {
 		}
 	l1:
 		v7 = i32(0)
-		m._rlk_node_error_set(v4, i32(1), i32(31213), i32(0))
+		m._rlk_node_error_set(v4, i32(1), i32(31257), i32(0))
 		mem = m.memory
 		m._redisAsyncFree(v8)
 		mem = m.memory
@@ -83995,7 +83995,7 @@ func (m *Module) _ask_native(v0, v1 int32) int32 {
 	v5 = v1 + i32(68)
 	memory_copy(mem, uint32(t4), uint32(v5), uint32(v4))
 	store32(mem, uint64(uint32(v2))+20, uint32(v5))
-	store32(mem, uint64(uint32(v2))+16, uint32(i32(61251)))
+	store32(mem, uint64(uint32(v2))+16, uint32(i32(61213)))
 	t5 := int32(load32(mem, uint32(v0)))
 	v1 = t5
 	m._rlk_encode_args(v1+i32(48), i32(2), v2+i32(16), v2+i32(24))
@@ -84016,7 +84016,7 @@ func (m *Module) _ask_native(v0, v1 int32) int32 {
 			goto l0
 		}
 		store32(mem, uint64(uint32(v2))+12, uint32(v5))
-		store32(mem, uint64(uint32(v2))+8, uint32(i32(62816)))
+		store32(mem, uint64(uint32(v2))+8, uint32(i32(62778)))
 		t11 := int32(load32(mem, uint32(v0)))
 		v1 = t11
 		m._rlk_encode_args(v1+i32(48), i32(2), v2+i32(8), v2+i32(24))
@@ -84043,11 +84043,11 @@ func (m *Module) _ask_by_script(v0, v1 int32) int32 {
 	v3 = i32(0)
 	mem := m.memory
 	memory_zero(mem, uint32(v2+i32(96)), uint32(i32(76)))
-	t1 := int32(load32(mem, uint64(uint32(i32(91280)))+256))
+	t1 := int32(load32(mem, uint64(uint32(i32(90832)))+256))
 	t2 := v2
 	v4 = t1
 	store32(mem, uint64(uint32(t2))+100, uint32(v4))
-	store32(mem, uint64(uint32(v2))+96, uint32(i32(62382)))
+	store32(mem, uint64(uint32(v2))+96, uint32(i32(62344)))
 	store32(mem, uint64(uint32(v2))+104, uint32(v2+i32(180)))
 	memory_zero(mem, uint32(v2+i32(16)), uint32(i32(76)))
 	store32(mem, uint64(uint32(v2))+16, uint32(i32(4)))
@@ -84083,7 +84083,7 @@ func (m *Module) _ask_by_script(v0, v1 int32) int32 {
 	}
 l0:
 	store32(mem, uint32(v2), uint32(v5+i32(-3)))
-	t8 := m._snprintf(v2+i32(180), i32(12), i32(57455), v2)
+	t8 := m._snprintf(v2+i32(180), i32(12), i32(57499), v2)
 	mem = m.memory
 	store32(mem, uint64(uint32(v2))+24, uint32(t8))
 	t9 := int32(load32(mem, uint32(v0)))
@@ -84151,12 +84151,12 @@ l0:
 		}
 		t5 := int32(load32(mem, uint64(uint32(v1))+28))
 		v1 = t5
-		t6 := m._strcmp(v1, i32(49214))
+		t6 := m._strcmp(v1, i32(49258))
 		mem = m.memory
 		if t6 == 0 {
 			return
 		}
-		t7 := m._strcmp(v1, i32(50637))
+		t7 := m._strcmp(v1, i32(50681))
 		mem = m.memory
 		if t7 == 0 {
 			return
@@ -84229,7 +84229,7 @@ func (m *Module) _rlk_link_fail(v0, v1, v2 int32) {
 		goto l0
 	}
 	store32(mem, uint32(v3), uint32(v2))
-	m._rlk_node_error_set(v0+i32(11664), v1, i32(42615), v3)
+	m._rlk_node_error_set(v0+i32(11664), v1, i32(42659), v3)
 	mem = m.memory
 l0:
 	mem[uint32(v0+i32(9352))] = byte(i32(1))
@@ -84300,11 +84300,11 @@ func (m *Module) _rlk_link_write_bytes(v0, v1, v2, v3, v4 int32) {
 			}
 		}
 	l0:
-		if v0+i32(11668) == i32(49166) {
+		if v0+i32(11668) == i32(49210) {
 			goto l2
 		}
-		store32(mem, uint32(v5), uint32(i32(49166)))
-		m._rlk_node_error_set(v0+i32(11664), i32(1), i32(42615), v5)
+		store32(mem, uint32(v5), uint32(i32(49210)))
+		m._rlk_node_error_set(v0+i32(11664), i32(1), i32(42659), v5)
 		mem = m.memory
 	l2:
 		mem[uint32(v0+i32(9352))] = byte(i32(1))
@@ -84343,11 +84343,11 @@ func (m *Module) _rlk_link_write(v0, v1, v2 int32) {
 			}
 		}
 	l0:
-		if v0+i32(11668) == i32(49166) {
+		if v0+i32(11668) == i32(49210) {
 			goto l2
 		}
-		store32(mem, uint32(v3), uint32(i32(49166)))
-		m._rlk_node_error_set(v0+i32(11664), i32(1), i32(42615), v3)
+		store32(mem, uint32(v3), uint32(i32(49210)))
+		m._rlk_node_error_set(v0+i32(11664), i32(1), i32(42659), v3)
 		mem = m.memory
 	l2:
 		mem[uint32(v0+i32(9352))] = byte(i32(1))
@@ -84393,11 +84393,11 @@ func (m *Module) _rlk_link_write_secret(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		if v0+i32(11668) == i32(49166) {
+		if v0+i32(11668) == i32(49210) {
 			goto l4
 		}
-		store32(mem, uint32(v3), uint32(i32(49166)))
-		m._rlk_node_error_set(v0+i32(11664), i32(1), i32(42615), v3)
+		store32(mem, uint32(v3), uint32(i32(49210)))
+		m._rlk_node_error_set(v0+i32(11664), i32(1), i32(42659), v3)
 		mem = m.memory
 	l4:
 		mem[uint32(v0+i32(9352))] = byte(i32(1))
@@ -84442,11 +84442,11 @@ func (m *Module) _rlk_link_ask(v0, v1, v2, v3, v4 int32) {
 			}
 		}
 	l0:
-		if v0+i32(11668) == i32(49166) {
+		if v0+i32(11668) == i32(49210) {
 			goto l2
 		}
-		store32(mem, uint32(v5), uint32(i32(49166)))
-		m._rlk_node_error_set(v0+i32(11664), i32(1), i32(42615), v5)
+		store32(mem, uint32(v5), uint32(i32(49210)))
+		m._rlk_node_error_set(v0+i32(11664), i32(1), i32(42659), v5)
 		mem = m.memory
 	l2:
 		mem[uint32(v0+i32(9352))] = byte(i32(1))
@@ -84489,7 +84489,7 @@ func (m *Module) _rlk_link_refused(v0, v1 int32) {
 		}
 		store32(mem, uint32(v2), uint32(v2+i32(8)|i32(4)))
 		t1 := int32(load32(mem, uint64(uint32(v2))+8))
-		m._rlk_node_error_set(v1, t1, i32(42615), v2)
+		m._rlk_node_error_set(v1, t1, i32(42659), v2)
 		mem = m.memory
 	}
 l0:
@@ -84506,7 +84506,7 @@ func (m *Module) _rlk_link_unexpected(v0, v1 int32) {
 	m.___stack_pointer = v2
 	mem := m.memory
 	store32(mem, uint32(v2), uint32(v1))
-	m._rlk_node_error_set(v0+i32(11664), i32(10), i32(41782), v2)
+	m._rlk_node_error_set(v0+i32(11664), i32(10), i32(41826), v2)
 	mem = m.memory
 	mem[uint32(v0+i32(9352))] = byte(i32(1))
 	t1 := int32(load32(mem, uint32(v0)))
@@ -84563,7 +84563,7 @@ l0:
 			{
 				{
 					t6 := int32(load32(mem, uint64(uint32(v1))+28))
-					t7 := m._rlk_reply_denies(t6, i32(82814))
+					t7 := m._rlk_reply_denies(t6, i32(82375))
 					mem = m.memory
 					if t7 == 0 {
 						goto l2
@@ -84573,7 +84573,7 @@ l0:
 				}
 			l2:
 				t8 := int32(load32(mem, uint64(uint32(v1))+28))
-				t9 := m._rlk_wire_is_error(t8, i32(60342))
+				t9 := m._rlk_wire_is_error(t8, i32(60304))
 				mem = m.memory
 				if t9 == 0 {
 					goto l1
@@ -84633,11 +84633,11 @@ l0:
 						}
 					}
 				l8:
-					if v0+i32(11668) == i32(49166) {
+					if v0+i32(11668) == i32(49210) {
 						goto l9
 					}
-					store32(mem, uint32(v3), uint32(i32(49166)))
-					m._rlk_node_error_set(v0+i32(11664), i32(1), i32(42615), v3)
+					store32(mem, uint32(v3), uint32(i32(49210)))
+					m._rlk_node_error_set(v0+i32(11664), i32(1), i32(42659), v3)
 					mem = m.memory
 				l9:
 					mem[uint64(uint32(v0))+9352] = byte(i32(1))
@@ -84804,7 +84804,7 @@ l0:
 					if v7 != 0 {
 						p66 = i32(1)
 					}
-					m._rlk_node_error_set(t67, p66, i32(42615), v3+i32(16))
+					m._rlk_node_error_set(t67, p66, i32(42659), v3+i32(16))
 					mem = m.memory
 				}
 			l20:
@@ -84918,7 +84918,7 @@ l0:
 			m._rlk_timer_stop(t97+i32(96), v0+i32(9304))
 			mem = m.memory
 			t98 := int32(load32(mem, uint64(uint32(v0))+4))
-			m._rlk_node_down(t98, i32(88560))
+			m._rlk_node_down(t98, i32(88112))
 			mem = m.memory
 			goto l7
 		}
@@ -84930,17 +84930,17 @@ l0:
 		{
 			t100 := int32(load32(mem, uint64(uint32(v1))+28))
 			v2 = t100
-			t101 := m._rlk_wire_is_error(v2, i32(58843))
+			t101 := m._rlk_wire_is_error(v2, i32(58805))
 			mem = m.memory
 			if t101 != 0 {
 				goto l27
 			}
-			t102 := m._rlk_wire_is_error(v2, i32(62771))
+			t102 := m._rlk_wire_is_error(v2, i32(62733))
 			mem = m.memory
 			if t102 != 0 {
 				goto l27
 			}
-			t103 := m._rlk_wire_is_error(v2, i32(60999))
+			t103 := m._rlk_wire_is_error(v2, i32(60961))
 			mem = m.memory
 			if t103 != 0 {
 				goto l27
@@ -84949,7 +84949,7 @@ l0:
 			v1 = t104
 			t105 := int32(load32(mem, uint64(uint32(v0))+4))
 			v4 = t105
-			t106 := m._rlk_wire_is_error(v2, i32(64465))
+			t106 := m._rlk_wire_is_error(v2, i32(64427))
 			mem = m.memory
 			v6 = t106
 			{
@@ -84960,7 +84960,7 @@ l0:
 					if v6 != 0 {
 						goto l29
 					}
-					t107 := m._rlk_wire_is_error(v2, i32(60987))
+					t107 := m._rlk_wire_is_error(v2, i32(60949))
 					mem = m.memory
 					if t107 == 0 {
 						goto l30
@@ -85021,7 +85021,7 @@ l0:
 			if t123 != 0 {
 				goto l7
 			}
-			t124 := m._rlk_reply_denies(v2, i32(82628))
+			t124 := m._rlk_reply_denies(v2, i32(82189))
 			mem = m.memory
 			if t124 == 0 {
 				goto l7
@@ -85293,11 +85293,11 @@ l5:
 			}
 		}
 	l6:
-		if v0+i32(11668) == i32(49166) {
+		if v0+i32(11668) == i32(49210) {
 			goto l8
 		}
-		store32(mem, uint32(v2), uint32(i32(49166)))
-		m._rlk_node_error_set(v0+i32(11664), i32(1), i32(42615), v2)
+		store32(mem, uint32(v2), uint32(i32(49210)))
+		m._rlk_node_error_set(v0+i32(11664), i32(1), i32(42659), v2)
 		mem = m.memory
 	l8:
 		mem[uint32(v0+i32(9352))] = byte(i32(1))
@@ -85396,7 +85396,7 @@ func (m *Module) fn869(v0 int32, v1 int64) {
 			t2 := int32(load32(mem, uint32(v3)))
 			t3 := int32(load32(mem, uint64(uint32(t2))+40))
 			v6 = t3
-			t4 := m._rlk_io_open(v3+i32(6948), i32(88756), v3, v3+i32(6952), v2+i32(8))
+			t4 := m._rlk_io_open(v3+i32(6948), i32(88308), v3, v3+i32(6952), v2+i32(8))
 			mem = m.memory
 			if t4 == 0 {
 				goto l0
@@ -85442,7 +85442,7 @@ func (m *Module) fn870(v0 int32) {
 	mem := m.memory
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+6948))
-		t1 := m._rlk_io_command(t0, i32(159), i32(0), i32(88776), i32(14))
+		t1 := m._rlk_io_command(t0, i32(159), i32(0), i32(88328), i32(14))
 		mem = m.memory
 		if t1 != 0 {
 			return
@@ -85471,13 +85471,13 @@ func (m *Module) _on_pong(v0, v1, v2 int32) {
 			goto l2
 		case 1:
 			t1 := int32(load32(mem, uint64(uint32(v1))+28))
-			t2 := m._rlk_wire_is_error(t1, i32(62402))
+			t2 := m._rlk_wire_is_error(t1, i32(62364))
 			mem = m.memory
 			if t2 != 0 {
 				goto l0
 			}
 			t3 := int32(load32(mem, uint64(uint32(v1))+28))
-			t4 := m._rlk_wire_is_error(t3, i32(61225))
+			t4 := m._rlk_wire_is_error(t3, i32(61187))
 			mem = m.memory
 			if t4 == 0 {
 				goto l2
@@ -85554,7 +85554,7 @@ func (m *Module) _rlk_login_start(v0 int32) {
 			if t6 == 0 {
 				goto l2
 			}
-			t7 := m._strcmp(v4, i32(34193))
+			t7 := m._strcmp(v4, i32(34237))
 			mem = m.memory
 			var p8 int32
 			if t7 != i32(0) {
@@ -85594,7 +85594,7 @@ func (m *Module) _on_hello(v0, v1, v2 int32) {
 			t2 := int32(load32(m.memory, uint32(v1)))
 			switch t2 + i32(-2) {
 			default:
-				m._rlk_link_unexpected(v0, i32(60900))
+				m._rlk_link_unexpected(v0, i32(60862))
 				goto l0
 			case 0, 4:
 				{
@@ -85659,36 +85659,36 @@ func (m *Module) _send_facts(v0 int32) {
 			goto l0
 		}
 		store32(mem, uint32(v1), uint32(v3))
-		_ = m._snprintf(v1+i32(96), i32(16), i32(32697), v1)
+		_ = m._snprintf(v1+i32(96), i32(16), i32(32741), v1)
 		mem = m.memory
-		store32(mem, uint64(uint32(v1))+88, uint32(i32(60383)))
+		store32(mem, uint64(uint32(v1))+88, uint32(i32(60345)))
 		store32(mem, uint64(uint32(v1))+92, uint32(v1+i32(96)))
 		m._rlk_link_ask(v0, i32(164), i32(2), v1+i32(88), i32(0))
 		mem = m.memory
 	}
 l0:
-	store32(mem, uint64(uint32(v1))+84, uint32(i32(44883)))
-	store32(mem, uint64(uint32(v1))+80, uint32(i32(60982)))
+	store32(mem, uint64(uint32(v1))+84, uint32(i32(44927)))
+	store32(mem, uint64(uint32(v1))+80, uint32(i32(60944)))
 	m._rlk_link_ask(v0, i32(165), i32(2), v1+i32(80), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+76, uint32(i32(31234)))
-	store32(mem, uint64(uint32(v1))+72, uint32(i32(60982)))
+	store32(mem, uint64(uint32(v1))+76, uint32(i32(31278)))
+	store32(mem, uint64(uint32(v1))+72, uint32(i32(60944)))
 	m._rlk_link_ask(v0, i32(166), i32(2), v1+i32(72), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+68, uint32(i32(47026)))
-	store32(mem, uint64(uint32(v1))+64, uint32(i32(60982)))
+	store32(mem, uint64(uint32(v1))+68, uint32(i32(47070)))
+	store32(mem, uint64(uint32(v1))+64, uint32(i32(60944)))
 	m._rlk_link_ask(v0, i32(166), i32(2), v1+i32(64), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+60, uint32(i32(53843)))
-	store32(mem, uint64(uint32(v1))+56, uint32(i32(60982)))
+	store32(mem, uint64(uint32(v1))+60, uint32(i32(53887)))
+	store32(mem, uint64(uint32(v1))+56, uint32(i32(60944)))
 	m._rlk_link_ask(v0, i32(166), i32(2), v1+i32(56), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+52, uint32(i32(35931)))
-	store32(mem, uint64(uint32(v1))+48, uint32(i32(60982)))
+	store32(mem, uint64(uint32(v1))+52, uint32(i32(35975)))
+	store32(mem, uint64(uint32(v1))+48, uint32(i32(60944)))
 	m._rlk_link_ask(v0, i32(166), i32(2), v1+i32(48), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+44, uint32(i32(35936)))
-	store32(mem, uint64(uint32(v1))+40, uint32(i32(60982)))
+	store32(mem, uint64(uint32(v1))+44, uint32(i32(35980)))
+	store32(mem, uint64(uint32(v1))+40, uint32(i32(60944)))
 	m._rlk_link_ask(v0, i32(166), i32(2), v1+i32(40), i32(0))
 	mem = m.memory
 	{
@@ -85702,17 +85702,17 @@ l0:
 		if t6 == 0 {
 			goto l1
 		}
-		store32(mem, uint64(uint32(v1))+36, uint32(i32(35936)))
-		store32(mem, uint64(uint32(v1))+32, uint32(i32(47026)))
-		store32(mem, uint64(uint32(v1))+28, uint32(i32(60982)))
+		store32(mem, uint64(uint32(v1))+36, uint32(i32(35980)))
+		store32(mem, uint64(uint32(v1))+32, uint32(i32(47070)))
+		store32(mem, uint64(uint32(v1))+28, uint32(i32(60944)))
 		m._rlk_link_ask(v0, i32(167), i32(3), v1+i32(28), i32(0))
 		mem = m.memory
 	}
 l1:
-	store32(mem, uint64(uint32(v1))+24, uint32(i32(52764)))
-	store32(mem, uint64(uint32(v1))+20, uint32(i32(71544)))
-	store32(mem, uint64(uint32(v1))+16, uint32(i32(60379)))
-	store32(mem, uint64(uint32(v1))+12, uint32(i32(62787)))
+	store32(mem, uint64(uint32(v1))+24, uint32(i32(52808)))
+	store32(mem, uint64(uint32(v1))+20, uint32(i32(71588)))
+	store32(mem, uint64(uint32(v1))+16, uint32(i32(60341)))
+	store32(mem, uint64(uint32(v1))+12, uint32(i32(62749)))
 	t8 := v0
 	p7 := i32(3)
 	if uint32(v2) > uint32(i32(7)) {
@@ -85735,7 +85735,7 @@ func (m *Module) _on_select(v0, v1, v2 int32) {
 			if uint32(v3+i32(-5)) < uint32(i32(2)) {
 				goto l1
 			}
-			m._rlk_link_unexpected(v0, i32(60383))
+			m._rlk_link_unexpected(v0, i32(60345))
 			return
 		}
 	l1:
@@ -85744,7 +85744,7 @@ func (m *Module) _on_select(v0, v1, v2 int32) {
 		}
 		{
 			t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
-			t3 := m._rlk_reply_says(t2, i32(54849))
+			t3 := m._rlk_reply_says(t2, i32(54893))
 			if t3 == 0 {
 				goto l3
 			}
@@ -85779,7 +85779,7 @@ func (m *Module) _on_info(v0, v1, v2 int32) {
 			case 0:
 				goto l1
 			default:
-				m._rlk_link_unexpected(v0, i32(60982))
+				m._rlk_link_unexpected(v0, i32(60944))
 				return
 			case 5:
 				t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
@@ -85818,11 +85818,11 @@ func (m *Module) _on_sections(v0, v1, v2 int32) {
 			}
 			t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
 			v1 = t2
-			t3 := m._strstr(v1, i32(65303))
+			t3 := m._strstr(v1, i32(65265))
 			if t3 == 0 {
 				goto l1
 			}
-			t4 := m._strstr(v1, i32(65241))
+			t4 := m._strstr(v1, i32(65203))
 			var p5 int32
 			if t4 != i32(0) {
 				p5 = 1
@@ -85847,7 +85847,7 @@ func (m *Module) fn881(v0, v1, v2 int32) {
 			case 0:
 				goto l1
 			default:
-				m._rlk_link_unexpected(v0, i32(60372))
+				m._rlk_link_unexpected(v0, i32(60334))
 				return
 			case 4:
 				t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
@@ -85884,7 +85884,7 @@ func (m *Module) _on_auth(v0, v1, v2 int32) {
 			if uint32(v3+i32(-5)) < uint32(i32(2)) {
 				goto l1
 			}
-			m._rlk_link_unexpected(v0, i32(62429))
+			m._rlk_link_unexpected(v0, i32(62391))
 			return
 		}
 	l1:
@@ -85937,40 +85937,40 @@ func (m *Module) _go_on(v0 int32) {
 					if t5 == 0 {
 						goto l2
 					}
-					p6 := i32(38084)
+					p6 := i32(38128)
 					if v2 == i32(1) {
-						p6 = i32(35942)
+						p6 = i32(35986)
 					}
 					v2 = p6
-					v3 = i32(59131)
+					v3 = i32(59093)
 					goto l3
 				}
 			l2:
 				if v2 != i32(2) {
 					goto l4
 				}
-				v3 = i32(59131)
-				v2 = i32(38084)
+				v3 = i32(59093)
+				v2 = i32(38128)
 				goto l3
 			l4:
 				v3 = v0 + i32(1404)
 				t7 := m._strlen(v3)
 				mem = m.memory
-				p8 := i32(59131)
+				p8 := i32(59093)
 				if uint32(t7) < uint32(i32(96)) {
 					p8 = v3
 				}
 				v3 = p8
-				p9 := i32(38084)
+				p9 := i32(38128)
 				if v2 == i32(1) {
-					p9 = i32(35942)
+					p9 = i32(35986)
 				}
 				v2 = p9
 			}
 		l3:
 			store32(mem, uint64(uint32(v1))+68, uint32(v3))
 			store32(mem, uint64(uint32(v1))+64, uint32(v2))
-			m._rlk_node_error_set(v0+i32(9580), i32(33), i32(62834), v1+i32(64))
+			m._rlk_node_error_set(v0+i32(9580), i32(33), i32(62796), v1+i32(64))
 			mem = m.memory
 			goto l5
 		}
@@ -85985,7 +85985,7 @@ func (m *Module) _go_on(v0 int32) {
 			if t12 == 0 {
 				goto l6
 			}
-			m._rlk_link_fail(v0, i32(1), i32(35973))
+			m._rlk_link_fail(v0, i32(1), i32(36017))
 			mem = m.memory
 			goto l0
 		}
@@ -86030,7 +86030,7 @@ func (m *Module) _go_on(v0 int32) {
 				}
 			}
 		l9:
-			m._rlk_link_fail(v0, i32(7), i32(36117))
+			m._rlk_link_fail(v0, i32(7), i32(36161))
 			mem = m.memory
 			goto l0
 		}
@@ -86073,7 +86073,7 @@ func (m *Module) _go_on(v0 int32) {
 				mem = m.memory
 				v2 = t30
 				store32(mem, uint64(uint32(v1))+48, uint32(v3))
-				m._rlk_node_error_set(v4, v2, i32(44476), v1+i32(48))
+				m._rlk_node_error_set(v4, v2, i32(44520), v1+i32(48))
 				mem = m.memory
 				goto l13
 			}
@@ -86095,19 +86095,19 @@ func (m *Module) _go_on(v0 int32) {
 						l19:
 							{
 								{
-									t35 := m._strcspn(v2, i32(30980))
+									t35 := m._strcspn(v2, i32(31024))
 									mem = m.memory
 									if t35 != i32(5) {
 										goto l17
 									}
-									t36 := m._memcmp(v2, i32(46316), i32(5))
+									t36 := m._memcmp(v2, i32(46360), i32(5))
 									mem = m.memory
 									if t36 == 0 {
 										goto l18
 									}
 								}
 							l17:
-								t37 := m._strcspn(v2, i32(83686))
+								t37 := m._strcspn(v2, i32(83247))
 								mem = m.memory
 								v2 = v2 + t37
 								t38 := int32(mem[uint32(v2)])
@@ -86133,12 +86133,12 @@ func (m *Module) _go_on(v0 int32) {
 						if t43 != 0 {
 							goto l14
 						}
-						m._rlk_node_error_set(v4, i32(67), i32(56742), i32(0))
+						m._rlk_node_error_set(v4, i32(67), i32(0xddd2), i32(0))
 						mem = m.memory
 						goto l13
 					}
 					store32(mem, uint64(uint32(v1))+32, uint32(v3))
-					m._rlk_node_error_set(v4, i32(38), i32(56901), v1+i32(32))
+					m._rlk_node_error_set(v4, i32(38), i32(56945), v1+i32(32))
 					mem = m.memory
 					t32 := int32(load32(mem, uint64(uint32(v0))+9580))
 					t33 := m._rlk_server_info_unseen_code(v0, t32)
@@ -86163,12 +86163,12 @@ func (m *Module) _go_on(v0 int32) {
 				v5 = t47
 				store32(mem, uint64(uint32(v1))+20, uint32(v3))
 				store32(mem, uint64(uint32(v1))+16, uint32(v5))
-				m._rlk_node_error_set(v4, v2, i32(42572), v1+i32(16))
+				m._rlk_node_error_set(v4, v2, i32(42616), v1+i32(16))
 				mem = m.memory
 				goto l13
 			}
 		l18:
-			m._rlk_node_error_set(v4, i32(27), i32(56825), i32(0))
+			m._rlk_node_error_set(v4, i32(27), i32(56869), i32(0))
 			mem = m.memory
 		l13:
 			t48 := int32(load32(mem, uint64(uint32(v0))+9580))
@@ -86210,9 +86210,9 @@ func (m *Module) _go_on(v0 int32) {
 				p59 = i32(0)
 			}
 			store32(mem, uint32(t60), uint32(p59))
-			_ = m._snprintf(v1+i32(80), i32(202), i32(41006), v1)
+			_ = m._snprintf(v1+i32(80), i32(202), i32(41050), v1)
 			mem = m.memory
-			store32(mem, uint64(uint32(v1))+72, uint32(i32(61251)))
+			store32(mem, uint64(uint32(v1))+72, uint32(i32(61213)))
 			store32(mem, uint64(uint32(v1))+76, uint32(v1+i32(80)))
 			m._rlk_link_ask(v0, i32(169), i32(2), v1+i32(72), i32(0))
 			mem = m.memory
@@ -86269,7 +86269,7 @@ func (m *Module) _on_tag_shard(v0, v1, v2 int32) {
 			case 0:
 				store32(mem, uint32(v3), uint32(i32(191)))
 				store32(mem, uint64(uint32(v3))+4, uint32(v0+i32(1404)))
-				_ = m._snprintf(v0+i32(10264), i32(192), i32(40544), v3)
+				_ = m._snprintf(v0+i32(10264), i32(192), i32(40588), v3)
 				goto l0
 			case 3:
 				m._rlk_server_error_shard(v0, v0+i32(10264), v1)
@@ -86347,19 +86347,19 @@ func (m *Module) _rlk_mismatch_args(v0, v1 int32) int32 {
 			store32(mem, uint64(uint32(v2))+4, uint32(v5))
 			store32(mem, uint64(uint32(v2))+12, uint32(v4))
 			store32(mem, uint32(v2), uint32(v4-v5))
-			_ = m._snprintf(v2+i32(16), i32(1072), i32(41015), v2)
+			_ = m._snprintf(v2+i32(16), i32(1072), i32(41059), v2)
 			mem = m.memory
 			v5 = v2 + i32(16)
 		}
 	l3:
 		_ = m._write_own_profile(v3, v0, v5)
 		mem = m.memory
-		v4 = i32(84173)
+		v4 = i32(83734)
 		t14 := int32(load32(mem, uint64(uint32(v3))+360))
 		t16 := v1
 		p15 := v3 + i32(416)
 		if t14 == i32(3) {
-			p15 = i32(84173)
+			p15 = i32(83734)
 		}
 		store32(mem, uint32(t16), uint32(p15))
 		t17 := int32(load32(mem, uint32(v3+i32(368))))
@@ -86371,9 +86371,9 @@ func (m *Module) _rlk_mismatch_args(v0, v1 int32) int32 {
 			}
 			t19 := m._rlk_server_info_is_cluster(v0)
 			mem = m.memory
-			p20 := i32(35862)
+			p20 := i32(35906)
 			if t19 != 0 {
-				p20 = i32(84173)
+				p20 = i32(83734)
 			}
 			v4 = p20
 		}
@@ -86382,9 +86382,9 @@ func (m *Module) _rlk_mismatch_args(v0, v1 int32) int32 {
 		t21 := m._rlk_server_info_evicts(v0)
 		mem = m.memory
 		t23 := v1
-		p22 := i32(69721)
+		p22 := i32(69765)
 		if t21 != 0 {
-			p22 = i32(67475)
+			p22 = i32(67478)
 		}
 		store32(mem, uint64(uint32(t23))+12, uint32(p22))
 		v4 = i32(4)
@@ -86401,12 +86401,12 @@ func (m *Module) _write_own_profile(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	t1 := int32(load32(mem, uint32(v0+i32(368))))
 	v4 = t1 + i32(5)
-	t2 := m._strcspn(v4, i32(70535))
+	t2 := m._strcspn(v4, i32(70579))
 	mem = m.memory
 	v5 = t2
 	store32(mem, uint64(uint32(v3))+20, uint32(v4))
 	store32(mem, uint64(uint32(v3))+16, uint32(v5))
-	_ = m._snprintf(v3+i32(32), i32(72), i32(40544), v3+i32(16))
+	_ = m._snprintf(v3+i32(32), i32(72), i32(40588), v3+i32(16))
 	mem = m.memory
 	v4 = v0 + i32(416)
 	t4 := int32(load32(mem, uint64(uint32(v1))+4))
@@ -86444,7 +86444,7 @@ l2:
 	v1 = int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24) + i32(1)
 l1:
 	store32(mem, uint32(v3), uint32(v1))
-	t9 := m._sprintf(v4, i32(83377), v3)
+	t9 := m._sprintf(v4, i32(82938), v3)
 	mem = m.memory
 	v1 = v0 + i32(360) + t9 + i32(56)
 	{
@@ -86456,11 +86456,11 @@ l1:
 		if t11 != 0 {
 			goto l3
 		}
-		v4 = i32(84173)
+		v4 = i32(83734)
 		goto l4
 	}
 l3:
-	v4 = i32(69721)
+	v4 = i32(69765)
 l4:
 	t12 := m.___stpcpy(v1, v4)
 	mem = m.memory
@@ -86557,7 +86557,7 @@ func (m *Module) _add_list(v0, v1, v2, v3 int32) int32 {
 				l4:
 					store32(mem, uint64(uint32(v4))+4, uint32(v10))
 					store32(mem, uint32(v4), uint32(v4+i32(1104)))
-					_ = m._snprintf(v4+i32(16), i32(544), i32(41173), v4)
+					_ = m._snprintf(v4+i32(16), i32(544), i32(41217), v4)
 					mem = m.memory
 					{
 						t15 := int32(load32(mem, uint32(v9+i32(1684))))
@@ -86723,7 +86723,7 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 			store32(mem, uint64(uint32(v3))+20, uint32(v4))
 			store32(mem, uint64(uint32(v3))+28, uint32(v2))
 			store32(mem, uint64(uint32(v3))+16, uint32(v2-v4))
-			_ = m._snprintf(v3+i32(400), i32(1072), i32(41015), v3+i32(16))
+			_ = m._snprintf(v3+i32(400), i32(1072), i32(41059), v3+i32(16))
 			mem = m.memory
 			m._rlk_profile_format(v3+i32(56), v3+i32(64), v3+i32(400))
 			mem = m.memory
@@ -86742,7 +86742,7 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 				t35 := v3
 				v2 = v2 + i32(1)
 				store32(mem, uint64(uint32(t35))+40, uint32(v2))
-				t36 := m._strcspn(v2, i32(83686))
+				t36 := m._strcspn(v2, i32(83247))
 				mem = m.memory
 				store32(mem, uint64(uint32(v3))+44, uint32(t36))
 				t37 := int64(load64(mem, uint64(uint32(v3))+56))
@@ -87106,9 +87106,9 @@ func (m *Module) _compare_all(v0 int32) int32 {
 				v3 = t45
 				t46 := int32(load16(mem, uint64(uint32(v5))+14))
 				store32(mem, uint64(uint32(v1))+20, uint32(t46))
-				store32(mem, uint64(uint32(v1))+16, uint32(i32(48699)))
+				store32(mem, uint64(uint32(v1))+16, uint32(i32(48743)))
 				store32(mem, uint64(uint32(v1))+24, uint32(v3+(v1+i32(448))+i32(18)))
-				m._rlk_trace(v0, i32(40540), v1+i32(16))
+				m._rlk_trace(v0, i32(40584), v1+i32(16))
 				mem = m.memory
 				t47 := int32(load32(mem, uint64(uint32(v1))+2520))
 				v2 = t47
@@ -87180,9 +87180,9 @@ func (m *Module) _compare_all(v0 int32) int32 {
 					v3 = t55
 					t56 := int32(load16(mem, uint64(uint32(v4))+14))
 					store32(mem, uint64(uint32(v1))+4, uint32(t56))
-					store32(mem, uint32(v1), uint32(i32(50344)))
+					store32(mem, uint32(v1), uint32(i32(50388)))
 					store32(mem, uint64(uint32(v1))+8, uint32(v7+v3+i32(5716)))
-					m._rlk_trace(v0, i32(40540), v1)
+					m._rlk_trace(v0, i32(40584), v1)
 					mem = m.memory
 					t57 := int32(load32(mem, uint64(uint32(v7))+7768))
 					v5 = t57
@@ -87914,7 +87914,7 @@ func (m *Module) _compare_each(v0, v1, v2 int32) {
 							}
 						l37:
 							store32(mem, uint32(v3), uint32(v3+i32(816)))
-							m._rlk_warn(v17, i32(0), v12, v7, i32(42615), v3)
+							m._rlk_warn(v17, i32(0), v12, v7, i32(42659), v3)
 							mem = m.memory
 						}
 					l31:
@@ -87958,10 +87958,10 @@ func (m *Module) _send_refresh(v0 int32) {
 	mem := m.memory
 	t1 := int32(load32(mem, uint32(v0)))
 	v2 = t1
-	store32(mem, uint64(uint32(v1))+8, uint32(i32(67475)))
-	t2 := int32(load32(mem, uint64(uint32(i32(91280)))+64))
+	store32(mem, uint64(uint32(v1))+8, uint32(i32(67478)))
+	t2 := int32(load32(mem, uint64(uint32(i32(90832)))+64))
 	store32(mem, uint64(uint32(v1))+4, uint32(t2))
-	store32(mem, uint32(v1), uint32(i32(62382)))
+	store32(mem, uint32(v1), uint32(i32(62344)))
 	{
 		{
 			t3 := int32(load32(mem, uint64(uint32(v0))+11992))
@@ -88442,7 +88442,7 @@ l5:
 		if t2 == 0 {
 			goto l1
 		}
-		t3 := m._strcspn(v3, i32(84169))
+		t3 := m._strcspn(v3, i32(83730))
 		mem = m.memory
 		t4 := v0
 		v5 = v3 + t3
@@ -88609,7 +88609,7 @@ func (m *Module) _rlk_profile_format(v0, v1, v2 int32) {
 		store32(mem, uint64(uint32(v3))+8, uint32(v5))
 		store32(mem, uint32(v3), uint32(i32(151)))
 		store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(16)))
-		t4 := m._sprintf(v1, i32(32324), v3)
+		t4 := m._sprintf(v1, i32(32368), v3)
 		mem = m.memory
 		v4 = t4
 	}
@@ -88625,7 +88625,7 @@ func (m *Module) _rlk_profile_begin(v0, v1, v2 int32) int32 {
 	m.___stack_pointer = v3
 	mem := m.memory
 	store32(mem, uint64(uint32(v3))+16, uint32(v1))
-	t1 := m._sprintf(v0, i32(83377), v3+i32(16))
+	t1 := m._sprintf(v0, i32(82938), v3+i32(16))
 	mem = m.memory
 	v4 = v0 + t1
 	{
@@ -88666,7 +88666,7 @@ func (m *Module) _rlk_profile_begin(v0, v1, v2 int32) int32 {
 		store32(mem, uint64(uint32(v3))+8, uint32(v1))
 		store32(mem, uint32(v3), uint32(i32(151)))
 		store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(32)))
-		t5 := m._sprintf(v4, i32(32324), v3)
+		t5 := m._sprintf(v4, i32(32368), v3)
 		v0 = t5
 	}
 l1:
@@ -88687,17 +88687,17 @@ func (m *Module) _add_name(v0, v1, v2 int32) int32 {
 	{
 		{
 			{
-				t1 := m._strncmp(v1, i32(71466), i32(4))
+				t1 := m._strncmp(v1, i32(71510), i32(4))
 				mem = m.memory
 				if t1 == 0 {
 					goto l0
 				}
-				t2 := m._strncmp(v1, i32(65230), i32(10))
+				t2 := m._strncmp(v1, i32(65192), i32(10))
 				mem = m.memory
 				if t2 == 0 {
 					goto l0
 				}
-				t3 := m._strncmp(v1, i32(65355), i32(6))
+				t3 := m._strncmp(v1, i32(65317), i32(6))
 				mem = m.memory
 				if t3 != 0 {
 					goto l1
@@ -88709,7 +88709,7 @@ func (m *Module) _add_name(v0, v1, v2 int32) int32 {
 			v1 = t4
 			store32(mem, uint64(uint32(v3))+20, uint32(v2))
 			store32(mem, uint64(uint32(v3))+16, uint32(v1))
-			_ = m._snprintf(v3+i32(48), i32(1024), i32(41387), v3+i32(16))
+			_ = m._snprintf(v3+i32(48), i32(1024), i32(41431), v3+i32(16))
 			mem = m.memory
 			v1 = v3 + i32(48)
 			goto l2
@@ -88721,14 +88721,14 @@ func (m *Module) _add_name(v0, v1, v2 int32) int32 {
 		}
 		store32(mem, uint64(uint32(v3))+36, uint32(v2))
 		store32(mem, uint64(uint32(v3))+32, uint32(v1))
-		_ = m._snprintf(v3+i32(48), i32(1024), i32(41396), v3+i32(32))
+		_ = m._snprintf(v3+i32(48), i32(1024), i32(41440), v3+i32(32))
 		mem = m.memory
 		v1 = v3 + i32(48)
 	}
 l2:
 	{
 		{
-			t8 := m._rlk_percent_write(v3+i32(1072), v1, i32(1024), i32(82981))
+			t8 := m._rlk_percent_write(v3+i32(1072), v1, i32(1024), i32(82542))
 			mem = m.memory
 			v2 = t8 - (v3 + i32(1072))
 			if uint32(v2) > uint32(i32(72)) {
@@ -88764,7 +88764,7 @@ l2:
 		store32(mem, uint64(uint32(v3))+8, uint32(v4))
 		store32(mem, uint32(v3), uint32(i32(63)))
 		store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(1072)))
-		t11 := m._sprintf(v0, i32(32324), v3)
+		t11 := m._sprintf(v0, i32(32368), v3)
 		v2 = t11
 	}
 l4:
@@ -88777,7 +88777,7 @@ func (m *Module) _rlk_profile_add_third_voter(v0, v1, v2, v3 int32) int32 {
 	v4 = t0 - i32(16)
 	m.___stack_pointer = v4
 	store32(m.memory, uint32(v4), uint32(v1))
-	t1 := m._sprintf(v0, i32(69736), v4)
+	t1 := m._sprintf(v0, i32(69780), v4)
 	t2 := m._add_name(v0+t1, v2, v3)
 	v0 = t2
 	m.___stack_pointer = v4 + i32(16)
@@ -88959,7 +88959,7 @@ l0:
 				v11 = i32(1)
 				{
 					t12 := int32(int8(mem[uint32(v5)]))
-					t13 := m._memchr(i32(30977), t12, i32(3))
+					t13 := m._memchr(i32(31021), t12, i32(3))
 					mem = m.memory
 					if t13 != 0 {
 						goto l17
@@ -88976,7 +88976,7 @@ l0:
 						v8 = v8 + i32(-1)
 						v1 = v10 + i32(1)
 						t14 := int32(int8(mem[uint32(v10)]))
-						t15 := m._memchr(i32(30977), t14, i32(3))
+						t15 := m._memchr(i32(31021), t14, i32(3))
 						mem = m.memory
 						if t15 != 0 {
 							goto l19
@@ -89102,19 +89102,19 @@ func (m *Module) _rlk_other_name(v0, v1 int32) {
 	mem := m.memory
 	t1 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+40, uint64(t1))
-	m._read_part(v2+i32(40), i32(64937), v2+i32(192), i32(65))
+	m._read_part(v2+i32(40), i32(64899), v2+i32(192), i32(65))
 	mem = m.memory
 	t2 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+32, uint64(t2))
-	m._read_part(v2+i32(32), i32(65163), v2+i32(176), i32(16))
+	m._read_part(v2+i32(32), i32(65125), v2+i32(176), i32(16))
 	mem = m.memory
 	t3 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+24, uint64(t3))
-	m._read_part(v2+i32(24), i32(64996), v2+i32(128), i32(33))
+	m._read_part(v2+i32(24), i32(64958), v2+i32(128), i32(33))
 	mem = m.memory
 	t4 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+16, uint64(t4))
-	m._read_part(v2+i32(16), i32(64968), v2+i32(48), i32(65))
+	m._read_part(v2+i32(16), i32(64930), v2+i32(48), i32(65))
 	mem = m.memory
 	{
 		{
@@ -89128,9 +89128,9 @@ func (m *Module) _rlk_other_name(v0, v1 int32) {
 			}
 		}
 	l0:
-		t7 := int64(load64(mem, uint64(uint32(i32(0)))+33988))
+		t7 := int64(load64(mem, uint64(uint32(i32(0)))+34032))
 		store64(mem, uint32(v0+i32(7)), uint64(t7))
-		t8 := int64(load64(mem, uint64(uint32(i32(0)))+33981))
+		t8 := int64(load64(mem, uint64(uint32(i32(0)))+34025))
 		store64(mem, uint32(v0), uint64(t8))
 		goto l2
 	}
@@ -89139,7 +89139,7 @@ l1:
 	store32(mem, uint64(uint32(v2))+8, uint32(v2+i32(176)))
 	store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(48)))
 	store32(mem, uint32(v2), uint32(v2+i32(192)))
-	_ = m._snprintf(v0, i32(256), i32(71903), v2)
+	_ = m._snprintf(v0, i32(256), i32(71947), v2)
 l2:
 	m.___stack_pointer = v2 + i32(272)
 }
@@ -89757,7 +89757,7 @@ l12:
 					goto l11
 				}
 				t20 := int32(load32(mem, uint32(v10+i32(-8))))
-				t21 := m._memcmp(t20, i32(69738), i32(7))
+				t21 := m._memcmp(t20, i32(69782), i32(7))
 				mem = m.memory
 				var p22 int32
 				if t21 == 0 {
@@ -89806,7 +89806,7 @@ l17:
 					goto l16
 				}
 				t26 := int32(load32(mem, uint32(v10+i32(-8))))
-				t27 := m._memcmp(t26, i32(69738), i32(7))
+				t27 := m._memcmp(t26, i32(69782), i32(7))
 				mem = m.memory
 				var p28 int32
 				if t27 == 0 {
@@ -89912,7 +89912,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 			store32(mem, uint32(v4), uint32(v1+i32(404)))
 			store32(mem, uint64(uint32(v4))+8, uint32(v4+i32(944)))
 			store32(mem, uint64(uint32(v4))+4, uint32(v4+i32(432)))
-			_ = m._snprintf(v3, i32(1536), i32(39596), v4)
+			_ = m._snprintf(v3, i32(1536), i32(39640), v4)
 			mem = m.memory
 			goto l2
 		}
@@ -89923,21 +89923,21 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 				store32(mem, uint64(uint32(v4))+56, uint32(v2))
 				store32(mem, uint64(uint32(v4))+52, uint32(v6))
 				store32(mem, uint64(uint32(v4))+48, uint32(v1))
-				_ = m._snprintf(v3, i32(1536), i32(39834), v4+i32(48))
+				_ = m._snprintf(v3, i32(1536), i32(39878), v4+i32(48))
 				mem = m.memory
 				goto l2
 			}
 			store32(mem, uint64(uint32(v4))+40, uint32(v2))
 			store32(mem, uint64(uint32(v4))+36, uint32(v6))
 			store32(mem, uint64(uint32(v4))+32, uint32(v1))
-			_ = m._snprintf(v3, i32(1536), i32(39476), v4+i32(32))
+			_ = m._snprintf(v3, i32(1536), i32(39520), v4+i32(32))
 			mem = m.memory
 			goto l2
 		}
 		store32(mem, uint64(uint32(v4))+24, uint32(v2))
 		store32(mem, uint64(uint32(v4))+20, uint32(v6))
 		store32(mem, uint64(uint32(v4))+16, uint32(v1+i32(404)))
-		_ = m._snprintf(v3, i32(1536), i32(39711), v4+i32(16))
+		_ = m._snprintf(v3, i32(1536), i32(39755), v4+i32(16))
 		mem = m.memory
 		goto l2
 	case 1:
@@ -90000,7 +90000,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 		store32(mem, uint64(uint32(v4))+64, uint32(v1+i32(404)))
 		store32(mem, uint64(uint32(v4))+72, uint32(v4+i32(944)))
 		store32(mem, uint64(uint32(v4))+68, uint32(v4+i32(432)))
-		_ = m._snprintf(v3, i32(1536), i32(35191), v4+i32(64))
+		_ = m._snprintf(v3, i32(1536), i32(35235), v4+i32(64))
 		mem = m.memory
 		goto l2
 	case 3:
@@ -90011,9 +90011,9 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 		t29 := v2
 		v5 = t28
 		v6 = t29 - v5*i32(1000)
-		p30 := i32(42664)
+		p30 := i32(42708)
 		if v6 != 0 {
-			p30 = i32(37868)
+			p30 = i32(37912)
 		}
 		store32(mem, uint64(uint32(t27))+116, uint32(p30))
 		t32 := v4
@@ -90022,7 +90022,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 			p31 = v2
 		}
 		store32(mem, uint64(uint32(t32))+112, uint32(p31))
-		_ = m._snprintf(v4+i32(432), i32(24), i32(41689), v4+i32(112))
+		_ = m._snprintf(v4+i32(432), i32(24), i32(41733), v4+i32(112))
 		mem = m.memory
 		t34 := int32(load32(mem, uint64(uint32(v0))+4))
 		t35 := v4
@@ -90031,9 +90031,9 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 		t37 := v2
 		v5 = t36
 		v6 = t37 - v5*i32(1000)
-		p38 := i32(42664)
+		p38 := i32(42708)
 		if v6 != 0 {
-			p38 = i32(37868)
+			p38 = i32(37912)
 		}
 		store32(mem, uint64(uint32(t35))+100, uint32(p38))
 		t40 := v4
@@ -90042,12 +90042,12 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 			p39 = v2
 		}
 		store32(mem, uint64(uint32(t40))+96, uint32(p39))
-		_ = m._snprintf(v4+i32(944), i32(24), i32(41689), v4+i32(96))
+		_ = m._snprintf(v4+i32(944), i32(24), i32(41733), v4+i32(96))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+80, uint32(v1+i32(404)))
 		store32(mem, uint64(uint32(v4))+88, uint32(v4+i32(944)))
 		store32(mem, uint64(uint32(v4))+84, uint32(v4+i32(432)))
-		_ = m._snprintf(v3, i32(1536), i32(61396), v4+i32(80))
+		_ = m._snprintf(v3, i32(1536), i32(61358), v4+i32(80))
 		mem = m.memory
 		goto l2
 	case 15:
@@ -90078,7 +90078,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 							goto l17
 						}
 						t46 := int32(load32(mem, uint32(v5+i32(-8))))
-						t47 := m._memcmp(t46, i32(69738), i32(7))
+						t47 := m._memcmp(t46, i32(69782), i32(7))
 						mem = m.memory
 						var p48 int32
 						if t47 == 0 {
@@ -90128,7 +90128,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 								goto l21
 							}
 							t54 := int32(load32(mem, uint32(v5+i32(-8))))
-							t55 := m._memcmp(t54, i32(69738), i32(7))
+							t55 := m._memcmp(t54, i32(69782), i32(7))
 							mem = m.memory
 							var p56 int32
 							if t55 == 0 {
@@ -90162,20 +90162,20 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 		l19:
 			v2 = v1 + i32(404)
 		l23:
-			v5 = i32(53534)
-			v6 = i32(44981)
+			v5 = i32(53578)
+			v6 = i32(45025)
 			goto l25
 		}
 	l15:
 		v2 = v1 + i32(404)
 	l24:
-		v5 = i32(52218)
-		v6 = i32(36860)
+		v5 = i32(52262)
+		v6 = i32(36904)
 	l25:
 		store32(mem, uint64(uint32(v4))+136, uint32(v5))
 		store32(mem, uint64(uint32(v4))+132, uint32(v6))
 		store32(mem, uint64(uint32(v4))+128, uint32(v2))
-		_ = m._snprintf(v3, i32(1536), i32(61528), v4+i32(128))
+		_ = m._snprintf(v3, i32(1536), i32(61490), v4+i32(128))
 		mem = m.memory
 		goto l2
 	case 7:
@@ -90218,7 +90218,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 			m._count(v4+i32(944), v0, i32(0), v1, i32(0), v4+i32(176))
 			mem = m.memory
 			v5 = v1 + i32(404)
-			v2 = i32(33092)
+			v2 = i32(33136)
 			{
 				t64 := int32(load32(mem, uint64(uint32(v4))+944))
 				v6 = t64
@@ -90265,7 +90265,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 			l33:
 				m._count(v4+i32(944), v0, i32(1), v1, i32(1), v4+i32(176))
 				mem = m.memory
-				v2 = i32(35585)
+				v2 = i32(35629)
 				t73 := int32(load32(mem, uint64(uint32(v4))+944))
 				v6 = t73
 				t74 := int32(load32(mem, uint64(uint32(v4))+948))
@@ -90278,11 +90278,11 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 				}
 			}
 		l34:
-			v2 = i32(33223)
+			v2 = i32(33267)
 		l31:
 			store32(mem, uint64(uint32(v4))+164, uint32(v2))
 			store32(mem, uint64(uint32(v4))+160, uint32(v5))
-			_ = m._snprintf(v3, i32(1536), i32(50642), v4+i32(160))
+			_ = m._snprintf(v3, i32(1536), i32(50686), v4+i32(160))
 			mem = m.memory
 			goto l2
 		}
@@ -90295,7 +90295,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 				if v6 != 0 {
 					goto l35
 				}
-				v2 = i32(33105)
+				v2 = i32(33149)
 				goto l36
 			}
 		l35:
@@ -90326,16 +90326,16 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 				}
 			}
 		l38:
-			p80 := i32(33105)
+			p80 := i32(33149)
 			if v1&i32(1) != 0 {
-				p80 = i32(35575)
+				p80 = i32(35619)
 			}
 			v2 = p80
 		}
 	l36:
 		store32(mem, uint64(uint32(v4))+148, uint32(v2))
 		store32(mem, uint64(uint32(v4))+144, uint32(v0))
-		_ = m._snprintf(v3, i32(1536), i32(53372), v4+i32(144))
+		_ = m._snprintf(v3, i32(1536), i32(53416), v4+i32(144))
 	}
 l2:
 	m.___stack_pointer = v4 + i32(1488)
@@ -90406,28 +90406,28 @@ func (m *Module) _name_unpaired(v0, v1, v2, v3 int32) {
 				if v5 != 0 {
 					goto l5
 				}
-				v1 = i32(84173)
+				v1 = i32(83734)
 				goto l6
 			}
 		l5:
 			mem[uint32(v5)] = byte(i32(0))
-			v1 = i32(83416)
+			v1 = i32(82977)
 		l6:
 			store32(mem, uint64(uint32(v4))+8, uint32(v1))
 			t11 := v4
-			p10 := i32(84173)
+			p10 := i32(83734)
 			if v8 != 0 {
-				p10 = i32(83435)
+				p10 = i32(82996)
 			}
 			store32(mem, uint32(t11), uint32(p10))
 			t13 := v4
-			p12 := i32(84173)
+			p12 := i32(83734)
 			if v5 != 0 {
 				p12 = v5 + i32(1)
 			}
 			store32(mem, uint64(uint32(t13))+12, uint32(p12))
 			store32(mem, uint64(uint32(v4))+4, uint32(v4+i32(16)))
-			t14 := m._snprintf(v3+v8, i32(512)-v8, i32(41024), v4)
+			t14 := m._snprintf(v3+v8, i32(512)-v8, i32(41068), v4)
 			mem = m.memory
 			v8 = t14 + v8
 			t15 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -90515,16 +90515,16 @@ l2:
 l7:
 	{
 		{
-			t2 := m._strcspn(v0, i32(83686))
+			t2 := m._strcspn(v0, i32(83247))
 			v3 = t2
 			if v3 == 0 {
 				goto l6
 			}
-			t3 := m._strspn(v0, i32(58785))
+			t3 := m._strspn(v0, i32(58747))
 			if t3 != v3 {
 				goto l6
 			}
-			t4 := m._strncmp(v0, i32(83455), i32(4))
+			t4 := m._strncmp(v0, i32(83016), i32(4))
 			if t4 == 0 {
 				goto l6
 			}
@@ -90611,97 +90611,97 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 	v1 = i32(0)
 	mem := m.memory
 	{
-		t0 := m._rlk_wire_is_error(v0, i32(60395))
+		t0 := m._rlk_wire_is_error(v0, i32(60357))
 		mem = m.memory
 		if t0 != 0 {
 			goto l0
 		}
 		v1 = i32(1)
-		t1 := m._rlk_wire_is_error(v0, i32(62402))
+		t1 := m._rlk_wire_is_error(v0, i32(62364))
 		mem = m.memory
 		if t1 != 0 {
 			goto l0
 		}
 		v1 = i32(2)
-		t2 := m._rlk_wire_is_error(v0, i32(61225))
+		t2 := m._rlk_wire_is_error(v0, i32(61187))
 		mem = m.memory
 		if t2 != 0 {
 			goto l0
 		}
 		v1 = i32(3)
-		t3 := m._rlk_wire_is_error(v0, i32(62363))
+		t3 := m._rlk_wire_is_error(v0, i32(62325))
 		mem = m.memory
 		if t3 != 0 {
 			goto l0
 		}
 		v1 = i32(4)
-		t4 := m._rlk_wire_is_error(v0, i32(58843))
+		t4 := m._rlk_wire_is_error(v0, i32(58805))
 		mem = m.memory
 		if t4 != 0 {
 			goto l0
 		}
 		v1 = i32(5)
-		t5 := m._rlk_wire_is_error(v0, i32(60999))
+		t5 := m._rlk_wire_is_error(v0, i32(60961))
 		mem = m.memory
 		if t5 != 0 {
 			goto l0
 		}
 		v1 = i32(6)
-		t6 := m._rlk_wire_is_error(v0, i32(62771))
+		t6 := m._rlk_wire_is_error(v0, i32(62733))
 		mem = m.memory
 		if t6 != 0 {
 			goto l0
 		}
 		v1 = i32(7)
-		t7 := m._rlk_wire_is_error(v0, i32(62799))
+		t7 := m._rlk_wire_is_error(v0, i32(62761))
 		mem = m.memory
 		if t7 != 0 {
 			goto l0
 		}
 		v1 = i32(8)
-		t8 := m._rlk_wire_is_error(v0, i32(61232))
+		t8 := m._rlk_wire_is_error(v0, i32(61194))
 		mem = m.memory
 		if t8 != 0 {
 			goto l0
 		}
 		v1 = i32(9)
-		t9 := m._rlk_wire_is_error(v0, i32(60618))
+		t9 := m._rlk_wire_is_error(v0, i32(60580))
 		mem = m.memory
 		if t9 != 0 {
 			goto l0
 		}
 		v1 = i32(10)
-		t10 := m._rlk_wire_is_error(v0, i32(60351))
+		t10 := m._rlk_wire_is_error(v0, i32(60313))
 		mem = m.memory
 		if t10 != 0 {
 			goto l0
 		}
 		v1 = i32(11)
-		t11 := m._rlk_wire_is_error(v0, i32(64465))
+		t11 := m._rlk_wire_is_error(v0, i32(64427))
 		mem = m.memory
 		if t11 != 0 {
 			goto l0
 		}
 		v1 = i32(12)
-		t12 := m._rlk_wire_is_error(v0, i32(62387))
+		t12 := m._rlk_wire_is_error(v0, i32(62349))
 		mem = m.memory
 		if t12 != 0 {
 			goto l0
 		}
 		v1 = i32(13)
-		t13 := m._rlk_wire_is_error(v0, i32(61010))
+		t13 := m._rlk_wire_is_error(v0, i32(60972))
 		mem = m.memory
 		if t13 != 0 {
 			goto l0
 		}
 		v1 = i32(14)
-		t14 := m._rlk_wire_is_error(v0, i32(60987))
+		t14 := m._rlk_wire_is_error(v0, i32(60949))
 		mem = m.memory
 		if t14 != 0 {
 			goto l0
 		}
 		v1 = i32(15)
-		t15 := m._rlk_wire_is_error(v0, i32(62811))
+		t15 := m._rlk_wire_is_error(v0, i32(62773))
 		mem = m.memory
 		if t15 != 0 {
 			goto l0
@@ -90709,7 +90709,7 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 		v2 = i32(0)
 	l7:
 		{
-			t16 := int32(load32(mem, uint32(v2<<3+i32(88928))))
+			t16 := int32(load32(mem, uint32(v2<<3+i32(88480))))
 			t17 := m._strstr(v0, t16)
 			mem = m.memory
 			v3 = t17
@@ -90751,7 +90751,7 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 			if uint32(v3) >= uint32(v1) {
 				goto l1
 			}
-			t20 := int32(load32(mem, uint32(v2<<3+i32(88932))))
+			t20 := int32(load32(mem, uint32(v2<<3+i32(88484))))
 			return t20
 		}
 	l1:
@@ -90762,12 +90762,12 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 		return i32(1)
 	}
 l0:
-	t21 := int32(load32(mem, uint32(v1<<3+i32(88804))))
+	t21 := int32(load32(mem, uint32(v1<<3+i32(88356))))
 	return t21
 }
 func (m *Module) _rlk_reply_denied(v0 int32) int32 {
 	var v1, v2, v3, v4, v5 int32
-	t0 := m._strstr(v0, i32(83407))
+	t0 := m._strstr(v0, i32(82968))
 	v1 = t0
 	mem := m.memory
 	{
@@ -90778,7 +90778,7 @@ func (m *Module) _rlk_reply_denied(v0 int32) int32 {
 				goto l0
 			}
 			v2 = i32(0)
-			t2 := m._strstr(v0, i32(35434))
+			t2 := m._strstr(v0, i32(35478))
 			mem = m.memory
 			v3 = t2
 			if v3 == 0 {
@@ -90827,7 +90827,7 @@ func (m *Module) _rlk_reply_denied(v0 int32) int32 {
 				p5 = v1
 			}
 			v0 = p5
-			t6 := m._strstr(v0, i32(82975))
+			t6 := m._strstr(v0, i32(82536))
 			mem = m.memory
 			v2 = t6
 			if v2 == 0 {
@@ -90873,11 +90873,11 @@ func (m *Module) _rlk_reply_denied(v0 int32) int32 {
 		}
 	l7:
 		v2 = i32(3)
-		t10 := m._strstr(v0, i32(47774))
+		t10 := m._strstr(v0, i32(47818))
 		if t10 != 0 {
 			goto l1
 		}
-		t11 := m._strstr(v0, i32(31756))
+		t11 := m._strstr(v0, i32(31800))
 		p12 := i32(1)
 		if t11 != 0 {
 			p12 = i32(2)
@@ -90891,7 +90891,7 @@ func (m *Module) _rlk_reply_denies(v0, v1 int32) int32 {
 	var v2 int32
 	v2 = i32(0)
 	{
-		t0 := m._rlk_wire_is_error(v0, i32(61225))
+		t0 := m._rlk_wire_is_error(v0, i32(61187))
 		if t0 == 0 {
 			goto l0
 		}
@@ -90899,7 +90899,7 @@ func (m *Module) _rlk_reply_denies(v0, v1 int32) int32 {
 		if t1 != i32(1) {
 			goto l0
 		}
-		t2 := m._strstr(v0, i32(83407))
+		t2 := m._strstr(v0, i32(82968))
 		v2 = t2
 		p3 := v0
 		if v2 != 0 {
@@ -90957,7 +90957,7 @@ func (m *Module) _rlk_recheck_begin(v0 int32) {
 			v1 = t5
 		}
 	l3:
-		m._rlk_encode_get(v2, v1, i32(84173))
+		m._rlk_encode_get(v2, v1, i32(83734))
 		mem = m.memory
 		{
 			t6 := int32(load32(mem, uint32(v0)))
@@ -91054,7 +91054,7 @@ func (m *Module) fn922(v0, v1, v2 int32) {
 			}
 		l4:
 			mem[uint64(uint32(v0))+11073] = byte(i32(1))
-			store32(mem, uint64(uint32(v3))+12, uint32(i32(62821)))
+			store32(mem, uint64(uint32(v3))+12, uint32(i32(62783)))
 			t14 := int32(load32(mem, uint32(v0)))
 			m._rlk_encode_args(t14+i32(48), i32(1), v3+i32(12), i32(0))
 			mem = m.memory
@@ -91103,7 +91103,7 @@ func (m *Module) fn922(v0, v1, v2 int32) {
 			v6 = t26
 		}
 	l8:
-		m._rlk_encode_get(v1, v6, i32(38106))
+		m._rlk_encode_get(v1, v6, i32(38150))
 		mem = m.memory
 		{
 			t27 := int32(load32(mem, uint32(v0)))
@@ -91227,7 +91227,7 @@ func (m *Module) _on_lives(v0, v1, v2 int32) {
 		}
 	l2:
 		mem[uint64(uint32(v0))+11073] = byte(v5)
-		store32(mem, uint64(uint32(v3))+12, uint32(i32(62821)))
+		store32(mem, uint64(uint32(v3))+12, uint32(i32(62783)))
 		t12 := int32(load32(mem, uint32(v0)))
 		m._rlk_encode_args(t12+i32(48), i32(1), v3+i32(12), i32(0))
 		mem = m.memory
@@ -91311,7 +91311,7 @@ func (m *Module) _rlk_restart_guard_finish(v0 int32, v1, v2 int64) {
 		v9 = t9
 		store32(mem, uint32(v3), uint32(v7+i32(1)))
 		store32(mem, uint64(uint32(v3))+4, uint32(v9+i32(1)))
-		_ = m._snprintf(v3+i32(272), i32(64), i32(32569), v3)
+		_ = m._snprintf(v3+i32(272), i32(64), i32(32613), v3)
 		mem = m.memory
 		v9 = v3 + i32(272)
 	}
@@ -91371,7 +91371,7 @@ l0:
 		if t28 == 0 {
 			goto l1
 		}
-		t29 := m._strcspn(v6, i32(83686))
+		t29 := m._strcspn(v6, i32(83247))
 		mem = m.memory
 		v8 = t29
 		if v8 == 0 {
@@ -91446,7 +91446,7 @@ l1:
 	t46 := v3
 	t47 := v0
 	v8 = t45
-	p48 := i32(84173)
+	p48 := i32(83734)
 	if v8 != 0 {
 		p48 = t47 + v8<<6 + i32(8198)
 	}
@@ -91621,7 +91621,7 @@ func (m *Module) fn927(v0, v1, v2 int32) {
 			if t3 == i32(6) {
 				goto l1
 			}
-			m._rlk_link_unexpected(v0, i32(62821))
+			m._rlk_link_unexpected(v0, i32(62783))
 			return
 		}
 	l1:
@@ -91665,7 +91665,7 @@ func (m *Module) fn928(v0, v1, v2 int32) {
 					t5 := int32(load32(mem, uint64(uint32(v1))+28))
 					store32(mem, uint64(uint32(v3))+32, uint32(t5))
 					v4 = v0 + i32(9944)
-					_ = m._snprintf(v4, i32(96), i32(42615), v3+i32(32))
+					_ = m._snprintf(v4, i32(96), i32(42659), v3+i32(32))
 					mem = m.memory
 					t7 := m._strlen(v4)
 					mem = m.memory
@@ -91673,7 +91673,7 @@ func (m *Module) fn928(v0, v1, v2 int32) {
 					if t7 == t8 {
 						goto l4
 					}
-					m._rlk_link_fail(v0, i32(1), i32(49624))
+					m._rlk_link_fail(v0, i32(1), i32(49668))
 					mem = m.memory
 					goto l0
 				}
@@ -91707,22 +91707,22 @@ func (m *Module) fn928(v0, v1, v2 int32) {
 							store32(mem, uint32(v3+i32(16)), uint32(t17))
 							store64(mem, uint64(uint32(v3))+8, uint64(v5))
 							store32(mem, uint32(v3), uint32(v0+i32(10876)))
-							_ = m._snprintf(v3+i32(96), i32(96), i32(57354), v3)
+							_ = m._snprintf(v3+i32(96), i32(96), i32(57398), v3)
 							mem = m.memory
 							{
 								t19 := int32(mem[uint64(uint32(v0))+9936])
 								if t19 == 0 {
-									store32(mem, uint64(uint32(v3))+72, uint32(i32(58858)))
+									store32(mem, uint64(uint32(v3))+72, uint32(i32(58820)))
 									store32(mem, uint64(uint32(v3))+64, uint32(v1))
-									store32(mem, uint64(uint32(v3))+60, uint32(i32(60368)))
+									store32(mem, uint64(uint32(v3))+60, uint32(i32(60330)))
 									store32(mem, uint64(uint32(v3))+68, uint32(v3+i32(96)))
 									m._rlk_link_ask(v0, i32(175), i32(4), v3+i32(60), i32(0))
 									mem = m.memory
 									goto l0
 								}
-								store32(mem, uint64(uint32(v3))+88, uint32(i32(60864)))
+								store32(mem, uint64(uint32(v3))+88, uint32(i32(60826)))
 								store32(mem, uint64(uint32(v3))+80, uint32(v1))
-								store32(mem, uint64(uint32(v3))+76, uint32(i32(60368)))
+								store32(mem, uint64(uint32(v3))+76, uint32(i32(60330)))
 								store32(mem, uint64(uint32(v3))+92, uint32(v0+i32(9944)))
 								store32(mem, uint64(uint32(v3))+84, uint32(v3+i32(96)))
 								m._rlk_link_ask(v0, i32(175), i32(5), v3+i32(76), i32(0))
@@ -91749,13 +91749,13 @@ func (m *Module) fn928(v0, v1, v2 int32) {
 					}
 				}
 			default:
-				m._rlk_link_unexpected(v0, i32(60368))
+				m._rlk_link_unexpected(v0, i32(60330))
 				mem = m.memory
 				goto l0
 			case 5:
 				{
 					t20 := int32(load32(mem, uint64(uint32(v1))+28))
-					t21 := m._rlk_reply_says(t20, i32(42681))
+					t21 := m._rlk_reply_says(t20, i32(42725))
 					mem = m.memory
 					if t21 != 0 {
 						goto l11
@@ -91847,7 +91847,7 @@ l1:
 		if t12 != 0 {
 			goto l2
 		}
-		m._rlk_node_error_set(v4, i32(68), i32(56938), i32(0))
+		m._rlk_node_error_set(v4, i32(68), i32(56982), i32(0))
 		mem = m.memory
 	}
 l2:
@@ -92100,21 +92100,21 @@ func (m *Module) fn931(v0, v1, v2 int32) {
 				v6 = t14
 				store64(mem, uint32(v0+i32(9784)), uint64(i64(0)))
 				store64(mem, uint32(v0+i32(9800)), uint64(v6))
-				store32(mem, uint64(uint32(v3))+28, uint32(i32(62821)))
+				store32(mem, uint64(uint32(v3))+28, uint32(i32(62783)))
 				m._rlk_link_ask(v0, i32(176), i32(1), v3+i32(28), i32(0))
 				mem = m.memory
-				store32(mem, uint64(uint32(v3))+20, uint32(i32(60379)))
-				store32(mem, uint64(uint32(v3))+16, uint32(i32(64917)))
-				store32(mem, uint64(uint32(v3))+12, uint32(i32(60864)))
-				store32(mem, uint64(uint32(v3))+8, uint32(i32(64917)))
+				store32(mem, uint64(uint32(v3))+20, uint32(i32(60341)))
+				store32(mem, uint64(uint32(v3))+16, uint32(i32(64879)))
+				store32(mem, uint64(uint32(v3))+12, uint32(i32(60826)))
+				store32(mem, uint64(uint32(v3))+8, uint32(i32(64879)))
 				store32(mem, uint64(uint32(v3))+4, uint32(v4))
-				store32(mem, uint32(v3), uint32(i32(60368)))
+				store32(mem, uint32(v3), uint32(i32(60330)))
 				m._rlk_link_ask(v0, i32(177), i32(6), v3, i32(0))
 				goto l0
 			}
 		}
 	l4:
-		m._rlk_link_unexpected(v0, i32(53163))
+		m._rlk_link_unexpected(v0, i32(53207))
 	}
 l0:
 	m.___stack_pointer = v3 + i32(32)
@@ -92142,7 +92142,7 @@ func (m *Module) _rlk_restart_guard_read_history(v0, v1 int32) {
 	t1 := int32(load32(mem, uint32(v1)))
 	v3 = t1
 	store32(mem, uint32(v2), uint32(v2+i32(56)))
-	v4 = i32(84173)
+	v4 = i32(83734)
 	{
 		if v3 != i32(1) {
 			goto l0
@@ -92152,7 +92152,7 @@ func (m *Module) _rlk_restart_guard_read_history(v0, v1 int32) {
 		t3 := m._strlen(v4)
 		mem = m.memory
 		t4 := int32(load32(mem, uint64(uint32(v1))+24))
-		p5 := i32(84173)
+		p5 := i32(83734)
 		if t3 == t4 {
 			p5 = v4
 		}
@@ -92164,7 +92164,7 @@ l0:
 l4:
 	{
 		{
-			t6 := m._strspn(v4, i32(65463))
+			t6 := m._strspn(v4, i32(65425))
 			mem = m.memory
 			v5 = t6
 			if uint32(v5+i32(-17)) < uint32(i32(-16)) {
@@ -92214,9 +92214,9 @@ func (m *Module) _rlk_restart_guard_run_script(v0, v1, v2, v3, v4 int32) {
 	store64(mem, uint32(v5+i32(288)), uint64(i64(0)))
 	store64(mem, uint64(uint32(v5))+280, uint64(i64(0)))
 	store64(mem, uint64(uint32(v5))+272, uint64(i64(0)))
-	store32(mem, uint64(uint32(v5))+120, uint32(i32(67475)))
+	store32(mem, uint64(uint32(v5))+120, uint32(i32(67478)))
 	store32(mem, uint64(uint32(v5))+116, uint32(v2))
-	store32(mem, uint64(uint32(v5))+112, uint32(i32(62382)))
+	store32(mem, uint64(uint32(v5))+112, uint32(i32(62344)))
 	{
 		{
 			t1 := int32(load32(mem, uint64(uint32(v0))+11992))
@@ -92237,17 +92237,17 @@ l1:
 	t4 := m._rlk_server_info_durable(v0)
 	mem = m.memory
 	t6 := v5
-	p5 := i32(69721)
+	p5 := i32(69765)
 	if t4 != 0 {
-		p5 = i32(67475)
+		p5 = i32(67478)
 	}
 	store32(mem, uint64(uint32(t6))+132, uint32(p5))
 	t7 := m._rlk_server_info_loaded_all(v0)
 	mem = m.memory
 	t9 := v5
-	p8 := i32(69721)
+	p8 := i32(69765)
 	if t7 != 0 {
-		p8 = i32(67475)
+		p8 = i32(67478)
 	}
 	store32(mem, uint64(uint32(t9))+136, uint32(p8))
 	store32(mem, uint64(uint32(v5))+160, uint32(v5+i32(192)))
@@ -92268,7 +92268,7 @@ l1:
 	memory_copy(mem, uint32(v6), uint32(v3), uint32(v2))
 	t13 := int32(load32(mem, uint32(v0+i32(376))))
 	store32(mem, uint64(uint32(v5))+96, uint32(t13))
-	_ = m._snprintf(v5+i32(304), i32(16), i32(32697), v5+i32(96))
+	_ = m._snprintf(v5+i32(304), i32(16), i32(32741), v5+i32(96))
 	mem = m.memory
 	{
 		t15 := int32(mem[uint32(v0+i32(10782))])
@@ -92277,7 +92277,7 @@ l1:
 		}
 		t16 := int64(load64(mem, uint32(v0+i32(10784))))
 		store64(mem, uint64(uint32(v5))+80, uint64(t16))
-		_ = m._snprintf(v5+i32(272), i32(24), i32(32529), v5+i32(80))
+		_ = m._snprintf(v5+i32(272), i32(24), i32(32573), v5+i32(80))
 		mem = m.memory
 	}
 l2:
@@ -92287,18 +92287,18 @@ l2:
 	t19 := int32(mem[uint32(v0+i32(10802))])
 	v3 = t19
 	t21 := v5
-	p20 := i32(84173)
+	p20 := i32(83734)
 	if v2 != 0 {
-		p20 = i32(49459)
+		p20 = i32(49503)
 	}
 	store32(mem, uint64(uint32(t21))+64, uint32(p20))
 	t23 := v5
-	p22 := i32(84173)
+	p22 := i32(83734)
 	if v3 != 0 {
-		p22 = i32(58229)
+		p22 = i32(58191)
 	}
 	store32(mem, uint64(uint32(t23))+68, uint32(p22))
-	_ = m._snprintf(v5+i32(268), i32(4), i32(41173), v5+i32(64))
+	_ = m._snprintf(v5+i32(268), i32(4), i32(41217), v5+i32(64))
 	mem = m.memory
 	mem[uint64(uint32(v5))+192] = byte(i32(0))
 	v2 = v0 + i32(10809)
@@ -92326,7 +92326,7 @@ l2:
 		l5:
 			t29 := int64(load64(mem, uint32(v0+i32(10944))))
 			store64(mem, uint64(uint32(v5))+48, uint64(t29))
-			_ = m._snprintf(v5+i32(192), i32(65), i32(32529), v5+i32(48))
+			_ = m._snprintf(v5+i32(192), i32(65), i32(32573), v5+i32(48))
 			mem = m.memory
 			goto l3
 		}
@@ -92335,7 +92335,7 @@ l2:
 			goto l3
 		}
 		store32(mem, uint64(uint32(v5))+32, uint32(v2))
-		_ = m._snprintf(v5+i32(192), i32(65), i32(41402), v5+i32(32))
+		_ = m._snprintf(v5+i32(192), i32(65), i32(41446), v5+i32(32))
 		mem = m.memory
 	}
 l3:
@@ -92364,7 +92364,7 @@ l3:
 			p42 = i64(0)
 		}
 		store64(mem, uint64(uint32(t41))+24, uint64(p42))
-		_ = m._snprintf(v5+i32(320), i32(88), i32(32482), v5+i32(16))
+		_ = m._snprintf(v5+i32(320), i32(88), i32(32526), v5+i32(16))
 		mem = m.memory
 	}
 l6:
@@ -92374,7 +92374,7 @@ l6:
 			goto l7
 		}
 		store32(mem, uint32(v5), uint32(v2))
-		_ = m._snprintf(v5+i32(416), i32(16), i32(40497), v5)
+		_ = m._snprintf(v5+i32(416), i32(16), i32(40541), v5)
 		mem = m.memory
 	}
 l7:
@@ -92409,7 +92409,7 @@ func (m *Module) _rlk_restart_guard_by_script(v0 int32) {
 		mem = m.memory
 	}
 l0:
-	t4 := int32(load32(mem, uint64(uint32(i32(91280)))+48))
+	t4 := int32(load32(mem, uint64(uint32(i32(90832)))+48))
 	m._rlk_restart_guard_run_script(v0, i32(178), t4, v1, v2)
 	m.___stack_pointer = v1 + i32(16)
 }
@@ -92453,7 +92453,7 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 		l2:
 			m._rlk_server_error_note_right(v0, v1, i32(3))
 			mem = m.memory
-			v4 = i32(35733)
+			v4 = i32(35777)
 			{
 				t7 := int32(load32(mem, uint32(v0+i32(1676))))
 				if t7 != 0 {
@@ -92466,7 +92466,7 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 					if t9 == 0 {
 						goto l4
 					}
-					m._rlk_server_error_about(v0, v0+i32(9580), i32(35722), i32(0), v1, i32(3))
+					m._rlk_server_error_about(v0, v0+i32(9580), i32(35766), i32(0), v1, i32(3))
 					mem = m.memory
 					{
 						{
@@ -92499,21 +92499,21 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 					v6 = t19
 					store64(mem, uint32(v0+i32(9784)), uint64(i64(0)))
 					store64(mem, uint32(v0+i32(9800)), uint64(v6))
-					store32(mem, uint64(uint32(v3))+4, uint32(i32(62821)))
+					store32(mem, uint64(uint32(v3))+4, uint32(i32(62783)))
 					m._rlk_link_ask(v0, i32(176), i32(1), v3+i32(4), i32(0))
 					mem = m.memory
-					store32(mem, uint64(uint32(v3))+28, uint32(i32(60379)))
-					store32(mem, uint64(uint32(v3))+24, uint32(i32(64917)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(60864)))
-					store32(mem, uint64(uint32(v3))+16, uint32(i32(64917)))
+					store32(mem, uint64(uint32(v3))+28, uint32(i32(60341)))
+					store32(mem, uint64(uint32(v3))+24, uint32(i32(64879)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(60826)))
+					store32(mem, uint64(uint32(v3))+16, uint32(i32(64879)))
 					store32(mem, uint64(uint32(v3))+12, uint32(v4))
-					store32(mem, uint64(uint32(v3))+8, uint32(i32(60368)))
+					store32(mem, uint64(uint32(v3))+8, uint32(i32(60330)))
 					m._rlk_link_ask(v0, i32(177), i32(6), v3+i32(8), i32(0))
 					mem = m.memory
 					goto l0
 				}
 			l4:
-				v4 = i32(54244)
+				v4 = i32(54288)
 				t20 := int32(load32(mem, uint64(uint32(v0))+4))
 				t21 := m._rlk_guard_applies(t20)
 				mem = m.memory
@@ -92566,7 +92566,7 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 			}
 		}
 	l8:
-		m._rlk_link_unexpected(v0, i32(33516))
+		m._rlk_link_unexpected(v0, i32(33560))
 		mem = m.memory
 		goto l0
 	l9:
@@ -92733,7 +92733,7 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 					}
 					t74 := int32(load32(mem, uint64(uint32(v5))+28))
 					store32(mem, uint32(v3), uint32(t74))
-					_ = m._snprintf(v0+i32(11008), i32(64), i32(42615), v3)
+					_ = m._snprintf(v0+i32(11008), i32(64), i32(42659), v3)
 					mem = m.memory
 					t76 := int32(load32(mem, uint64(uint32(v1))+36))
 					v4 = t76
@@ -92804,7 +92804,7 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 			if t95 != 0 {
 				goto l26
 			}
-			m._rlk_node_error_set(v0+i32(9580), i32(68), i32(56938), i32(0))
+			m._rlk_node_error_set(v0+i32(9580), i32(68), i32(56982), i32(0))
 			mem = m.memory
 		}
 	l26:
@@ -92844,7 +92844,7 @@ func (m *Module) _quote(v0, v1, v2, v3, v4, v5 int32) {
 	v6 = i32(0)
 	mem := m.memory
 	{
-		p0 := i32(91600)
+		p0 := i32(91152)
 		if v3 != 0 {
 			p0 = v2
 		}
@@ -92855,7 +92855,7 @@ func (m *Module) _quote(v0, v1, v2, v3, v4, v5 int32) {
 			p1 = v3
 		}
 		v2 = p1
-		t3 := m._memmem(t2, v2, i32(91664), i32(26))
+		t3 := m._memmem(t2, v2, i32(91216), i32(26))
 		mem = m.memory
 		v8 = t3
 		p4 := v2
@@ -92866,7 +92866,7 @@ func (m *Module) _quote(v0, v1, v2, v3, v4, v5 int32) {
 		if v9 == 0 {
 			goto l0
 		}
-		p5 := i32(91632)
+		p5 := i32(91184)
 		if v3 != 0 {
 			p5 = v4
 		}
@@ -93072,9 +93072,9 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 	default:
 		goto l3
 	case 2:
-		t2 := int64(load64(mem, uint64(uint32(i32(0)))+71561))
+		t2 := int64(load64(mem, uint64(uint32(i32(0)))+71605))
 		store64(mem, uint32(v0+i32(8)), uint64(t2))
-		t3 := int64(load64(mem, uint64(uint32(i32(0)))+71553))
+		t3 := int64(load64(mem, uint64(uint32(i32(0)))+71597))
 		store64(mem, uint32(v0), uint64(t3))
 		goto l3
 	case 1:
@@ -93082,7 +93082,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		goto l3
 	case 0:
 		{
-			t4 := m._strstr(v1, i32(91691))
+			t4 := m._strstr(v1, i32(91243))
 			mem = m.memory
 			v4 = t4
 			if v4 == 0 {
@@ -93191,14 +93191,14 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 			}
 		l6:
 			mem[uint32(v0+v1)] = byte(i32(0))
-			t21 := m._strcmp(v0, i32(49273))
+			t21 := m._strcmp(v0, i32(49317))
 			mem = m.memory
 			if t21 != 0 {
 				goto l3
 			}
-			t22 := int32(load32(mem, uint64(uint32(i32(0)))+0x8886))
+			t22 := int32(load32(mem, uint64(uint32(i32(0)))+34994))
 			store32(mem, uint32(v0+i32(8)), uint32(t22))
-			t23 := int64(load64(mem, uint64(uint32(i32(0)))+34942))
+			t23 := int64(load64(mem, uint64(uint32(i32(0)))+0x88aa))
 			store64(mem, uint32(v0), uint64(t23))
 			goto l3
 		}
@@ -93208,7 +93208,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		}
 		{
 			{
-				t24 := m._strstr(v1, i32(91701))
+				t24 := m._strstr(v1, i32(91253))
 				mem = m.memory
 				v1 = t24
 				if v1 != 0 {
@@ -93224,7 +93224,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		}
 	l11:
 		t26 := v1
-		v4 = i32(91280) + v2<<4
+		v4 = i32(90832) + v2<<4
 		t27 := int32(load32(mem, uint64(uint32(v4))+12))
 		if uint32(t26) >= uint32(t27) {
 			goto l3
@@ -93236,7 +93236,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 			goto l3
 		}
 		store32(mem, uint32(v3), uint32(v1))
-		_ = m._snprintf(v0, i32(128), i32(42615), v3)
+		_ = m._snprintf(v0, i32(128), i32(42659), v3)
 	}
 l3:
 	m.___stack_pointer = v3 + i32(16)
@@ -93270,7 +93270,7 @@ func (m *Module) _rlk_rights_note(v0, v1 int32) {
 		l3:
 			{
 				{
-					t5 := m._strcspn(v4, i32(83686))
+					t5 := m._strcspn(v4, i32(83247))
 					mem = m.memory
 					v6 = t5
 					if v6 != v5 {
@@ -93305,12 +93305,12 @@ func (m *Module) _rlk_rights_note(v0, v1 int32) {
 		}
 		store32(mem, uint64(uint32(v2))+4, uint32(v1))
 		t14 := v2
-		p13 := i32(84173)
+		p13 := i32(83734)
 		if v3 != 0 {
-			p13 = i32(83686)
+			p13 = i32(83247)
 		}
 		store32(mem, uint32(t14), uint32(p13))
-		_ = m._snprintf(v0+v3, i32(128)-v3, i32(41173), v2)
+		_ = m._snprintf(v0+v3, i32(128)-v3, i32(41217), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(16)
@@ -93323,7 +93323,7 @@ func (m *Module) _rlk_rights_forbid(v0 int32) int32 {
 		if t0 != 0 {
 			goto l0
 		}
-		t1 := m._rlk_reply_says(v0, i32(54849))
+		t1 := m._rlk_reply_says(v0, i32(54893))
 		v1 = t1
 	}
 l0:
@@ -93333,15 +93333,15 @@ func (m *Module) _rlk_rights_forbid_scripts(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m._strncmp(v0, i32(54845), i32(19))
+		t0 := m._strncmp(v0, i32(54889), i32(19))
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := m._strncmp(v0, i32(52337), i32(35))
+		t1 := m._strncmp(v0, i32(52381), i32(35))
 		if t1 == 0 {
 			goto l0
 		}
-		t2 := m._rlk_reply_denies(v0, i32(82628))
+		t2 := m._rlk_reply_denies(v0, i32(82189))
 		v1 = t2
 	}
 l0:
@@ -93403,7 +93403,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 	mem[uint32(v1)] = byte(i32(0))
 	mem[uint64(uint32(v4))+32] = byte(i32(0))
 	{
-		t1 := m._strncmp(v2, i32(83472), i32(6))
+		t1 := m._strncmp(v2, i32(83033), i32(6))
 		mem = m.memory
 		if t1 != 0 {
 			goto l0
@@ -93414,7 +93414,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 			goto l0
 		}
 		v2 = v2 + i32(6)
-		t3 := m._strspn(v2, i32(65463))
+		t3 := m._strspn(v2, i32(65425))
 		mem = m.memory
 		v2 = v2 + t3
 		t4 := m._strrchr(v2, i32(58))
@@ -93428,7 +93428,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 			goto l0
 		}
 		v2 = v2 + i32(1)
-		t6 := m._strspn(v2, i32(65362))
+		t6 := m._strspn(v2, i32(65324))
 		mem = m.memory
 		t7 := int32(mem[uint32(v2+t6)])
 		if t7 != 0 {
@@ -93438,7 +93438,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 		if t8 == 0 {
 			goto l0
 		}
-		t9 := m._strspn(v5+i32(1), i32(65463))
+		t9 := m._strspn(v5+i32(1), i32(65425))
 		mem = m.memory
 		t10 := int32(mem[uint32(t9+v5+i32(1))])
 		if t10 != 0 {
@@ -93473,18 +93473,18 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 		store32(mem, uint64(uint32(v4))+8, uint32(v2))
 		store32(mem, uint64(uint32(v4))+4, uint32(v6))
 		t16 := v4
-		p15 := i32(84173)
+		p15 := i32(83734)
 		if v0 != 0 {
-			p15 = i32(58746)
+			p15 = i32(58708)
 		}
 		store32(mem, uint64(uint32(t16))+12, uint32(p15))
 		t18 := v4
-		p17 := i32(84173)
+		p17 := i32(83734)
 		if v0 != 0 {
-			p17 = i32(58757)
+			p17 = i32(58719)
 		}
 		store32(mem, uint32(t18), uint32(p17))
-		t19 := m._snprintf(v4+i32(32), i32(192), i32(41013), v4)
+		t19 := m._snprintf(v4+i32(32), i32(192), i32(41057), v4)
 		mem = m.memory
 		if t19 > i32(191) {
 			goto l0
@@ -93552,7 +93552,7 @@ func (m *Module) fn947(v0, v1, v2, v3, v4 int32) {
 	m.___stack_pointer = v5
 	t1 := int32(load32(m.memory, uint64(uint32(v2))+28))
 	v6 = t1
-	p2 := i32(84173)
+	p2 := i32(83734)
 	if v6 != 0 {
 		p2 = v6
 	}
@@ -93565,7 +93565,7 @@ func (m *Module) fn947(v0, v1, v2, v3, v4 int32) {
 	t5 := int32(load32(m.memory, uint64(uint32(v2))+28))
 	t6 := v5 + i32(128)
 	v10 = t5
-	p7 := i32(84173)
+	p7 := i32(83734)
 	if v10 != 0 {
 		p7 = v10
 	}
@@ -93596,7 +93596,7 @@ func (m *Module) fn947(v0, v1, v2, v3, v4 int32) {
 		}
 	l2:
 		t13 := m._strlen(v10)
-		m._quote(v5+i32(128)|i32(1), i32(127), v10, t13, i32(91632), i32(0))
+		m._quote(v5+i32(128)|i32(1), i32(127), v10, t13, i32(91184), i32(0))
 	}
 l0:
 	{
@@ -93610,7 +93610,7 @@ l0:
 		}
 	l3:
 		store32(m.memory, uint64(uint32(v5))+112, uint32(v5+i32(128)))
-		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(83587), v5+i32(112))
+		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(83148), v5+i32(112))
 		t16 := m._strlen(v8)
 		v9 = t16
 		t18 := v1
@@ -93630,13 +93630,13 @@ l4:
 		if v7&i32(255) != 0 {
 			goto l5
 		}
-		t20 := m._rlk_reply_says(v6, i32(47526))
+		t20 := m._rlk_reply_says(v6, i32(47570))
 		if t20 == 0 {
 			goto l5
 		}
 		{
 			{
-				t21 := m._strstr(v6, i32(91701))
+				t21 := m._strstr(v6, i32(91253))
 				v7 = t21
 				if v7 != 0 {
 					goto l6
@@ -93651,7 +93651,7 @@ l4:
 	l7:
 		{
 			t23 := v7
-			v3 = i32(91280) + v3<<4
+			v3 = i32(90832) + v3<<4
 			t24 := int32(load32(m.memory, uint64(uint32(v3))+12))
 			if uint32(t23) >= uint32(t24) {
 				goto l8
@@ -93663,7 +93663,7 @@ l4:
 				goto l8
 			}
 			store32(m.memory, uint64(uint32(v5))+96, uint32(v3))
-			_ = m._snprintf(v5+i32(128), i32(128), i32(42615), v5+i32(96))
+			_ = m._snprintf(v5+i32(128), i32(128), i32(42659), v5+i32(96))
 		}
 	l8:
 		t28 := int32(m.memory[uint64(uint32(v5))+128])
@@ -93671,7 +93671,7 @@ l4:
 			goto l5
 		}
 		store32(m.memory, uint64(uint32(v5))+80, uint32(v5+i32(128)))
-		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(83576), v5+i32(80))
+		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(83137), v5+i32(80))
 		t30 := m._strlen(v8)
 		v9 = t30
 	}
@@ -93682,29 +93682,29 @@ l5:
 			goto l9
 		}
 		{
-			t32 := m._rlk_wire_is_error(v6, i32(64465))
+			t32 := m._rlk_wire_is_error(v6, i32(64427))
 			if t32 != 0 {
 				goto l10
 			}
-			t33 := m._rlk_wire_is_error(v6, i32(62387))
+			t33 := m._rlk_wire_is_error(v6, i32(62349))
 			if t33 != 0 {
 				goto l10
 			}
-			t34 := m._rlk_wire_is_error(v6, i32(61010))
+			t34 := m._rlk_wire_is_error(v6, i32(60972))
 			if t34 != 0 {
 				goto l10
 			}
-			t35 := m._rlk_wire_is_error(v6, i32(60987))
+			t35 := m._rlk_wire_is_error(v6, i32(60949))
 			if t35 != 0 {
 				goto l10
 			}
-			t36 := m._rlk_reply_says(v6, i32(31747))
+			t36 := m._rlk_reply_says(v6, i32(31791))
 			if t36 == 0 {
 				goto l9
 			}
 		}
 	l10:
-		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(83639), i32(0))
+		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(83200), i32(0))
 		t38 := m._strlen(v8)
 		v9 = t38
 		store32(m.memory, uint32(v1), uint32(i32(61)))
@@ -93719,10 +93719,10 @@ l9:
 		v3 = t40
 		switch v3 + i32(-19) {
 		case 4:
-			_ = m._snprintf(v9, v2, i32(54120), i32(0))
+			_ = m._snprintf(v9, v2, i32(54164), i32(0))
 			goto l14
 		case 0:
-			_ = m._snprintf(v9, v2, i32(53685), i32(0))
+			_ = m._snprintf(v9, v2, i32(53729), i32(0))
 			goto l14
 		default:
 			t43 := v9
@@ -93749,21 +93749,21 @@ l15:
 	{
 		{
 			{
-				t50 := m._strncmp(v6, i32(83472), i32(6))
+				t50 := m._strncmp(v6, i32(83033), i32(6))
 				if t50 != 0 {
 					goto l16
 				}
-				v3 = i32(64465)
+				v3 = i32(64427)
 				goto l17
 			}
 		l16:
-			v3 = i32(31733)
-			t51 := m._rlk_reply_says(v6, i32(31747))
+			v3 = i32(31777)
+			t51 := m._rlk_reply_says(v6, i32(31791))
 			if t51 != 0 {
 				goto l17
 			}
-			v3 = i32(60351)
-			t52 := m._rlk_reply_says(v6, i32(33544))
+			v3 = i32(60313)
+			t52 := m._rlk_reply_says(v6, i32(33588))
 			if t52 == 0 {
 				goto l18
 			}
@@ -93788,7 +93788,7 @@ l15:
 				store32(m.memory, uint64(uint32(v5))+68, uint32(i32(9368)))
 				store32(m.memory, uint64(uint32(v5))+64, uint32(v3))
 				v7 = i32(50)
-				t57 := m._snprintf(v5+i32(256), i32(384), i32(41885), v5+i32(64))
+				t57 := m._snprintf(v5+i32(256), i32(384), i32(41929), v5+i32(64))
 				v3 = t57
 				goto l20
 			}
@@ -93806,12 +93806,12 @@ l15:
 			if uint32(v7) > uint32(i32(64)) {
 				goto l18
 			}
-			m._quote(v5+i32(640), i32(65), v8, v7, i32(91728), i32(0))
+			m._quote(v5+i32(640), i32(65), v8, v7, i32(91280), i32(0))
 			store32(m.memory, uint64(uint32(v5))+48, uint32(v3))
 			store32(m.memory, uint64(uint32(v5))+56, uint32(v5+i32(720)))
 			store32(m.memory, uint64(uint32(v5))+52, uint32(v5+i32(640)))
 			v7 = i32(49)
-			t61 := m._snprintf(v5+i32(256), i32(384), i32(41820), v5+i32(48))
+			t61 := m._snprintf(v5+i32(256), i32(384), i32(41864), v5+i32(48))
 			v3 = t61
 		}
 	l20:
@@ -93834,21 +93834,21 @@ l22:
 	{
 		{
 			{
-				t62 := m._strncmp(v6, i32(83472), i32(6))
+				t62 := m._strncmp(v6, i32(83033), i32(6))
 				if t62 != 0 {
 					goto l23
 				}
-				v3 = i32(64465)
+				v3 = i32(64427)
 				goto l24
 			}
 		l23:
-			v3 = i32(31733)
-			t63 := m._rlk_reply_says(v6, i32(31747))
+			v3 = i32(31777)
+			t63 := m._rlk_reply_says(v6, i32(31791))
 			if t63 != 0 {
 				goto l24
 			}
-			v3 = i32(60351)
-			t64 := m._rlk_reply_says(v6, i32(33544))
+			v3 = i32(60313)
+			t64 := m._rlk_reply_says(v6, i32(33588))
 			if t64 == 0 {
 				goto l25
 			}
@@ -93865,12 +93865,12 @@ l22:
 		}
 		store32(m.memory, uint64(uint32(v5))+36, uint32(v0+i32(1404)))
 		t68 := v5
-		p67 := i32(38084)
+		p67 := i32(38128)
 		if v6 == i32(1) {
-			p67 = i32(35942)
+			p67 = i32(35986)
 		}
 		store32(m.memory, uint64(uint32(t68))+32, uint32(p67))
-		_ = m._snprintf(v5+i32(256), i32(304), i32(41551), v5+i32(32))
+		_ = m._snprintf(v5+i32(256), i32(304), i32(41595), v5+i32(32))
 		{
 			if v8 != 0 {
 				goto l26
@@ -93882,17 +93882,17 @@ l22:
 			}
 			store32(m.memory, uint64(uint32(v5))+16, uint32(v3))
 			t73 := v5
-			p72 := i32(54258)
+			p72 := i32(54302)
 			if v7 == i32(50) {
-				p72 = i32(49281)
+				p72 = i32(49325)
 			}
 			store32(m.memory, uint64(uint32(t73))+20, uint32(p72))
-			_ = m._snprintf(v5+i32(720), i32(192), i32(42330), v5+i32(16))
+			_ = m._snprintf(v5+i32(720), i32(192), i32(42374), v5+i32(16))
 			goto l27
 		}
 	l26:
 		store32(m.memory, uint32(v5), uint32(v9))
-		_ = m._snprintf(v5+i32(720), i32(192), i32(42615), v5)
+		_ = m._snprintf(v5+i32(720), i32(192), i32(42659), v5)
 	l27:
 		t76 := m._strlen(v5 + i32(720))
 		t77 := m._strlen(v5 + i32(256))
@@ -93913,7 +93913,7 @@ func (m *Module) _rlk_server_error_about(v0, v1, v2, v3, v4, v5 int32) {
 	m.___stack_pointer = v6
 	mem := m.memory
 	store32(mem, uint32(v6), uint32(v2))
-	m._rlk_node_error_set(v1, v3, i32(83608), v6)
+	m._rlk_node_error_set(v1, v3, i32(83169), v6)
 	mem = m.memory
 	t1 := v6
 	v3 = v0 + i32(892)
@@ -94002,28 +94002,28 @@ func (m *Module) _rlk_server_error_quote(v0, v1, v2 int32) {
 		v5 = t1
 		switch v5 + i32(-19) {
 		case 4:
-			t2 := int64(load64(mem, uint64(uint32(i32(0)))+54150))
+			t2 := int64(load64(mem, uint64(uint32(i32(0)))+54194))
 			store64(mem, uint32(v4+i32(30)), uint64(t2))
-			t3 := int64(load64(mem, uint64(uint32(i32(0)))+54144))
+			t3 := int64(load64(mem, uint64(uint32(i32(0)))+54188))
 			store64(mem, uint32(v4+i32(24)), uint64(t3))
-			t4 := int64(load64(mem, uint64(uint32(i32(0)))+54136))
+			t4 := int64(load64(mem, uint64(uint32(i32(0)))+54180))
 			store64(mem, uint32(v4+i32(16)), uint64(t4))
-			t5 := int64(load64(mem, uint64(uint32(i32(0)))+54128))
+			t5 := int64(load64(mem, uint64(uint32(i32(0)))+54172))
 			store64(mem, uint32(v4+i32(8)), uint64(t5))
-			t6 := int64(load64(mem, uint64(uint32(i32(0)))+54120))
+			t6 := int64(load64(mem, uint64(uint32(i32(0)))+54164))
 			store64(mem, uint32(v4), uint64(t6))
 			store32(mem, uint32(v0), uint32(v5))
 			return
 		case 0:
-			t7 := int64(load64(mem, uint64(uint32(i32(0)))+53716))
+			t7 := int64(load64(mem, uint64(uint32(i32(0)))+53760))
 			store64(mem, uint32(v4+i32(31)), uint64(t7))
-			t8 := int64(load64(mem, uint64(uint32(i32(0)))+53709))
+			t8 := int64(load64(mem, uint64(uint32(i32(0)))+53753))
 			store64(mem, uint32(v4+i32(24)), uint64(t8))
-			t9 := int64(load64(mem, uint64(uint32(i32(0)))+53701))
+			t9 := int64(load64(mem, uint64(uint32(i32(0)))+53745))
 			store64(mem, uint32(v4+i32(16)), uint64(t9))
-			t10 := int64(load64(mem, uint64(uint32(i32(0)))+53693))
+			t10 := int64(load64(mem, uint64(uint32(i32(0)))+53737))
 			store64(mem, uint32(v4+i32(8)), uint64(t10))
-			t11 := int64(load64(mem, uint64(uint32(i32(0)))+53685))
+			t11 := int64(load64(mem, uint64(uint32(i32(0)))+53729))
 			store64(mem, uint32(v4), uint64(t11))
 			store32(mem, uint32(v0), uint32(v5))
 			return
@@ -94050,7 +94050,7 @@ func (m *Module) _rlk_server_error_note_right(v0, v1, v2 int32) {
 	t1 := int32(load32(m.memory, uint64(uint32(v1))+28))
 	t2 := v3
 	v1 = t1
-	p3 := i32(84173)
+	p3 := i32(83734)
 	if v1 != 0 {
 		p3 = v1
 	}
@@ -94062,19 +94062,19 @@ func (m *Module) _rlk_server_error_is_temporary(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m._rlk_wire_is_error(v0, i32(58821))
+		t0 := m._rlk_wire_is_error(v0, i32(58783))
 		if t0 != 0 {
 			goto l0
 		}
-		t1 := m._rlk_wire_is_error(v0, i32(62771))
+		t1 := m._rlk_wire_is_error(v0, i32(62733))
 		if t1 != 0 {
 			goto l0
 		}
-		t2 := m._rlk_wire_is_error(v0, i32(60999))
+		t2 := m._rlk_wire_is_error(v0, i32(60961))
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := m._rlk_wire_is_error(v0, i32(58843))
+		t3 := m._rlk_wire_is_error(v0, i32(58805))
 		v1 = t3
 	}
 l0:
@@ -94084,7 +94084,7 @@ func (m *Module) _rlk_server_info_is_no_master(v0 int32) int32 {
 	v0 = v0 + i32(10652)
 	t0 := int32(m.memory[uint32(v0)])
 	if t0 != 0 {
-		t1 := m._strcmp(v0, i32(44974))
+		t1 := m._strcmp(v0, i32(45018))
 		var p2 int32
 		if t1 != i32(0) {
 			p2 = 1
@@ -94094,7 +94094,7 @@ func (m *Module) _rlk_server_info_is_no_master(v0 int32) int32 {
 	return i32(0)
 }
 func (m *Module) _rlk_server_info_is_sentinel(v0 int32) int32 {
-	t0 := m._strcmp(v0+i32(10584), i32(47783))
+	t0 := m._strcmp(v0+i32(10584), i32(47827))
 	var p1 int32
 	if t0 == 0 {
 		p1 = 1
@@ -94102,7 +94102,7 @@ func (m *Module) _rlk_server_info_is_sentinel(v0 int32) int32 {
 	return p1
 }
 func (m *Module) _rlk_server_info_is_cluster(v0 int32) int32 {
-	t0 := m._strcmp(v0+i32(10584), i32(44890))
+	t0 := m._strcmp(v0+i32(10584), i32(44934))
 	var p1 int32
 	if t0 == 0 {
 		p1 = 1
@@ -94135,11 +94135,11 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		}
 		mem[uint32(v0+i32(10874))] = byte(i32(1))
 		t2 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t2, i32(55750), v0+i32(10876))
+		_ = m._info_field(t2, i32(55794), v0+i32(10876))
 		mem = m.memory
 		{
 			t4 := int32(load32(mem, uint64(uint32(v1))+28))
-			t5 := m._info_field(t4, i32(40277), v2)
+			t5 := m._info_field(t4, i32(40321), v2)
 			mem = m.memory
 			if t5 == 0 {
 				goto l1
@@ -94153,18 +94153,18 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 	l1:
 		{
 			t7 := int32(load32(mem, uint64(uint32(v1))+28))
-			t8 := m._info_field(t7, i32(47038), v2)
+			t8 := m._info_field(t7, i32(47082), v2)
 			mem = m.memory
 			if t8 == 0 {
 				goto l2
 			}
-			m._rlk_node_error_set(v0+i32(9580), i32(34), i32(57470), i32(0))
+			m._rlk_node_error_set(v0+i32(9580), i32(34), i32(57514), i32(0))
 			mem = m.memory
 		}
 	l2:
 		{
 			t9 := int32(load32(mem, uint64(uint32(v1))+28))
-			t10 := m._info_field(t9, i32(52620), v2)
+			t10 := m._info_field(t9, i32(52664), v2)
 			mem = m.memory
 			if t10 == 0 {
 				goto l3
@@ -94177,13 +94177,13 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 	l3:
 		{
 			t12 := int32(load32(mem, uint64(uint32(v1))+28))
-			t13 := m._info_field(t12, i32(34808), v2)
+			t13 := m._info_field(t12, i32(34852), v2)
 			mem = m.memory
 			if t13 == 0 {
 				goto l4
 			}
 			mem[uint32(v0+i32(10803))] = byte(i32(1))
-			t14 := m._memcmp(v2, i32(66124), i32(3))
+			t14 := m._memcmp(v2, i32(66127), i32(3))
 			mem = m.memory
 			t15 := v0 + i32(10804)
 			var p16 int32
@@ -94195,7 +94195,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 	l4:
 		{
 			t17 := int32(load32(mem, uint64(uint32(v1))+28))
-			t18 := m._info_field(t17, i32(38113), v2)
+			t18 := m._info_field(t17, i32(38157), v2)
 			mem = m.memory
 			if t18 == 0 {
 				goto l5
@@ -94210,13 +94210,13 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		}
 	l5:
 		t22 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t22, i32(55707), v0+i32(10809))
+		_ = m._info_field(t22, i32(55751), v0+i32(10809))
 		mem = m.memory
 		{
 			{
 				t24 := int32(load32(mem, uint64(uint32(v1))+28))
 				v4 = t24
-				t25 := m._info_field(v4, i32(57554), v2+i32(128))
+				t25 := m._info_field(v4, i32(57557), v2+i32(128))
 				mem = m.memory
 				if t25 != 0 {
 					goto l6
@@ -94226,12 +94226,12 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			}
 		l6:
 			v5 = i32(0)
-			t26 := m._memcmp(v2+i32(128), i32(66124), i32(3))
+			t26 := m._memcmp(v2+i32(128), i32(66127), i32(3))
 			mem = m.memory
 			if t26 != 0 {
 				goto l7
 			}
-			t27 := m._info_field(v4, i32(35949), v2+i32(128))
+			t27 := m._info_field(v4, i32(35993), v2+i32(128))
 			mem = m.memory
 			if t27 == 0 {
 				goto l7
@@ -94241,7 +94241,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 				goto l7
 			}
 			v5 = i32(0)
-			t29 := m._info_field(v4, i32(56442), v2+i32(128))
+			t29 := m._info_field(v4, i32(56486), v2+i32(128))
 			mem = m.memory
 			if t29 == 0 {
 				goto l7
@@ -94259,7 +94259,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		mem[uint32(v6)] = byte(t32 | v5)
 		v5 = i32(0)
 		{
-			t33 := m._info_field(v4, i32(56519), v2+i32(128))
+			t33 := m._info_field(v4, i32(56563), v2+i32(128))
 			mem = m.memory
 			if t33 == 0 {
 				goto l8
@@ -94276,23 +94276,23 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		t36 := int32(mem[uint32(v6)])
 		mem[uint32(v6)] = byte(t36 | v5)
 		v5 = v0 + i32(10807)
-		t37 := m._info_field(v4, i32(61215), v2+i32(128))
+		t37 := m._info_field(v4, i32(61177), v2+i32(128))
 		mem = m.memory
 		t38 := int32(mem[uint32(v5)])
 		mem[uint32(v5)] = byte(t37 | t38)
 		t39 := int32(load32(mem, uint64(uint32(v1))+28))
 		v4 = v0 + i32(10584)
-		_ = m._info_field(t39, i32(53634), v4)
+		_ = m._info_field(t39, i32(53678), v4)
 		mem = m.memory
 		t41 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t41, i32(53645), v4)
+		_ = m._info_field(t41, i32(53689), v4)
 		mem = m.memory
 		t43 := int32(load32(mem, uint64(uint32(v1))+28))
 		v4 = t43
-		_ = m._info_field(v4, i32(31761), v0+i32(10716))
+		_ = m._info_field(v4, i32(31805), v0+i32(10716))
 		mem = m.memory
 		{
-			t45 := m._info_field(v4, i32(31170), v2+i32(128))
+			t45 := m._info_field(v4, i32(31214), v2+i32(128))
 			mem = m.memory
 			if t45 == 0 {
 				goto l9
@@ -94306,7 +94306,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			mem[uint32(t47)] = byte(p48)
 			v5 = i32(0)
 			{
-				t49 := m._info_field(v4, i32(48452), v2+i32(64))
+				t49 := m._info_field(v4, i32(48496), v2+i32(64))
 				mem = m.memory
 				if t49 == 0 {
 					goto l10
@@ -94327,7 +94327,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		}
 	l9:
 		{
-			t54 := m._info_field(v4, i32(35469), v2+i32(64))
+			t54 := m._info_field(v4, i32(35513), v2+i32(64))
 			mem = m.memory
 			if t54 == 0 {
 				goto l11
@@ -94336,7 +94336,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			t55 := m._strtoull(v2+i32(64), i32(0), i32(10))
 			mem = m.memory
 			store64(mem, uint32(v0+i32(10784)), uint64(t55))
-			t56 := m._info_field(v4, i32(56069), v2+i32(64))
+			t56 := m._info_field(v4, i32(56113), v2+i32(64))
 			mem = m.memory
 			if t56 == 0 {
 				goto l11
@@ -94352,14 +94352,14 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			goto l0
 		}
 		t59 := int32(load32(mem, uint64(uint32(v1))+28))
-		t60 := m._info_field(t59, i32(47053), v4)
+		t60 := m._info_field(t59, i32(47097), v4)
 		mem = m.memory
 		if t60 == 0 {
 			goto l0
 		}
-		t61 := int32(load16(mem, uint64(uint32(i32(0)))+38088))
+		t61 := int32(load16(mem, uint64(uint32(i32(0)))+38132))
 		store16(mem, uint32(v0+i32(10460)), uint16(t61))
-		t62 := int32(load32(mem, uint64(uint32(i32(0)))+38084))
+		t62 := int32(load32(mem, uint64(uint32(i32(0)))+38128))
 		store32(mem, uint64(uint32(v0))+10456, uint32(t62))
 	}
 l0:
@@ -94390,11 +94390,11 @@ l2:
 			}
 			v4 = i32(1)
 			v0 = v6 + i32(1)
-			t4 := m._strcspn(v0, i32(84168))
+			t4 := m._strcspn(v0, i32(83729))
 			v6 = t4
 			store32(m.memory, uint64(uint32(v3))+4, uint32(v0))
 			store32(m.memory, uint32(v3), uint32(v6))
-			_ = m._snprintf(v2, i32(64), i32(40544), v3)
+			_ = m._snprintf(v2, i32(64), i32(40588), v3)
 			goto l0
 		}
 	l1:
@@ -94423,7 +94423,7 @@ func (m *Module) _note_role(v0, v1, v2 int32) {
 		if t1 == 0 {
 			goto l1
 		}
-		t2 := m._strcmp(v4, i32(44974))
+		t2 := m._strcmp(v4, i32(45018))
 		if t2 != 0 {
 			goto l0
 		}
@@ -94433,23 +94433,23 @@ l1:
 	default:
 		goto l5
 	case 1:
-		t3 := m._memcmp(i32(44974), v1, i32(6))
+		t3 := m._memcmp(i32(45018), v1, i32(6))
 		if t3 != 0 {
 			goto l5
 		}
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+44977))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+45021))
 		store32(m.memory, uint32(v4+i32(3)), uint32(t4))
-		t5 := int32(load32(m.memory, uint64(uint32(i32(0)))+44974))
+		t5 := int32(load32(m.memory, uint64(uint32(i32(0)))+45018))
 		store32(m.memory, uint32(v4), uint32(t5))
 		goto l0
 	case 2:
-		t6 := m._memcmp(i32(58093), v1, v2)
+		t6 := m._memcmp(i32(58055), v1, v2)
 		if t6 != 0 {
 			goto l5
 		}
 		goto l6
 	case 0:
-		t7 := m._memcmp(i32(49482), v1, v2)
+		t7 := m._memcmp(i32(49526), v1, v2)
 		if t7 == 0 {
 			goto l6
 		}
@@ -94457,11 +94457,11 @@ l1:
 l5:
 	m._rlk_server_text(v0, v4, i32(64), v1, v2)
 	store32(m.memory, uint32(v3), uint32(v4))
-	m._rlk_node_error_set(v0+i32(9580), i32(32), i32(82539), v3)
+	m._rlk_node_error_set(v0+i32(9580), i32(32), i32(82100), v3)
 	goto l0
 l6:
 	store64(m.memory, uint64(uint32(v0))+10652, uint64(i64(27412377182954866)))
-	m._rlk_node_error_set(v0+i32(9580), i32(30), i32(44954), i32(0))
+	m._rlk_node_error_set(v0+i32(9580), i32(30), i32(44998), i32(0))
 l0:
 	m.___stack_pointer = v3 + i32(16)
 }
@@ -94478,11 +94478,11 @@ func (m *Module) _rlk_server_info_has_stayed_master(v0, v1 int32) int32 {
 		}
 		{
 			t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
-			t3 := m._info_field(t2, i32(52620), v2)
+			t3 := m._info_field(t2, i32(52664), v2)
 			if t3 == 0 {
 				goto l1
 			}
-			t4 := m._memcmp(v2, i32(44974), i32(7))
+			t4 := m._memcmp(v2, i32(45018), i32(7))
 			if t4 != 0 {
 				goto l0
 			}
@@ -94490,7 +94490,7 @@ func (m *Module) _rlk_server_info_has_stayed_master(v0, v1 int32) int32 {
 	l1:
 		{
 			t5 := int32(load32(m.memory, uint64(uint32(v1))+28))
-			t6 := m._info_field(t5, i32(55707), v2)
+			t6 := m._info_field(t5, i32(55751), v2)
 			if t6 != 0 {
 				goto l2
 			}
@@ -94509,11 +94509,11 @@ func (m *Module) _rlk_server_info_has_stayed_master(v0, v1 int32) int32 {
 	l3:
 		v3 = i32(1)
 		t8 := int32(load32(m.memory, uint64(uint32(v1))+28))
-		t9 := m._info_field(t8, i32(34808), v2)
+		t9 := m._info_field(t8, i32(34852), v2)
 		if t9 == 0 {
 			goto l0
 		}
-		t10 := m._memcmp(v2, i32(66124), i32(3))
+		t10 := m._memcmp(v2, i32(66127), i32(3))
 		var p11 int32
 		if t10 == 0 {
 			p11 = 1
@@ -94556,7 +94556,7 @@ func (m *Module) _rlk_server_info_syncs(v0 int32) int32 {
 				goto l1
 			}
 			t7 := int32(load32(mem, uint64(uint32(v5))+28))
-			t8 := m._strcmp(t7, i32(31505))
+			t8 := m._strcmp(t7, i32(31549))
 			mem = m.memory
 			if t8 != 0 {
 				goto l1
@@ -94571,14 +94571,14 @@ func (m *Module) _rlk_server_info_syncs(v0 int32) int32 {
 		if uint32(v4) < uint32(v2) {
 			goto l3
 		}
-		v3 = i32(84173)
+		v3 = i32(83734)
 	l2:
-		t10 := m._strcmp(v3, i32(38102))
+		t10 := m._strcmp(v3, i32(38146))
 		mem = m.memory
 		if t10 != 0 {
 			goto l0
 		}
-		v7 = i32(84173)
+		v7 = i32(83734)
 		{
 			if uint32(v2) < uint32(i32(2)) {
 				goto l4
@@ -94601,7 +94601,7 @@ func (m *Module) _rlk_server_info_syncs(v0 int32) int32 {
 					goto l5
 				}
 				t16 := int32(load32(mem, uint64(uint32(v5))+28))
-				t17 := m._strcmp(t16, i32(57458))
+				t17 := m._strcmp(t16, i32(57502))
 				mem = m.memory
 				if t17 != 0 {
 					goto l5
@@ -94618,12 +94618,12 @@ func (m *Module) _rlk_server_info_syncs(v0 int32) int32 {
 			}
 		}
 	l4:
-		t19 := m._strcmp(v7, i32(35482))
+		t19 := m._strcmp(v7, i32(35526))
 		mem = m.memory
 		if t19 != 0 {
 			goto l0
 		}
-		v3 = i32(46313)
+		v3 = i32(46357)
 		{
 			if uint32(v2) < uint32(i32(2)) {
 				goto l7
@@ -94646,7 +94646,7 @@ func (m *Module) _rlk_server_info_syncs(v0 int32) int32 {
 					goto l8
 				}
 				t25 := int32(load32(mem, uint64(uint32(v5))+28))
-				t26 := m._strcmp(t25, i32(49916))
+				t26 := m._strcmp(t25, i32(49960))
 				mem = m.memory
 				if t26 != 0 {
 					goto l8
@@ -94661,10 +94661,10 @@ func (m *Module) _rlk_server_info_syncs(v0 int32) int32 {
 			if uint32(v4) < uint32(v2) {
 				goto l9
 			}
-			v3 = i32(46313)
+			v3 = i32(46357)
 		}
 	l7:
-		t28 := m._strcmp(v3, i32(46313))
+		t28 := m._strcmp(v3, i32(46357))
 		var p29 int32
 		if t28 == 0 {
 			p29 = 1
@@ -94688,7 +94688,7 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 	t3 := m._rlk_server_info_syncs(v1)
 	mem = m.memory
 	mem[uint32(v0+i32(10801))] = byte(t3)
-	v3 = i32(84173)
+	v3 = i32(83734)
 	{
 		if v2 != i32(2) {
 			goto l0
@@ -94716,7 +94716,7 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 				goto l1
 			}
 			t10 := int32(load32(mem, uint64(uint32(v5))+28))
-			t11 := m._strcmp(t10, i32(52764))
+			t11 := m._strcmp(t10, i32(52808))
 			mem = m.memory
 			if t11 != 0 {
 				goto l1
@@ -94783,27 +94783,27 @@ func (m *Module) _rlk_server_info_hello(v0, v1 int32) {
 				{
 					t8 := int32(load32(mem, uint64(uint32(v10))+28))
 					v10 = t8
-					t9 := m._strcmp(v10, i32(44883))
+					t9 := m._strcmp(v10, i32(44927))
 					mem = m.memory
 					if t9 != 0 {
 						goto l2
 					}
 					t10 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint32(v2), uint64(t10))
-					_ = m._snprintf(v3, i32(64), i32(40544), v2)
+					_ = m._snprintf(v3, i32(64), i32(40588), v2)
 					mem = m.memory
 					goto l1
 				}
 			l2:
 				{
-					t12 := m._strcmp(v10, i32(47059))
+					t12 := m._strcmp(v10, i32(47103))
 					mem = m.memory
 					if t12 != 0 {
 						goto l3
 					}
 					t13 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint64(uint32(v2))+16, uint64(t13))
-					_ = m._snprintf(v4, i32(64), i32(40544), v2+i32(16))
+					_ = m._snprintf(v4, i32(64), i32(40588), v2+i32(16))
 					mem = m.memory
 					t15 := int32(load32(mem, uint64(uint32(v9))+28))
 					t16 := m._strtoul(t15, i32(0), i32(10))
@@ -94813,20 +94813,20 @@ func (m *Module) _rlk_server_info_hello(v0, v1 int32) {
 				}
 			l3:
 				{
-					t17 := m._strcmp(v10, i32(53719))
+					t17 := m._strcmp(v10, i32(53763))
 					mem = m.memory
 					if t17 != 0 {
 						goto l4
 					}
 					t18 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint64(uint32(v2))+32, uint64(t18))
-					_ = m._snprintf(v5, i32(64), i32(40544), v2+i32(32))
+					_ = m._snprintf(v5, i32(64), i32(40588), v2+i32(32))
 					mem = m.memory
 					goto l1
 				}
 			l4:
 				{
-					t20 := m._strcmp(v10, i32(52620))
+					t20 := m._strcmp(v10, i32(52664))
 					mem = m.memory
 					if t20 != 0 {
 						goto l5
@@ -94838,12 +94838,12 @@ func (m *Module) _rlk_server_info_hello(v0, v1 int32) {
 					goto l1
 				}
 			l5:
-				t23 := m._strcmp(v10, i32(47038))
+				t23 := m._strcmp(v10, i32(47082))
 				mem = m.memory
 				if t23 != 0 {
 					goto l1
 				}
-				m._rlk_node_error_set(v6, i32(34), i32(57470), i32(0))
+				m._rlk_node_error_set(v6, i32(34), i32(57514), i32(0))
 				mem = m.memory
 			}
 		l1:
@@ -94880,7 +94880,7 @@ func (m *Module) _rlk_server_info_durable(v0 int32) int32 {
 			if t3 == 0 {
 				goto l1
 			}
-			t4 := m._strcmp(v2, i32(46770))
+			t4 := m._strcmp(v2, i32(46814))
 			mem = m.memory
 			if t4 == 0 {
 				goto l1
@@ -94912,7 +94912,7 @@ func (m *Module) _rlk_server_info_evicts(v0 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := m._strcmp(v2, i32(46770))
+		t1 := m._strcmp(v2, i32(46814))
 		if t1 == 0 {
 			goto l0
 		}
@@ -94936,7 +94936,7 @@ func (m *Module) _rlk_server_info_was_full(v0 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := m._strcmp(v2, i32(46770))
+		t1 := m._strcmp(v2, i32(46814))
 		mem = m.memory
 		if t1 == 0 {
 			goto l0
@@ -95055,9 +95055,9 @@ l2:
 }
 func (m *Module) _rlk_server_info_unnoticed(v0 int32) int32 {
 	t0 := int32(m.memory[uint32(v0+i32(10875))])
-	p1 := i32(36732)
+	p1 := i32(36776)
 	if t0 != 0 {
-		p1 = i32(36745)
+		p1 = i32(36789)
 	}
 	return p1
 }
@@ -95069,12 +95069,12 @@ func (m *Module) _rlk_server_info_unseen(v0 int32) int32 {
 		if t0 != 0 {
 			goto l0
 		}
-		v1 = i32(60927)
+		v1 = i32(60889)
 		t1 := int32(m.memory[uint32(v0+i32(10874))])
 		if t1 != 0 {
 			goto l0
 		}
-		v1 = i32(60972)
+		v1 = i32(60934)
 		t2 := int32(m.memory[uint64(uint32(v0))+11536])
 		if t2 == 0 {
 			goto l0
@@ -95083,18 +95083,18 @@ func (m *Module) _rlk_server_info_unseen(v0 int32) int32 {
 	l2:
 		{
 			{
-				t3 := m._strcspn(v0, i32(30980))
+				t3 := m._strcspn(v0, i32(31024))
 				if t3 != i32(5) {
 					goto l1
 				}
-				t4 := m._memcmp(v0, i32(46316), i32(5))
+				t4 := m._memcmp(v0, i32(46360), i32(5))
 				if t4 != 0 {
 					goto l1
 				}
-				return i32(60949)
+				return i32(60911)
 			}
 		l1:
-			t5 := m._strcspn(v0, i32(83686))
+			t5 := m._strcspn(v0, i32(83247))
 			v0 = v0 + t5
 			t6 := int32(m.memory[uint32(v0)])
 			t7 := v0
@@ -95126,18 +95126,18 @@ func (m *Module) _rlk_server_info_unseen_code(v0, v1 int32) int32 {
 	l2:
 		{
 			{
-				t2 := m._strcspn(v0, i32(30980))
+				t2 := m._strcspn(v0, i32(31024))
 				if t2 != i32(5) {
 					goto l1
 				}
-				t3 := m._memcmp(v0, i32(46316), i32(5))
+				t3 := m._memcmp(v0, i32(46360), i32(5))
 				if t3 != 0 {
 					goto l1
 				}
 				return i32(27)
 			}
 		l1:
-			t4 := m._strcspn(v0, i32(83686))
+			t4 := m._strcspn(v0, i32(83247))
 			v0 = v0 + t4
 			t5 := int32(m.memory[uint32(v0)])
 			t6 := v0
@@ -95178,18 +95178,18 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 	{
 		t1 := int32(load32(mem, uint32(v0+i32(9292))))
 		if t1 == 0 {
-			m.___assert_fail(i32(69637), i32(57905), i32(280), i32(47200))
+			m.___assert_fail(i32(69681), i32(57867), i32(280), i32(47244))
 			panic("unreachable")
 		}
 		v2 = v0 + i32(7464)
 		t2 := int32(load32(mem, uint32(v2)))
 		if t2 != 0 {
-			m.___assert_fail(i32(62279), i32(57905), i32(281), i32(47200))
+			m.___assert_fail(i32(62241), i32(57867), i32(281), i32(47244))
 			panic("unreachable")
 		}
 		t3 := int32(mem[uint32(v0+i32(7795))])
 		if t3 != 0 {
-			m.___assert_fail(i32(56474), i32(57905), i32(282), i32(47200))
+			m.___assert_fail(i32(56518), i32(57867), i32(282), i32(47244))
 			panic("unreachable")
 		}
 		t4 := int32(load32(mem, uint32(v0)))
@@ -95197,7 +95197,7 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		v3 = t5
 		mem[uint32(v0+i32(7794))] = byte(i32(0))
 		store32(mem, uint32(v1), uint32(v3+i32(328)))
-		_ = m._snprintf(v0+i32(7768), i32(26), i32(41497), v1)
+		_ = m._snprintf(v0+i32(7768), i32(26), i32(41541), v1)
 		mem = m.memory
 		v4 = v3 + i32(20)
 		t7 := int64(load32(mem, uint32(v4)))
@@ -95220,7 +95220,7 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		m._rlk_timer_set_timeout(t8, t14, t12, t15, p16)
 		mem = m.memory
 		{
-			t17 := m._rlk_io_open(v2, i32(91752), v2, v0+i32(7468), v0+i32(7800))
+			t17 := m._rlk_io_open(v2, i32(91304), v2, v0+i32(7468), v0+i32(7800))
 			mem = m.memory
 			if t17 != 0 {
 				goto l3
@@ -95280,7 +95280,7 @@ func (m *Module) fn976(v0 int32) {
 				t8 := int32(load32(mem, uint64(uint32(v1))+56))
 				v4 = t8
 				store32(mem, uint64(uint32(v1))+32, uint32(v2))
-				m._rlk_node_error_set(v0+i32(336), v4, i32(42615), v1+i32(32))
+				m._rlk_node_error_set(v0+i32(336), v4, i32(42659), v1+i32(32))
 				mem = m.memory
 			}
 		l2:
@@ -95344,11 +95344,11 @@ func (m *Module) fn976(v0 int32) {
 				if t23 != 0 {
 					goto l7
 				}
-				if v0+i32(340) == i32(49166) {
+				if v0+i32(340) == i32(49210) {
 					goto l8
 				}
-				store32(mem, uint64(uint32(v1))+16, uint32(i32(49166)))
-				m._rlk_node_error_set(v0+i32(336), i32(1), i32(42615), v1+i32(16))
+				store32(mem, uint64(uint32(v1))+16, uint32(i32(49210)))
+				m._rlk_node_error_set(v0+i32(336), i32(1), i32(42659), v1+i32(16))
 				mem = m.memory
 			l8:
 				store16(mem, uint64(uint32(v0))+331, uint16(i32(1)))
@@ -95362,7 +95362,7 @@ func (m *Module) fn976(v0 int32) {
 			mem = m.memory
 		}
 	l5:
-		store32(mem, uint64(uint32(v1))+48, uint32(i32(64122)))
+		store32(mem, uint64(uint32(v1))+48, uint32(i32(64084)))
 		store32(mem, uint64(uint32(v1))+52, uint32(v0+i32(304)))
 		t26 := int32(mem[uint64(uint32(v0))+331])
 		if t26 != 0 {
@@ -95393,11 +95393,11 @@ func (m *Module) fn976(v0 int32) {
 			if t33 != 0 {
 				goto l10
 			}
-			if v0+i32(340) == i32(49166) {
+			if v0+i32(340) == i32(49210) {
 				goto l11
 			}
-			store32(mem, uint32(v1), uint32(i32(49166)))
-			m._rlk_node_error_set(v0+i32(336), i32(1), i32(42615), v1)
+			store32(mem, uint32(v1), uint32(i32(49210)))
+			m._rlk_node_error_set(v0+i32(336), i32(1), i32(42659), v1)
 			mem = m.memory
 		l11:
 			store16(mem, uint64(uint32(v0))+331, uint16(i32(1)))
@@ -95455,16 +95455,16 @@ func (m *Module) _on_greeted(v0, v1, v2 int32) {
 					goto l3
 				}
 				t10 := v0 + i32(340)
-				p9 := i32(60880)
+				p9 := i32(60842)
 				if v1 != 0 {
-					p9 = i32(62409)
+					p9 = i32(62371)
 				}
 				v1 = p9
 				if t10 == v1 {
 					goto l2
 				}
 				store32(mem, uint32(v3), uint32(v1))
-				m._rlk_node_error_set(v0+i32(336), i32(10), i32(42615), v3)
+				m._rlk_node_error_set(v0+i32(336), i32(10), i32(42659), v3)
 				mem = m.memory
 			}
 		l2:
@@ -95501,7 +95501,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 						{
 							t3 := int32(load32(mem, uint64(uint32(v1))+28))
 							v4 = t3
-							t4 := m._strncmp(v4, i32(61225), i32(6))
+							t4 := m._strncmp(v4, i32(61187), i32(6))
 							mem = m.memory
 							if t4 != 0 {
 								goto l4
@@ -95510,7 +95510,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 							goto l5
 						}
 					l4:
-						t5 := m._rlk_reply_says(v4, i32(54849))
+						t5 := m._rlk_reply_says(v4, i32(54893))
 						mem = m.memory
 						v4 = t5
 					}
@@ -95547,7 +95547,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 						goto l2
 					}
 					t14 := int32(load32(mem, uint64(uint32(v1))+28))
-					t15 := m._memcmp(t14, i32(54060), i32(9))
+					t15 := m._memcmp(t14, i32(54104), i32(9))
 					mem = m.memory
 					if t15 != 0 {
 						goto l2
@@ -95586,11 +95586,11 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 				}
 			}
 		l2:
-			if v0+i32(340) == i32(64102) {
+			if v0+i32(340) == i32(64064) {
 				goto l7
 			}
-			store32(mem, uint32(v3), uint32(i32(64102)))
-			m._rlk_node_error_set(v0+i32(336), i32(10), i32(42615), v3)
+			store32(mem, uint32(v3), uint32(i32(64064)))
+			m._rlk_node_error_set(v0+i32(336), i32(10), i32(42659), v3)
 			mem = m.memory
 		l7:
 			store16(mem, uint64(uint32(v0))+331, uint16(i32(1)))
@@ -95633,7 +95633,7 @@ func (m *Module) fn979(v0, v1 int32) {
 			t3 := int32(load32(mem, uint32(v1)))
 			v1 = t3
 			store32(mem, uint32(v2), uint32(v3))
-			m._rlk_node_error_set(v0+i32(336), v1, i32(42615), v2)
+			m._rlk_node_error_set(v0+i32(336), v1, i32(42659), v2)
 			mem = m.memory
 		}
 	l1:
@@ -95703,7 +95703,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 					goto l2
 				}
 				t12 := int32(load32(mem, uint64(uint32(v1))+28))
-				t13 := m._memcmp(t12, i32(53505), i32(7))
+				t13 := m._memcmp(t12, i32(53549), i32(7))
 				mem = m.memory
 				if t13 != 0 {
 					goto l2
@@ -95722,11 +95722,11 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				}
 			}
 		l2:
-			if v0+i32(340) == i32(33236) {
+			if v0+i32(340) == i32(33280) {
 				goto l4
 			}
-			store32(mem, uint32(v3), uint32(i32(33236)))
-			m._rlk_node_error_set(v0+i32(336), i32(1), i32(42615), v3)
+			store32(mem, uint32(v3), uint32(i32(33280)))
+			m._rlk_node_error_set(v0+i32(336), i32(1), i32(42659), v3)
 			mem = m.memory
 		l4:
 			store16(mem, uint64(uint32(v0))+331, uint16(i32(1)))
@@ -95800,65 +95800,65 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 		}
 	l7:
 		t33 := int32(int8(mem[uint64(uint32(v1))+1]))
-		t34 := m._memchr(i32(91776), t33, i32(16))
+		t34 := m._memchr(i32(91328), t33, i32(16))
 		mem = m.memory
 		v6 = t34
 		if v6 == 0 {
 			goto l0
 		}
 		t35 := int32(int8(mem[uint64(uint32(v1))+2]))
-		t36 := m._memchr(i32(91776), t35, i32(16))
+		t36 := m._memchr(i32(91328), t35, i32(16))
 		mem = m.memory
 		v8 = t36
 		if v8 == 0 {
 			goto l0
 		}
 		t37 := int32(int8(mem[uint64(uint32(v1))+3]))
-		t38 := m._memchr(i32(91776), t37, i32(16))
+		t38 := m._memchr(i32(91328), t37, i32(16))
 		mem = m.memory
 		v9 = t38
 		if v9 == 0 {
 			goto l0
 		}
 		t39 := int32(int8(mem[uint64(uint32(v1))+4]))
-		t40 := m._memchr(i32(91776), t39, i32(16))
+		t40 := m._memchr(i32(91328), t39, i32(16))
 		mem = m.memory
 		v10 = t40
 		if v10 == 0 {
 			goto l0
 		}
 		t41 := int32(int8(mem[uint64(uint32(v1))+5]))
-		t42 := m._memchr(i32(91776), t41, i32(16))
+		t42 := m._memchr(i32(91328), t41, i32(16))
 		mem = m.memory
 		v11 = t42
 		if v11 == 0 {
 			goto l0
 		}
 		t43 := int32(int8(mem[uint64(uint32(v1))+6]))
-		t44 := m._memchr(i32(91776), t43, i32(16))
+		t44 := m._memchr(i32(91328), t43, i32(16))
 		mem = m.memory
 		v12 = t44
 		if v12 == 0 {
 			goto l0
 		}
 		t45 := int32(int8(mem[uint64(uint32(v1))+7]))
-		t46 := m._memchr(i32(91776), t45, i32(16))
+		t46 := m._memchr(i32(91328), t45, i32(16))
 		mem = m.memory
 		v13 = t46
 		if v13 == 0 {
 			goto l0
 		}
 		t47 := int32(int8(mem[uint64(uint32(v1))+8]))
-		t48 := m._memchr(i32(91776), t47, i32(16))
+		t48 := m._memchr(i32(91328), t47, i32(16))
 		mem = m.memory
 		v14 = t48
 		if v14 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v3))+20, uint32((v13-i32(91776)+(v12-i32(91776)+(v11-i32(91776)+(v10-i32(91776)+(v9-i32(91776)+(v8-i32(91776)+(v6-i32(91776))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(91776)+v14))
+		store32(mem, uint64(uint32(v3))+20, uint32((v13-i32(91328)+(v12-i32(91328)+(v11-i32(91328)+(v10-i32(91328)+(v9-i32(91328)+(v8-i32(91328)+(v6-i32(91328))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(91328)+v14))
 		v6 = v1 + v7
 		t49 := int32(int8(mem[uint32(v6+i32(9))]))
-		t50 := m._memchr(i32(91776), t49, i32(16))
+		t50 := m._memchr(i32(91328), t49, i32(16))
 		mem = m.memory
 		v8 = t50
 		if v8 == 0 {
@@ -95872,7 +95872,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 	l9:
 		{
 			t51 := v3
-			v7 = v7<<4 + (v8 - i32(91776))
+			v7 = v7<<4 + (v8 - i32(91328))
 			store32(mem, uint64(uint32(t51))+24, uint32(v7))
 			if v9 == v6 {
 				goto l8
@@ -95881,7 +95881,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 			v11 = v6 + i32(1)
 			v6 = v11
 			t52 := int32(int8(mem[uint32(v8)]))
-			t53 := m._memchr(i32(91776), t52, i32(16))
+			t53 := m._memchr(i32(91328), t52, i32(16))
 			mem = m.memory
 			v8 = t53
 			if v8 != 0 {
@@ -95906,7 +95906,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				goto l0
 			}
 			t54 := int32(int8(mem[uint64(uint32(v1))+17]))
-			t55 := m._memchr(i32(91776), t54, i32(10))
+			t55 := m._memchr(i32(91328), t54, i32(10))
 			mem = m.memory
 			v5 = t55
 			if v5 == 0 {
@@ -95919,7 +95919,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 		l12:
 			{
 				t56 := v3
-				v4 = v4*i32(10) + (v5 - i32(91776))
+				v4 = v4*i32(10) + (v5 - i32(91328))
 				store32(mem, uint64(uint32(t56))+28, uint32(v4))
 				if v6 == v1 {
 					goto l11
@@ -95928,7 +95928,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				v8 = v1 + i32(1)
 				v1 = v8
 				t57 := int32(int8(mem[uint32(v5)]))
-				t58 := m._memchr(i32(91776), t57, i32(10))
+				t58 := m._memchr(i32(91328), t57, i32(10))
 				mem = m.memory
 				v5 = t58
 				if v5 != 0 {
@@ -96032,7 +96032,7 @@ l0:
 		}
 		mem[uint64(uint32(v0))+200] = byte(i32(1))
 		v2 = i32(3)
-		v1 = i32(71515)
+		v1 = i32(71559)
 	l2:
 		if v3 != 0 {
 			goto l3
@@ -96122,12 +96122,12 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 					v1 = t6
 					store32(mem, uint64(uint32(v2))+20, uint32(v4))
 					t8 := v2
-					p7 := i32(33032)
+					p7 := i32(33076)
 					if v1 != 0 {
 						p7 = v3
 					}
 					store32(mem, uint64(uint32(t8))+16, uint32(p7))
-					m._rlk_node_error_set(v0, i32(14), i32(41695), v2+i32(16))
+					m._rlk_node_error_set(v0, i32(14), i32(41739), v2+i32(16))
 					mem = m.memory
 					goto l5
 				}
@@ -96136,23 +96136,23 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 				v1 = t3
 				store32(mem, uint64(uint32(v2))+36, uint32(v4))
 				t5 := v2
-				p4 := i32(60405)
+				p4 := i32(60367)
 				if v1 != 0 {
-					p4 = i32(60869)
+					p4 = i32(60831)
 				}
 				store32(mem, uint64(uint32(t5))+32, uint32(p4))
-				m._rlk_node_error_set(v0, i32(14), i32(41406), v2+i32(32))
+				m._rlk_node_error_set(v0, i32(14), i32(41450), v2+i32(32))
 				mem = m.memory
 				goto l5
 			}
 		case 1:
 			store32(mem, uint64(uint32(v2))+64, uint32(v3))
-			m._rlk_node_error_set(v0, i32(15), i32(71864), v2+i32(64))
+			m._rlk_node_error_set(v0, i32(15), i32(71908), v2+i32(64))
 			mem = m.memory
 			goto l5
 		case 5:
 			store32(mem, uint64(uint32(v2))+48, uint32(v3))
-			m._rlk_node_error_set(v0, i32(1), i32(42441), v2+i32(48))
+			m._rlk_node_error_set(v0, i32(1), i32(42485), v2+i32(48))
 			mem = m.memory
 			goto l5
 		default:
@@ -96162,7 +96162,7 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 					switch v4 + i32(-296) {
 					case 0:
 						v1 = i32(1)
-						v5 = i32(33856)
+						v5 = i32(33900)
 						goto l13
 					case 1, 7, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 31, 32, 33, 34, 35, 36, 37, 38, 39, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52, 53, 54, 55, 56, 57, 58, 59, 60, 61, 62, 63, 64, 65, 66, 67, 68, 69, 70, 71, 73, 74, 75:
 						goto l8
@@ -96176,7 +96176,7 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 						goto l7
 					default:
 						v1 = i32(11)
-						v5 = i32(33347)
+						v5 = i32(33391)
 						switch v4 + i32(-2) {
 						case 0:
 							goto l13
@@ -96206,7 +96206,7 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 					goto l11
 				default:
 					v1 = i32(11)
-					v5 = i32(33347)
+					v5 = i32(33391)
 					switch v4 + i32(-2) {
 					case 0:
 						goto l13
@@ -96225,38 +96225,38 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 			}
 		l10:
 			v1 = i32(12)
-			v5 = i32(44255)
+			v5 = i32(44299)
 			goto l13
 		l14:
 			v1 = i32(15)
-			v5 = i32(56415)
+			v5 = i32(56459)
 			goto l13
 		l15:
 			v1 = i32(16)
-			v5 = i32(56237)
+			v5 = i32(56281)
 			goto l13
 		l16:
 			v1 = i32(17)
-			v5 = i32(55721)
+			v5 = i32(55765)
 			goto l13
 		l7:
 			v1 = i32(13)
-			v5 = i32(50019)
+			v5 = i32(50063)
 			goto l13
 		l9:
 			v1 = i32(13)
-			v5 = i32(49969)
+			v5 = i32(50013)
 			goto l13
 		l11:
 			v1 = i32(1)
-			v5 = i32(61797)
+			v5 = i32(61759)
 			goto l13
 		l8:
 			v1 = i32(1)
 			v5 = v3
 		l13:
 			store32(mem, uint32(v2), uint32(v5))
-			m._rlk_node_error_set(v0, v1, i32(42615), v2)
+			m._rlk_node_error_set(v0, v1, i32(42659), v2)
 		}
 	}
 l5:
@@ -96320,7 +96320,7 @@ l5:
 			goto l1
 		}
 		store32(mem, uint32(v2), uint32(v2+i32(8)))
-		_ = m._snprintf(v1, i32(256), i32(42615), v2)
+		_ = m._snprintf(v1, i32(256), i32(42659), v2)
 		mem = m.memory
 		{
 			t4 := m._strchr(v1, i32(58))
@@ -96328,7 +96328,7 @@ l5:
 			if t4 == 0 {
 				goto l2
 			}
-			t5 := m._strcspn(v1, i32(83057))
+			t5 := m._strcspn(v1, i32(82618))
 			mem = m.memory
 			mem[uint32(v1+t5)] = byte(i32(0))
 		}
@@ -96382,14 +96382,14 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 		if t1 == 0 {
 			goto l0
 		}
-		v3 = i32(31516)
+		v3 = i32(31560)
 		t2 := m._is_list(v1)
 		if t2 != 0 {
 			goto l1
 		}
 	}
 l0:
-	v3 = i32(38222)
+	v3 = i32(38266)
 	{
 		t3 := int32(m.memory[uint32(v1)])
 		switch t3 + i32(-34) {
@@ -96397,7 +96397,7 @@ l0:
 			goto l1
 		default:
 			{
-				t4 := m._strncasecmp(v1, i32(70279), i32(8))
+				t4 := m._strncasecmp(v1, i32(70323), i32(8))
 				if t4 != 0 {
 					goto l3
 				}
@@ -96409,7 +96409,7 @@ l0:
 		l3:
 			v3 = i32(0)
 			{
-				t5 := m._strncasecmp(v1, i32(69806), i32(9))
+				t5 := m._strncasecmp(v1, i32(69850), i32(9))
 				if t5 != 0 {
 					goto l5
 				}
@@ -96420,7 +96420,7 @@ l0:
 		l5:
 			v4 = i32(1)
 			{
-				t6 := m._strncasecmp(v1, i32(69746), i32(9))
+				t6 := m._strncasecmp(v1, i32(69790), i32(9))
 				if t6 != 0 {
 					goto l6
 				}
@@ -96429,7 +96429,7 @@ l0:
 			}
 		l6:
 			{
-				t7 := m._strncasecmp(v1, i32(69764), i32(10))
+				t7 := m._strncasecmp(v1, i32(69808), i32(10))
 				if t7 != 0 {
 					goto l7
 				}
@@ -96438,7 +96438,7 @@ l0:
 			}
 		l7:
 			{
-				t8 := m._strncasecmp(v1, i32(69756), i32(7))
+				t8 := m._strncasecmp(v1, i32(69800), i32(7))
 				if t8 != 0 {
 					goto l8
 				}
@@ -96451,7 +96451,7 @@ l0:
 			v4 = i32(0)
 			{
 				{
-					t9 := m._strncasecmp(v1, i32(70519), i32(17))
+					t9 := m._strncasecmp(v1, i32(70563), i32(17))
 					if t9 != 0 {
 						goto l9
 					}
@@ -96460,7 +96460,7 @@ l0:
 				}
 			l9:
 				{
-					t10 := m._strncasecmp(v1, i32(70500), i32(18))
+					t10 := m._strncasecmp(v1, i32(70544), i32(18))
 					if t10 != 0 {
 						goto l11
 					}
@@ -96469,7 +96469,7 @@ l0:
 				}
 			l11:
 				{
-					t11 := m._strncasecmp(v1, i32(70444), i32(16))
+					t11 := m._strncasecmp(v1, i32(70488), i32(16))
 					if t11 != 0 {
 						goto l12
 					}
@@ -96478,7 +96478,7 @@ l0:
 				}
 			l12:
 				{
-					t12 := m._strncasecmp(v1, i32(70325), i32(17))
+					t12 := m._strncasecmp(v1, i32(70369), i32(17))
 					if t12 != 0 {
 						goto l13
 					}
@@ -96487,7 +96487,7 @@ l0:
 				}
 			l13:
 				{
-					t13 := m._strncasecmp(v1, i32(70461), i32(18))
+					t13 := m._strncasecmp(v1, i32(70505), i32(18))
 					if t13 != 0 {
 						goto l14
 					}
@@ -96496,7 +96496,7 @@ l0:
 				}
 			l14:
 				{
-					t14 := m._strncasecmp(v1, i32(70480), i32(19))
+					t14 := m._strncasecmp(v1, i32(70524), i32(19))
 					if t14 != 0 {
 						goto l15
 					}
@@ -96505,7 +96505,7 @@ l0:
 				}
 			l15:
 				{
-					t15 := m._strncasecmp(v1, i32(70288), i32(17))
+					t15 := m._strncasecmp(v1, i32(70332), i32(17))
 					if t15 != 0 {
 						goto l16
 					}
@@ -96513,8 +96513,8 @@ l0:
 					goto l10
 				}
 			l16:
-				v3 = i32(70343)
-				t16 := m._strncasecmp(v1, i32(70306), i32(18))
+				v3 = i32(70387)
+				t16 := m._strncasecmp(v1, i32(70350), i32(18))
 				if t16 != 0 {
 					goto l1
 				}
@@ -96525,11 +96525,11 @@ l0:
 		l4:
 			t17 := v0
 			v5 = v5 * i32(12)
-			t18 := int32(load32(m.memory, uint32(v5+i32(91816))))
+			t18 := int32(load32(m.memory, uint32(v5+i32(91368))))
 			store32(m.memory, uint64(uint32(t17))+1668, uint32(t18))
-			t19 := int32(load32(m.memory, uint32(v5+i32(91812))))
+			t19 := int32(load32(m.memory, uint32(v5+i32(91364))))
 			store32(m.memory, uint32(v0), uint32(t19))
-			t20 := int32(load32(m.memory, uint32(v5+i32(91808))))
+			t20 := int32(load32(m.memory, uint32(v5+i32(91360))))
 			t21 := m._strlen(t20)
 			t22 := v2
 			v5 = v1 + t21
@@ -96544,7 +96544,7 @@ l0:
 					goto l18
 				}
 			l17:
-				t24 := m._strcspn(v5, i32(83071))
+				t24 := m._strcspn(v5, i32(82632))
 				v4 = t24
 				{
 					{
@@ -96561,7 +96561,7 @@ l0:
 						}
 					}
 				l19:
-					v3 = i32(65886)
+					v3 = i32(65889)
 					t27 := m._strchr(v5+v4, i32(64))
 					if t27 != 0 {
 						goto l1
@@ -96595,7 +96595,7 @@ l0:
 		}
 	}
 l1:
-	v5 = i32(31516)
+	v5 = i32(31560)
 	{
 		t33 := m._is_list(v1)
 		if t33 != 0 {
@@ -96646,9 +96646,9 @@ l22:
 				goto l28
 			}
 			v3 = v0 + i32(264)
-			t40 := m._strspn(v3, i32(70535))
+			t40 := m._strspn(v3, i32(70579))
 			v1 = v3 + t40
-			t41 := m._strcspn(v1, i32(70535))
+			t41 := m._strcspn(v1, i32(70579))
 			v6 = t41
 			t42 := m._strchr(v1, i32(58))
 			v5 = t42
@@ -96697,7 +96697,7 @@ l22:
 					if t48 == i32(47) {
 						goto l31
 					}
-					t49 := m._strcspn(v1, i32(83369))
+					t49 := m._strcspn(v1, i32(82930))
 					if uint32(v1+t49) >= uint32(v5) {
 						goto l30
 					}
@@ -96736,19 +96736,19 @@ l22:
 			}
 		l32:
 			v7 = v1 - v3
-			v4 = i32(71576)
+			v4 = i32(71620)
 			if v5 != 0 {
 				goto l35
 			}
 		l34:
-			v4 = i32(84173)
+			v4 = i32(83734)
 			v5 = i32(0)
 		l35:
 			store32(m.memory, uint64(uint32(v2))+8, uint32(v4))
 			store32(m.memory, uint64(uint32(v2))+4, uint32(v3))
 			store32(m.memory, uint32(v2), uint32(v7))
 			store32(m.memory, uint64(uint32(v2))+12, uint32(v1+v5))
-			_ = m._snprintf(v6, i32(272), i32(41015), v2)
+			_ = m._snprintf(v6, i32(272), i32(41059), v2)
 			t54 := int32(m.memory[uint32(v6)])
 			if t54 == 0 {
 				goto l36
@@ -96757,7 +96757,7 @@ l22:
 		l38:
 			{
 				v3 = v0 + v1
-				t55 := m._strncasecmp(v3+i32(1396), i32(91964), i32(9))
+				t55 := m._strncasecmp(v3+i32(1396), i32(91516), i32(9))
 				if t55 != 0 {
 					v1 = v1 + i32(1)
 					v5 = i32(0)
@@ -96768,7 +96768,7 @@ l22:
 					goto l27
 				}
 				v5 = i32(0)
-				_ = m._snprintf(v3+i32(1405), i32(263)-v1, i32(71576), i32(0))
+				_ = m._snprintf(v3+i32(1405), i32(263)-v1, i32(71620), i32(0))
 				goto l27
 			}
 		}
@@ -96795,8 +96795,8 @@ l27:
 func (m *Module) _is_list(v0 int32) int32 {
 	var v1 int32
 	{
-		t0 := m._strcspn(v0, i32(65427))
-		t1 := m._strpbrk(v0+t0, i32(83881))
+		t0 := m._strcspn(v0, i32(65389))
+		t1 := m._strpbrk(v0+t0, i32(83442))
 		v0 = t1
 		if v0 == 0 {
 			goto l0
@@ -96805,59 +96805,59 @@ func (m *Module) _is_list(v0 int32) int32 {
 		{
 			v1 = i32(1)
 			v0 = v0 + i32(1)
-			t2 := m._strncasecmp(v0, i32(70279), i32(8))
+			t2 := m._strncasecmp(v0, i32(70323), i32(8))
 			if t2 == 0 {
 				goto l1
 			}
-			t3 := m._strncasecmp(v0, i32(69806), i32(9))
+			t3 := m._strncasecmp(v0, i32(69850), i32(9))
 			if t3 == 0 {
 				goto l1
 			}
-			t4 := m._strncasecmp(v0, i32(69746), i32(9))
+			t4 := m._strncasecmp(v0, i32(69790), i32(9))
 			if t4 == 0 {
 				goto l1
 			}
-			t5 := m._strncasecmp(v0, i32(69764), i32(10))
+			t5 := m._strncasecmp(v0, i32(69808), i32(10))
 			if t5 == 0 {
 				goto l1
 			}
-			t6 := m._strncasecmp(v0, i32(69756), i32(7))
+			t6 := m._strncasecmp(v0, i32(69800), i32(7))
 			if t6 == 0 {
 				goto l1
 			}
-			t7 := m._strncasecmp(v0, i32(70519), i32(17))
+			t7 := m._strncasecmp(v0, i32(70563), i32(17))
 			if t7 == 0 {
 				goto l1
 			}
-			t8 := m._strncasecmp(v0, i32(70500), i32(18))
+			t8 := m._strncasecmp(v0, i32(70544), i32(18))
 			if t8 == 0 {
 				goto l1
 			}
-			t9 := m._strncasecmp(v0, i32(70444), i32(16))
+			t9 := m._strncasecmp(v0, i32(70488), i32(16))
 			if t9 == 0 {
 				goto l1
 			}
-			t10 := m._strncasecmp(v0, i32(70325), i32(17))
+			t10 := m._strncasecmp(v0, i32(70369), i32(17))
 			if t10 == 0 {
 				goto l1
 			}
-			t11 := m._strncasecmp(v0, i32(70461), i32(18))
+			t11 := m._strncasecmp(v0, i32(70505), i32(18))
 			if t11 == 0 {
 				goto l1
 			}
-			t12 := m._strncasecmp(v0, i32(70480), i32(19))
+			t12 := m._strncasecmp(v0, i32(70524), i32(19))
 			if t12 == 0 {
 				goto l1
 			}
-			t13 := m._strncasecmp(v0, i32(70288), i32(17))
+			t13 := m._strncasecmp(v0, i32(70332), i32(17))
 			if t13 == 0 {
 				goto l1
 			}
-			t14 := m._strncasecmp(v0, i32(70306), i32(18))
+			t14 := m._strncasecmp(v0, i32(70350), i32(18))
 			if t14 == 0 {
 				goto l1
 			}
-			t15 := m._strpbrk(v0, i32(83881))
+			t15 := m._strpbrk(v0, i32(83442))
 			v0 = t15
 			if v0 != 0 {
 				goto l2
@@ -96891,7 +96891,7 @@ l0:
 	v4 = v3 - v1
 l1:
 	store32(mem, uint64(uint32(v2))+12, uint32(v4))
-	v5 = i32(34904)
+	v5 = i32(0x8884)
 	{
 		if uint32(v4) < uint32(i32(2)) {
 			goto l2
@@ -96902,7 +96902,7 @@ l1:
 		}
 		t4 := int64(load64(mem, uint64(uint32(v2))+8))
 		store64(mem, uint32(v2), uint64(t4))
-		v5 = i32(50566)
+		v5 = i32(50610)
 		t5 := v2
 		v1 = v0 + i32(264)
 		t6 := m._rlk_url_decode(t5, v1, i32(104))
@@ -96913,7 +96913,7 @@ l1:
 		t7 := m._rlk_url_is_shown_safely(v1)
 		mem = m.memory
 		v1 = t7
-		p8 := i32(45045)
+		p8 := i32(45089)
 		if v1 != 0 {
 			p8 = i32(0)
 		}
@@ -96924,8 +96924,8 @@ l1:
 		if v3 == 0 {
 			goto l2
 		}
-		v5 = i32(44999)
-		t9 := m._strncmp(v3, i32(65186), i32(4))
+		v5 = i32(45043)
+		t9 := m._strncmp(v3, i32(65148), i32(4))
 		mem = m.memory
 		if t9 != 0 {
 			goto l2
@@ -96951,30 +96951,30 @@ func (m *Module) _parse_tcp(v0, v1 int32) int32 {
 	v2 = t0 - i32(32)
 	m.___stack_pointer = v2
 	store32(m.memory, uint64(uint32(v2))+16, uint32(v1))
-	t1 := m._strcspn(v1, i32(83071))
+	t1 := m._strcspn(v1, i32(82632))
 	store32(m.memory, uint64(uint32(v2))+20, uint32(t1))
 	t2 := int64(load64(m.memory, uint64(uint32(v2))+16))
 	store64(m.memory, uint64(uint32(v2))+8, uint64(t2))
 	t3 := m._rlk_url_parse_authority(v0, v2+i32(8))
 	v3 = t3
-	t4 := m._strpbrk(v1, i32(83072))
+	t4 := m._strpbrk(v1, i32(82633))
 	v4 = t4
 	{
 		{
-			t5 := m._strcspn(v1, i32(65204))
+			t5 := m._strcspn(v1, i32(65166))
 			t6 := int32(load32(m.memory, uint64(uint32(v2))+20))
 			v5 = t6
 			if uint32(t5) >= uint32(v5) {
 				goto l0
 			}
-			t7 := m._strcspn(v1, i32(65200))
+			t7 := m._strcspn(v1, i32(65162))
 			if uint32(t7) < uint32(v5) {
 				goto l0
 			}
 			t8 := int32(load32(m.memory, uint32(v0)))
-			p9 := i32(70279)
+			p9 := i32(70323)
 			if t8 == i32(1) {
-				p9 = i32(69806)
+				p9 = i32(69850)
 			}
 			t10 := m._rlk_advice_for_hosts(p9)
 			v3 = t10
@@ -96988,38 +96988,38 @@ func (m *Module) _parse_tcp(v0, v1 int32) int32 {
 			if v4 == 0 {
 				goto l2
 			}
-			v3 = i32(63981)
+			v3 = i32(63943)
 			t11 := int32(m.memory[uint32(v4)])
 			if t11 == i32(35) {
 				goto l1
 			}
-			v3 = i32(56531)
-			t12 := m._strstr(v4, i32(64919))
+			v3 = i32(56575)
+			t12 := m._strstr(v4, i32(64881))
 			if t12 != 0 {
 				goto l1
 			}
-			t13 := m._strstr(v4, i32(64928))
+			t13 := m._strstr(v4, i32(64890))
 			if t13 != 0 {
 				goto l1
 			}
-			v3 = i32(60752)
-			t14 := m._strstr(v4, i32(65186))
+			v3 = i32(60714)
+			t14 := m._strstr(v4, i32(65148))
 			if t14 != 0 {
 				goto l1
 			}
-			t15 := m._strstr(v4, i32(65191))
+			t15 := m._strstr(v4, i32(65153))
 			if t15 != 0 {
 				goto l1
 			}
-			v3 = i32(58900)
-			t16 := m._strstr(v4, i32(65141))
+			v3 = i32(58862)
+			t16 := m._strstr(v4, i32(65103))
 			if t16 != 0 {
 				goto l1
 			}
-			t17 := m._strstr(v4, i32(65152))
-			p18 := i32(33996)
+			t17 := m._strstr(v4, i32(65114))
+			p18 := i32(34040)
 			if t17 != 0 {
-				p18 = i32(58900)
+				p18 = i32(58862)
 			}
 			v3 = p18
 			goto l1
@@ -97048,7 +97048,7 @@ func (m *Module) _parse_tcp(v0, v1 int32) int32 {
 		t25 := int64(load64(m.memory, uint64(uint32(v2))+24))
 		store64(m.memory, uint32(v2), uint64(t25))
 		t26 := m._rlk_url_number(v2, i32(0xffff), v0+i32(368))
-		p27 := i32(45704)
+		p27 := i32(45748)
 		if t26 != 0 {
 			p27 = i32(0)
 		}
@@ -97132,16 +97132,16 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 	var v1, v2 int32
 	v1 = i32(1)
 	{
-		t0 := m._strcasecmp(v0, i32(32942))
+		t0 := m._strcasecmp(v0, i32(32986))
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := m._strcmp(v0, i32(66120))
+		t1 := m._strcmp(v0, i32(66123))
 		if t1 == 0 {
 			goto l0
 		}
 		{
-			t2 := m._strncmp(v0, i32(71466), i32(4))
+			t2 := m._strncmp(v0, i32(71510), i32(4))
 			if t2 == 0 {
 				goto l1
 			}
@@ -97149,7 +97149,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 		}
 	l1:
 		{
-			t3 := m._strspn(v0, i32(65463))
+			t3 := m._strspn(v0, i32(65425))
 			v2 = t3
 			if uint32(v2+i32(-4)) >= uint32(i32(-3)) {
 				goto l2
@@ -97173,7 +97173,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 				goto l3
 			}
 			v1 = i32(0)
-			t5 := m._strncmp(v0, i32(65800), i32(3))
+			t5 := m._strncmp(v0, i32(65762), i32(3))
 			if t5 > i32(0) {
 				goto l0
 			}
@@ -97190,7 +97190,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 	l5:
 		{
 			v2 = v0 + i32(1)
-			t7 := m._strspn(v2, i32(65463))
+			t7 := m._strspn(v2, i32(65425))
 			v0 = t7
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l6
@@ -97214,7 +97214,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 				goto l7
 			}
 			v1 = i32(0)
-			t9 := m._strncmp(v2, i32(65800), i32(3))
+			t9 := m._strncmp(v2, i32(65762), i32(3))
 			if t9 > i32(0) {
 				goto l0
 			}
@@ -97231,7 +97231,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 	l9:
 		{
 			v2 = v0 + i32(1)
-			t11 := m._strspn(v2, i32(65463))
+			t11 := m._strspn(v2, i32(65425))
 			v0 = t11
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l10
@@ -97255,7 +97255,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 				goto l11
 			}
 			v1 = i32(0)
-			t13 := m._strncmp(v2, i32(65800), i32(3))
+			t13 := m._strncmp(v2, i32(65762), i32(3))
 			if t13 > i32(0) {
 				goto l0
 			}
@@ -97272,7 +97272,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 	l13:
 		{
 			v2 = v0 + i32(1)
-			t15 := m._strspn(v2, i32(65463))
+			t15 := m._strspn(v2, i32(65425))
 			v0 = t15
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l14
@@ -97293,7 +97293,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 				goto l15
 			}
 			v1 = i32(0)
-			t17 := m._strncmp(v2, i32(65800), i32(3))
+			t17 := m._strncmp(v2, i32(65762), i32(3))
 			if t17 > i32(0) {
 				goto l0
 			}
@@ -97357,7 +97357,7 @@ func (m *Module) _parse_db(v0, v1 int32) int32 {
 		t3 := int64(load64(mem, uint64(uint32(v2))+8))
 		store64(mem, uint32(v2), uint64(t3))
 		t4 := m._rlk_url_number(v2, i32(0xffff), v0+i32(368))
-		p5 := i32(45704)
+		p5 := i32(45748)
 		if t4 != 0 {
 			p5 = i32(0)
 		}
@@ -97582,7 +97582,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 						v8 = v6 + i32(1)
 						goto l3
 					}
-					v7 = i32(82824)
+					v7 = i32(82385)
 					goto l2
 				}
 			}
@@ -97603,12 +97603,12 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		if v7 != 0 {
 			goto l4
 		}
-		v7 = i32(0xc000)
+		v7 = i32(49196)
 		goto l2
 	l4:
 		t10 := int64(load64(mem, uint64(uint32(v2))+8))
 		store64(mem, uint32(v2), uint64(t10))
-		v7 = i32(50532)
+		v7 = i32(50576)
 		t11 := v2
 		v9 = v0 + i32(4)
 		t12 := m._rlk_url_decode(t11, v9, i32(256))
@@ -97616,13 +97616,13 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		if t12 == 0 {
 			goto l2
 		}
-		v7 = i32(59069)
-		t13 := m._strpbrk(v9, i32(65196))
+		v7 = i32(59031)
+		t13 := m._strpbrk(v9, i32(65158))
 		mem = m.memory
 		if t13 != 0 {
 			goto l2
 		}
-		t14 := m._strspn(v9, i32(71441))
+		t14 := m._strspn(v9, i32(71485))
 		mem = m.memory
 		t15 := int32(mem[uint32(v0+t14+i32(4))])
 		v6 = t15
@@ -97652,7 +97652,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		l8:
 			{
 				if v7<<24>>24 < i32(0) {
-					v7 = i32(47437)
+					v7 = i32(47481)
 					goto l2
 				}
 				t18 := int32(mem[uint32(v6)])
@@ -97668,7 +97668,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 				t19 := _iscntrl(v10 & i32(255))
 				mem = m.memory
 				if t19 != 0 {
-					v7 = i32(45080)
+					v7 = i32(45124)
 					goto l2
 				}
 				t20 := int32(mem[uint32(v7)])
@@ -97681,7 +97681,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 			}
 		}
 	l6:
-		v7 = i32(45080)
+		v7 = i32(45124)
 		t21 := m._strchr(v9, i32(32))
 		mem = m.memory
 		if t21 != 0 {
@@ -97701,7 +97701,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		v7 = i32(0)
 		goto l2
 	l12:
-		v7 = i32(82846)
+		v7 = i32(82407)
 		t25 := int32(mem[uint32(v8)])
 		if t25 != i32(58) {
 			goto l2
@@ -97714,7 +97714,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		t27 := v1
 		v5 = v8 + i32(1)
 		store32(mem, uint32(t27), uint32(v5))
-		v7 = i32(71706)
+		v7 = i32(71750)
 		if v6 == 0 {
 			goto l2
 		}
@@ -97737,7 +97737,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 				goto l13
 			}
 		}
-		p30 := i32(71706)
+		p30 := i32(71750)
 		if v4 != 0 {
 			p30 = i32(0)
 		}
@@ -97755,7 +97755,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 	mem := m.memory
 	t1 := int32(load32(mem, uint32(v1)))
 	v3 = t1
-	t2 := m._strcspn(v3, i32(83071))
+	t2 := m._strcspn(v3, i32(82632))
 	mem = m.memory
 	v4 = t2
 	{
@@ -97782,7 +97782,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 		v4 = t4
 		store32(mem, uint64(uint32(v2))+28, uint32(v6))
 		store32(mem, uint64(uint32(v2))+24, uint32(v3))
-		t5 := int64(load64(mem, uint64(uint32(i32(0)))+91976))
+		t5 := int64(load64(mem, uint64(uint32(i32(0)))+91528))
 		store64(mem, uint64(uint32(v2))+16, uint64(t5))
 		if v4 == 0 {
 			goto l3
@@ -97793,7 +97793,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 	l3:
 		t6 := int64(load64(mem, uint64(uint32(v2))+24))
 		store64(mem, uint64(uint32(v2))+8, uint64(t6))
-		v4 = i32(72385)
+		v4 = i32(72429)
 		{
 			t7 := v2 + i32(8)
 			v3 = v0 + i32(372)
@@ -97804,7 +97804,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 			}
 			t9 := int64(load64(mem, uint64(uint32(v2))+16))
 			store64(mem, uint32(v2), uint64(t9))
-			v4 = i32(72436)
+			v4 = i32(72480)
 			t10 := v2
 			v1 = v0 + i32(884)
 			t11 := m._rlk_url_decode(t10, v1, i32(512))
@@ -97817,7 +97817,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 				if t12 != 0 {
 					goto l5
 				}
-				v4 = i32(71648)
+				v4 = i32(71692)
 				if v6 != 0 {
 					goto l4
 				}
@@ -97832,7 +97832,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 		}
 	l4:
 		t15 := v4
-		p14 := i32(82867)
+		p14 := i32(82428)
 		if v5 != 0 {
 			p14 = v4
 		}
@@ -97857,9 +97857,9 @@ func (m *Module) _rlk_address_show(v0, v1, v2 int32) {
 	store32(mem, uint64(uint32(v3))+4, uint32(v2))
 	store32(mem, uint32(v3), uint32(v1))
 	t3 := v0
-	p2 := i32(32546)
+	p2 := i32(32590)
 	if v4 != 0 {
-		p2 = i32(32552)
+		p2 = i32(32596)
 	}
 	_ = m._snprintf(t3, i32(272), p2, v3)
 	m.___stack_pointer = v3 + i32(16)
@@ -97947,7 +97947,7 @@ func (m *Module) _rlk_warn(v0, v1 int32, v2 int64, v3, v4, v5 int32) {
 			if uint32(v11) > uint32(i32(5)) {
 				goto l3
 			}
-			t4 := int32(load32(mem, uint32(v11<<2+i32(91984))))
+			t4 := int32(load32(mem, uint32(v11<<2+i32(91536))))
 			v10 = t4
 		}
 	l3:
@@ -97957,9 +97957,9 @@ func (m *Module) _rlk_warn(v0, v1 int32, v2 int64, v3, v4, v5 int32) {
 		mem[uint32(v8)] = byte(v9 + i32(1))
 		store64(mem, uint32(v0+v1<<9+v9<<3+i32(0x2888)), uint64(v2))
 		store32(mem, uint64(uint32(v6))+12, uint32(v5))
-		t5 := int64(load64(mem, uint64(uint32(i32(0)))+83613))
+		t5 := int64(load64(mem, uint64(uint32(i32(0)))+83174))
 		store64(mem, uint64(uint32(v6))+16, uint64(t5))
-		t6 := int32(load16(mem, uint64(uint32(i32(0)))+83621))
+		t6 := int32(load16(mem, uint64(uint32(i32(0)))+83182))
 		store16(mem, uint64(uint32(v6))+24, uint16(t6))
 		v8 = v6 + i32(16) | i32(9)
 		_ = m._vsnprintf(v8, i32(1025), v4, v5)
@@ -97975,18 +97975,18 @@ func (m *Module) _rlk_warn(v0, v1 int32, v2 int64, v3, v4, v5 int32) {
 			v11 = t9
 			store32(mem, uint64(uint32(v6))+8, uint32(v8))
 			t11 := v6
-			p10 := i32(84173)
+			p10 := i32(83734)
 			if v11 != 0 {
-				p10 = i32(83479)
+				p10 = i32(83040)
 			}
 			store32(mem, uint64(uint32(t11))+4, uint32(p10))
 			t13 := v6
-			p12 := i32(84173)
+			p12 := i32(83734)
 			if v11 != 0 {
 				p12 = v10 + i32(4)
 			}
 			store32(mem, uint32(t13), uint32(p12))
-			_ = m._rlk_error(v10, i32(0), i32(41042), v6)
+			_ = m._rlk_error(v10, i32(0), i32(41086), v6)
 			mem = m.memory
 			mem[uint32(v9)] = byte(i32(1))
 		}
@@ -98197,16 +98197,16 @@ func (m *Module) _rlk_warn_of_type(v0, v1, v2, v3 int32) {
 		if v5 != 0 {
 			goto l0
 		}
-		v6 = i32(49205)
-		v7 = i32(72011)
+		v6 = i32(49249)
+		v7 = i32(72055)
 		goto l1
 	l0:
 		t6 := m._strlen(v3)
 		mem = m.memory
 		m._rlk_server_text(v0, v4+i32(16), i32(64), v3, t6)
 		mem = m.memory
-		v6 = i32(83421)
-		v7 = i32(84173)
+		v6 = i32(82982)
+		v7 = i32(83734)
 	}
 l1:
 	t7 := int32(load32(mem, uint32(v0)))
@@ -98263,7 +98263,7 @@ l3:
 	store32(mem, uint64(uint32(v4))+4, uint32(v6))
 	store32(mem, uint64(uint32(v4))+8, uint32(v4+i32(16)))
 	store32(mem, uint32(v4), uint32(v4+i32(80)))
-	m._rlk_warn(v8, i32(3), int64(uint64(v9)>>32)^v9|i64(1), v4+i32(80), i32(40884), v4)
+	m._rlk_warn(v8, i32(3), int64(uint64(v9)>>32)^v9|i64(1), v4+i32(80), i32(40928), v4)
 	m.___stack_pointer = v4 + i32(192)
 }
 func (m *Module) _rlk_warn_of_max_hold(v0, v1, v2 int32) {
@@ -98378,7 +98378,7 @@ l10:
 	}
 l1:
 	store32(mem, uint32(v3), uint32(v3+i32(16)))
-	m._rlk_warn(v0, i32(8), int64(uint64(v6)>>32)^v6|i64(1), v3+i32(16), i32(47862), v3)
+	m._rlk_warn(v0, i32(8), int64(uint64(v6)>>32)^v6|i64(1), v3+i32(16), i32(0xbb22), v3)
 	m.___stack_pointer = v3 + i32(128)
 }
 func (m *Module) _rlk_warn_of_tls_files(v0, v1 int32) {
@@ -98446,7 +98446,7 @@ l1:
 	t9 := int64(load32(mem, uint32(v0+i32(10352))))
 	v8 = t9
 	store32(mem, uint32(v2), uint32(v1))
-	m._rlk_warn(v0, i32(5), v8+(int64(uint64(v4)>>32)^v4|i64(1)), i32(84173), i32(42465), v2)
+	m._rlk_warn(v0, i32(5), v8+(int64(uint64(v4)>>32)^v4|i64(1)), i32(83734), i32(42509), v2)
 	m.___stack_pointer = v2 + i32(16)
 }
 func (m *Module) _rlk_append(v0, v1, v2, v3 int32) int32 {
@@ -98576,7 +98576,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 	var v16 int32
 	var v17 int64
 	var v18 int32
-	v3 = i32(49461)
+	v3 = i32(49505)
 	mem := m.memory
 	{
 		t0 := int32(mem[uint32(v0)])
@@ -98731,7 +98731,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 						p15 = 1
 					}
 					v18 = t14 + p15
-					t16 := m._strspn(v18, i32(30985))
+					t16 := m._strspn(v18, i32(31029))
 					mem = m.memory
 					v14 = t16
 					if v14 == 0 {
@@ -98744,13 +98744,13 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 						if t25&p26 != 0 {
 							goto l20
 						}
-						return i32(92016)
+						return i32(91568)
 					}
 					v3 = i32(-176)
 				l18:
 					v12 = i32(0)
 					{
-						t17 := int32(load32(mem, uint32(v3+i32(92288))))
+						t17 := int32(load32(mem, uint32(v3+i32(91840))))
 						v9 = t17
 						t18 := m._strlen(v9)
 						mem = m.memory
@@ -98780,7 +98780,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 						t21 := m._memcmp(v9, v18, v4)
 						mem = m.memory
 						if t21 == 0 {
-							t22 := int64(load64(mem, uint32(v3+i32(92296))))
+							t22 := int64(load64(mem, uint32(v3+i32(91848))))
 							t23 := v16
 							v13 = t22
 							var p24 int32
@@ -98790,7 +98790,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 							if t23&p24 != 0 {
 								goto l19
 							}
-							return i32(92016)
+							return i32(91568)
 						}
 					}
 				l16:
@@ -98798,7 +98798,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 					if v3 != 0 {
 						goto l18
 					}
-					return i32(92016)
+					return i32(91568)
 				}
 			l19:
 				v12 = v18 + v14
@@ -98807,7 +98807,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 					goto l21
 				}
 			l20:
-				v3 = i32(92016)
+				v3 = i32(91568)
 				if v7 != v0 {
 					goto l0
 				}
@@ -98844,7 +98844,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 				goto l23
 			}
 		}
-		v3 = i32(92080)
+		v3 = i32(91632)
 		if v8 == 0 {
 			goto l0
 		}
@@ -98996,7 +98996,7 @@ l6:
 				t8 := int32(mem[uint32(v2+v6)])
 				store32(mem, uint32(v4), uint32(t8))
 				v8 = v8 + i32(-1)
-				t9 := m._snprintf(v0+v5, v1-v5, i32(32334), v4)
+				t9 := m._snprintf(v0+v5, v1-v5, i32(32378), v4)
 				mem = m.memory
 				v10 = t9
 				goto l5
@@ -99068,11 +99068,11 @@ func (m *Module) _find_url_colon(v0 int32) int32 {
 		}
 	l1:
 		{
-			t6 := m._strstr(v2, i32(69733))
+			t6 := m._strstr(v2, i32(69777))
 			if t6 != 0 {
 				goto l3
 			}
-			t7 := m._strstr(v2, i32(58754))
+			t7 := m._strstr(v2, i32(58716))
 			if t7 != 0 {
 				goto l3
 			}
@@ -99106,13 +99106,13 @@ func (m *Module) _rlk_path_shown(v0, v1 int32) int32 {
 l1:
 	t2 := m._escape(v0, i32(488), v1, v3)
 	t4 := v0
-	p3 := i32(84173)
+	p3 := i32(83734)
 	if uint32(t2) < uint32(v3) {
-		p3 = i32(71515)
+		p3 = i32(71559)
 	}
 	p5 := p3
 	if v2 != 0 {
-		p5 = i32(92288)
+		p5 = i32(91840)
 	}
 	t6 := m._strcat(t4, p5)
 	return t6
@@ -99143,7 +99143,7 @@ l0:
 			if v4 == 0 {
 				goto l1
 			}
-			t4 := int32(load32(m.memory, uint32(v5+i32(101240))))
+			t4 := int32(load32(m.memory, uint32(v5+i32(100792))))
 			if t4 == i32(27) {
 				goto l0
 			}
@@ -99171,7 +99171,7 @@ func (m *Module) _rlk_file_text(v0, v1, v2 int32) int32 {
 		v3 = p1
 	}
 l0:
-	v4 = i32(65556)
+	v4 = i32(65518)
 	mem := m.memory
 	{
 		t2 := m._memchr(v1, i32(0), v2)
@@ -99340,7 +99340,7 @@ func (m *Module) _rlk_line_is_utf8(v0, v1 int32) int32 {
 				if uint32(v2) > uint32(i32(1114111)) {
 					goto l9
 				}
-				t6 := int32(load32(mem, uint32(v4<<3+i32(92324))))
+				t6 := int32(load32(mem, uint32(v4<<3+i32(91876))))
 				if uint32(v2) < uint32(t6) {
 					goto l9
 				}
@@ -99362,7 +99362,7 @@ func (m *Module) _rlk_group_scheme(v0 int32) int32 {
 	var v1, v2, v3 int32
 	{
 		{
-			t0 := m._strspn(v0, i32(58759))
+			t0 := m._strspn(v0, i32(58721))
 			if t0 != 0 {
 				goto l0
 			}
@@ -99370,13 +99370,13 @@ func (m *Module) _rlk_group_scheme(v0 int32) int32 {
 			goto l1
 		}
 	l0:
-		t1 := m._strspn(v0, i32(58517))
+		t1 := m._strspn(v0, i32(58479))
 		v1 = t1
 	}
 l1:
 	{
 		v2 = v0 + v1
-		t2 := m._strncmp(v2, i32(70533), i32(3))
+		t2 := m._strncmp(v2, i32(70577), i32(3))
 		if t2 == 0 {
 			if v1 != 0 {
 				goto l4
@@ -99384,7 +99384,7 @@ l1:
 			return i32(0)
 		}
 		v3 = i32(0)
-		t3 := m._strncmp(v2, i32(69727), i32(5))
+		t3 := m._strncmp(v2, i32(69771), i32(5))
 		if t3 != 0 {
 			goto l3
 		}
@@ -99397,7 +99397,7 @@ l4:
 	v2 = i32(0)
 l7:
 	{
-		t4 := m._strncasecmp(v0+v2, i32(47783), i32(8))
+		t4 := m._strncasecmp(v0+v2, i32(47827), i32(8))
 		if t4 == 0 {
 			goto l5
 		}
@@ -99416,7 +99416,7 @@ l6:
 	v2 = i32(0)
 l10:
 	{
-		t6 := m._strncasecmp(v0+v2, i32(44890), i32(7))
+		t6 := m._strncasecmp(v0+v2, i32(44934), i32(7))
 		if t6 == 0 {
 			if v0 != 0 {
 				goto l8
@@ -99441,9 +99441,9 @@ func (m *Module) _rlk_group_url_is_open(v0 int32) int32 {
 		t0 := m._rlk_group_scheme(v0)
 		v1 = t0
 		if v1 != 0 {
-			t1 := m._strpbrk(v0+v1+i32(3), i32(64916))
+			t1 := m._strpbrk(v0+v1+i32(3), i32(64878))
 			if t1 != 0 {
-				t2 := m._strstr(v0, i32(58235))
+				t2 := m._strstr(v0, i32(58197))
 				var p3 int32
 				if t2 != i32(0) {
 					p3 = 1
@@ -99466,7 +99466,7 @@ func (m *Module) _rlk_password_parameter(v0 int32) int32 {
 		}
 	l2:
 		{
-			t1 := m._strncasecmp(v0, i32(92352), i32(9))
+			t1 := m._strncasecmp(v0, i32(91904), i32(9))
 			if t1 == 0 {
 				goto l1
 			}
@@ -99497,15 +99497,15 @@ func (m *Module) _rlk_advice_for_scheme(v0 int32) int32 {
 			v2 = i32(0)
 		l3:
 			{
-				t1 := m._strncasecmp(v0+v2, i32(47783), i32(8))
+				t1 := m._strncasecmp(v0+v2, i32(47827), i32(8))
 				if t1 == 0 {
 					if v0 == 0 {
 						goto l2
 					}
 					t3 := m._wants_tls(v0)
-					p4 := i32(63702)
+					p4 := i32(63664)
 					if t3 != 0 {
-						p4 = i32(63165)
+						p4 = i32(63127)
 					}
 					return p4
 				}
@@ -99518,9 +99518,9 @@ func (m *Module) _rlk_advice_for_scheme(v0 int32) int32 {
 			}
 		l2:
 			t5 := m._wants_tls(v0)
-			p6 := i32(59702)
+			p6 := i32(59664)
 			if t5 != 0 {
-				p6 = i32(59446)
+				p6 = i32(59408)
 			}
 			return p6
 		}
@@ -99530,13 +99530,13 @@ func (m *Module) _rlk_advice_for_scheme(v0 int32) int32 {
 func (m *Module) _wants_tls(v0 int32) int32 {
 	var v1, v2, v3 int32
 	{
-		t0 := m._strstr(v0, i32(70533))
+		t0 := m._strstr(v0, i32(70577))
 		v1 = t0
 		if v1 == 0 {
 			goto l0
 		}
 		{
-			t1 := m._strcspn(v0, i32(65427))
+			t1 := m._strcspn(v0, i32(65389))
 			v2 = t1
 			if v2 == 0 {
 				goto l1
@@ -99544,7 +99544,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			v3 = v0
 		l4:
 			{
-				t2 := m._strncasecmp(v3, i32(35942), i32(6))
+				t2 := m._strncasecmp(v3, i32(35986), i32(6))
 				if t2 == 0 {
 					goto l2
 				}
@@ -99567,7 +99567,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 		}
 	l1:
 		{
-			t3 := m._strcspn(v0, i32(65427))
+			t3 := m._strcspn(v0, i32(65389))
 			v2 = t3
 			if v2 == 0 {
 				goto l6
@@ -99575,7 +99575,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			v3 = v0
 		l8:
 			{
-				t4 := m._strncasecmp(v3, i32(35461), i32(7))
+				t4 := m._strncasecmp(v3, i32(35505), i32(7))
 				if t4 == 0 {
 					goto l7
 				}
@@ -99598,7 +99598,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 		}
 	l6:
 		{
-			t5 := m._strcspn(v0, i32(65427))
+			t5 := m._strcspn(v0, i32(65389))
 			v2 = t5
 			if v2 == 0 {
 				goto l10
@@ -99606,7 +99606,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			v3 = v0
 		l12:
 			{
-				t6 := m._strncasecmp(v3, i32(65256), i32(10))
+				t6 := m._strncasecmp(v3, i32(65218), i32(10))
 				if t6 == 0 {
 					goto l11
 				}
@@ -99629,7 +99629,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 		}
 	l10:
 		{
-			t7 := m._strcspn(v0, i32(65427))
+			t7 := m._strcspn(v0, i32(65389))
 			v2 = t7
 			if v2 == 0 {
 				goto l14
@@ -99637,7 +99637,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			v3 = v0
 		l16:
 			{
-				t8 := m._strncasecmp(v3, i32(47765), i32(3))
+				t8 := m._strncasecmp(v3, i32(47809), i32(3))
 				if t8 == 0 {
 					goto l15
 				}
@@ -99659,7 +99659,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			}
 		}
 	l14:
-		t9 := m._strcspn(v0, i32(65427))
+		t9 := m._strcspn(v0, i32(65389))
 		v2 = t9
 		if v2 == 0 {
 			goto l0
@@ -99667,7 +99667,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 		v3 = v0
 	l19:
 		{
-			t10 := m._strncasecmp(v3, i32(37878), i32(3))
+			t10 := m._strncasecmp(v3, i32(37922), i32(3))
 			if t10 == 0 {
 				goto l18
 			}
@@ -99686,7 +99686,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 	}
 l0:
 	{
-		t11 := m._strpbrk(v0, i32(65202))
+		t11 := m._strpbrk(v0, i32(65164))
 		v3 = t11
 		if v3 == 0 {
 			goto l20
@@ -99695,15 +99695,15 @@ l0:
 		{
 			v2 = i32(1)
 			v3 = v3 + i32(1)
-			t12 := m._strncasecmp(v3, i32(49497), i32(8))
+			t12 := m._strncasecmp(v3, i32(49541), i32(8))
 			if t12 == 0 {
 				goto l5
 			}
-			t13 := m._strncasecmp(v3, i32(49488), i32(8))
+			t13 := m._strncasecmp(v3, i32(49532), i32(8))
 			if t13 == 0 {
 				goto l5
 			}
-			t14 := m._strpbrk(v3, i32(65202))
+			t14 := m._strpbrk(v3, i32(65164))
 			v3 = t14
 			if v3 != 0 {
 				goto l21
@@ -99719,7 +99719,7 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 	var v1, v2, v3 int32
 	v1 = i32(0)
 	{
-		t0 := m._strpbrk(v0, i32(65202))
+		t0 := m._strpbrk(v0, i32(65164))
 		v2 = t0
 		if v2 == 0 {
 			goto l0
@@ -99728,51 +99728,51 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 	l2:
 		{
 			v3 = v3 + i32(1)
-			t1 := m._strncasecmp(v3, i32(64988), i32(7))
+			t1 := m._strncasecmp(v3, i32(64950), i32(7))
 			if t1 == 0 {
 				goto l1
 			}
-			t2 := m._strncasecmp(v3, i32(65043), i32(12))
+			t2 := m._strncasecmp(v3, i32(65005), i32(12))
 			if t2 == 0 {
 				goto l1
 			}
-			t3 := m._strncasecmp(v3, i32(65070), i32(11))
+			t3 := m._strncasecmp(v3, i32(65032), i32(11))
 			if t3 == 0 {
 				goto l1
 			}
-			t4 := m._strncasecmp(v3, i32(64943), i32(11))
+			t4 := m._strncasecmp(v3, i32(64905), i32(11))
 			if t4 == 0 {
 				goto l1
 			}
-			t5 := m._strncasecmp(v3, i32(65168), i32(17))
+			t5 := m._strncasecmp(v3, i32(65130), i32(17))
 			if t5 == 0 {
 				goto l1
 			}
-			t6 := m._strncasecmp(v3, i32(65095), i32(20))
+			t6 := m._strncasecmp(v3, i32(65057), i32(20))
 			if t6 == 0 {
 				goto l1
 			}
-			t7 := m._strncasecmp(v3, i32(65082), i32(12))
+			t7 := m._strncasecmp(v3, i32(65044), i32(12))
 			if t7 == 0 {
 				goto l1
 			}
-			t8 := m._strncasecmp(v3, i32(65056), i32(13))
+			t8 := m._strncasecmp(v3, i32(65018), i32(13))
 			if t8 == 0 {
 				goto l1
 			}
-			t9 := m._strncasecmp(v3, i32(65008), i32(15))
+			t9 := m._strncasecmp(v3, i32(64970), i32(15))
 			if t9 == 0 {
 				goto l1
 			}
-			t10 := m._strncasecmp(v3, i32(65024), i32(18))
+			t10 := m._strncasecmp(v3, i32(64986), i32(18))
 			if t10 == 0 {
 				goto l1
 			}
-			t11 := m._strncasecmp(v3, i32(65122), i32(18))
+			t11 := m._strncasecmp(v3, i32(65084), i32(18))
 			if t11 == 0 {
 				goto l1
 			}
-			t12 := m._strpbrk(v3, i32(65202))
+			t12 := m._strpbrk(v3, i32(65164))
 			v3 = t12
 			if v3 != 0 {
 				goto l2
@@ -99781,27 +99781,27 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 	l4:
 		{
 			v3 = v2 + i32(1)
-			t13 := m._strncasecmp(v3, i32(65002), i32(5))
+			t13 := m._strncasecmp(v3, i32(64964), i32(5))
 			if t13 == 0 {
 				goto l3
 			}
-			t14 := m._strncasecmp(v3, i32(65116), i32(5))
+			t14 := m._strncasecmp(v3, i32(65078), i32(5))
 			if t14 == 0 {
 				goto l3
 			}
-			t15 := m._strncasecmp(v3, i32(64979), i32(8))
+			t15 := m._strncasecmp(v3, i32(64941), i32(8))
 			if t15 == 0 {
 				goto l3
 			}
-			t16 := m._strncasecmp(v3, i32(64973), i32(14))
+			t16 := m._strncasecmp(v3, i32(64935), i32(14))
 			if t16 == 0 {
 				goto l3
 			}
-			t17 := m._strncasecmp(v3, i32(64955), i32(7))
+			t17 := m._strncasecmp(v3, i32(64917), i32(7))
 			if t17 == 0 {
 				goto l3
 			}
-			t18 := m._strpbrk(v3, i32(65202))
+			t18 := m._strpbrk(v3, i32(65164))
 			v2 = t18
 			if v2 != 0 {
 				goto l4
@@ -99810,9 +99810,9 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 		}
 	l3:
 		t19 := m._wants_tls(v0)
-		p20 := i32(59648)
+		p20 := i32(59610)
 		if t19 != 0 {
-			p20 = i32(59391)
+			p20 = i32(59353)
 		}
 		v1 = p20
 	}
@@ -99820,17 +99820,17 @@ l0:
 	return v1
 l1:
 	t21 := m._wants_tls(v0)
-	p22 := i32(63638)
+	p22 := i32(63600)
 	if t21 != 0 {
-		p22 = i32(63100)
+		p22 = i32(63062)
 	}
 	return p22
 }
 func (m *Module) _rlk_advice_for_hosts(v0 int32) int32 {
 	t0 := m._wants_tls(v0)
-	p1 := i32(59502)
+	p1 := i32(59464)
 	if t0 != 0 {
-		p1 = i32(59242)
+		p1 = i32(59204)
 	}
 	return p1
 }
@@ -99841,7 +99841,7 @@ func (m *Module) _rlk_next_step(v0 int32) int32 {
 		if uint32(v0) > uint32(i32(68)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(92368))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(91920))))
 		v1 = t0
 	}
 l0:
@@ -99859,13 +99859,13 @@ func (m *Module) _rlk_next_step_for_missing(v0, v1, v2, v3, v4 int32) {
 			goto l0
 		}
 		t2 := v5
-		p1 := i32(84173)
+		p1 := i32(83734)
 		if v3 != 0 {
-			p1 = i32(83479)
+			p1 = i32(83040)
 		}
 		store32(mem, uint64(uint32(t2))+36, uint32(p1))
 		store32(mem, uint64(uint32(v5))+32, uint32(v2-v3))
-		_ = m._rlk_append(v0, i32(700), i32(41196), v5+i32(32))
+		_ = m._rlk_append(v0, i32(700), i32(41240), v5+i32(32))
 		mem = m.memory
 	}
 l0:
@@ -99873,35 +99873,35 @@ l0:
 		if v3 != 0 {
 			goto l1
 		}
-		v3 = i32(38608)
+		v3 = i32(38652)
 		goto l2
 	l1:
 		t5 := v5
 		p4 := v4
 		if v1 != 0 {
-			p4 = i32(84173)
+			p4 = i32(83734)
 		}
 		store32(mem, uint64(uint32(t5))+28, uint32(p4))
 		t7 := v5
-		p6 := i32(83518)
+		p6 := i32(83079)
 		if v1 != 0 {
-			p6 = i32(52463)
+			p6 = i32(52507)
 		}
 		store32(mem, uint64(uint32(t7))+24, uint32(p6))
 		store32(mem, uint64(uint32(v5))+16, uint32(v3))
 		t9 := v5
-		p8 := i32(50476)
+		p8 := i32(50520)
 		if v3 == i32(1) {
-			p8 = i32(38090)
+			p8 = i32(38134)
 		}
 		store32(mem, uint64(uint32(t9))+20, uint32(p8))
-		_ = m._rlk_append(v0, i32(700), i32(41065), v5+i32(16))
+		_ = m._rlk_append(v0, i32(700), i32(41109), v5+i32(16))
 		mem = m.memory
-		v3 = i32(38628)
+		v3 = i32(38672)
 	}
 l2:
 	store32(mem, uint32(v5), uint32(v3))
-	_ = m._rlk_append(v0, i32(700), i32(41573), v5)
+	_ = m._rlk_append(v0, i32(700), i32(41617), v5)
 	m.___stack_pointer = v5 + i32(48)
 }
 func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
@@ -99918,15 +99918,15 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 			}
 			store32(m.memory, uint64(uint32(v3))+36, uint32(v2))
 			store32(m.memory, uint64(uint32(v3))+32, uint32(v4))
-			_ = m._snprintf(v0, v1, i32(71569), v3+i32(32))
+			_ = m._snprintf(v0, v1, i32(71613), v3+i32(32))
 			v2 = i32(1)
 			goto l1
 		}
 	l0:
-		t3 := m._strspn(v2, i32(58759))
+		t3 := m._strspn(v2, i32(58721))
 		t4 := v2
 		v4 = t3
-		t5 := m._strncmp(v2+v4, i32(70533), i32(3))
+		t5 := m._strncmp(v2+v4, i32(70577), i32(3))
 		p6 := v4 + i32(3)
 		if t5 != 0 {
 			p6 = i32(0)
@@ -99940,14 +99940,14 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 			p8 = v6 + i32(1)
 		}
 		v4 = p8
-		t9 := m._strspn(v4, i32(58319))
+		t9 := m._strspn(v4, i32(58281))
 		v7 = t9
 		{
 			t10 := int32(m.memory[uint32(v4)])
 			if t10 != i32(91) {
 				goto l2
 			}
-			t11 := m._strspn(v4+i32(1), i32(65449))
+			t11 := m._strspn(v4+i32(1), i32(65411))
 			v7 = t11 + i32(1)
 			t12 := int32(m.memory[uint32(v4+v7)])
 			t13 := v7
@@ -99965,7 +99965,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 				goto l3
 			}
 			v8 = v8 + i32(1)
-			t16 := m._strspn(v8, i32(65463))
+			t16 := m._strspn(v8, i32(65425))
 			v9 = t16
 			if uint32(v9+i32(-1)) > uint32(i32(4)) {
 				goto l3
@@ -100001,7 +100001,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 			{
 				{
 					{
-						t20 := m._strcspn(v2, i32(71531))
+						t20 := m._strcspn(v2, i32(71575))
 						t21 := m._strchr(v2+t20, i32(61))
 						v8 = t21
 						if v8 == 0 {
@@ -100017,7 +100017,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 					v9 = i32(0)
 					v10 = i32(0)
 					v8 = v4 + v7
-					t22 := m._strstr(v8, i32(67595))
+					t22 := m._strstr(v8, i32(67639))
 					if t22 != 0 {
 						goto l7
 					}
@@ -100046,7 +100046,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 						goto l7
 					}
 				l10:
-					t25 := m._strcmp(v8, i32(65427))
+					t25 := m._strcmp(v8, i32(65389))
 					if t25 == 0 {
 						goto l11
 					}
@@ -100055,36 +100055,36 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 					}
 					v9 = i32(1)
 					if v11 == i32(47) {
-						p27 := i32(84173)
+						p27 := i32(83734)
 						if v6 != 0 {
-							p27 = i32(64877)
+							p27 = i32(64839)
 						}
 						v6 = p27
 						v9 = i32(1)
-						t28 := m._strspn(v8+i32(1), i32(65463))
+						t28 := m._strspn(v8+i32(1), i32(65425))
 						t29 := int32(m.memory[uint32(t28+v8+i32(1))])
 						if t29 == 0 {
 							goto l14
 						}
 						v10 = v7
-						v8 = i32(71576)
+						v8 = i32(71620)
 						goto l13
 					}
 					v10 = v7
 				}
 			l7:
-				p26 := i32(84173)
+				p26 := i32(83734)
 				if v6 != 0 {
-					p26 = i32(64877)
+					p26 = i32(64839)
 				}
 				v6 = p26
-				v8 = i32(71576)
+				v8 = i32(71620)
 				goto l13
 			}
 		l11:
-			p30 := i32(84173)
+			p30 := i32(83734)
 			if v6 != 0 {
-				p30 = i32(64877)
+				p30 = i32(64839)
 			}
 			v6 = p30
 		}
@@ -100098,7 +100098,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 		store32(m.memory, uint64(uint32(v3))+8, uint32(v6))
 		store32(m.memory, uint64(uint32(v3))+4, uint32(v2))
 		store32(m.memory, uint32(v3), uint32(v5))
-		_ = m._snprintf(v0, v1, i32(41000), v3)
+		_ = m._snprintf(v0, v1, i32(41044), v3)
 		t32 := v9
 		var p33 int32
 		if v5 != i32(0) {
@@ -100111,7 +100111,7 @@ l1:
 	return v2
 }
 func (m *Module) _rlk_node_list_is_bar(v0 int32) int32 {
-	t0 := m._strcmp(v0, i32(30981))
+	t0 := m._strcmp(v0, i32(31025))
 	var p1 int32
 	if t0 == 0 {
 		p1 = 1
@@ -100182,12 +100182,12 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 			v9 = p6
 		l13:
 			{
-				t7 := m._strsep(v4+i32(8), i32(84169))
+				t7 := m._strsep(v4+i32(8), i32(83730))
 				v2 = t7
 				t8 := m._rlk_skip_blanks(v2)
 				t9 := m._rlk_skip_export(t8)
 				v1 = t9
-				t10 := m._strspn(v1, i32(58255))
+				t10 := m._strspn(v1, i32(58217))
 				t11 := v1
 				v5 = t10
 				t12 := m._rlk_skip_blanks(t11 + v5)
@@ -100198,11 +100198,11 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 							if v3 == 0 {
 								goto l3
 							}
-							t13 := m._rlk_line_is_utf8(v2, i32(83076))
+							t13 := m._rlk_line_is_utf8(v2, i32(82637))
 							if t13 != 0 {
 								goto l3
 							}
-							t14 := m._fail(v4+i32(16), i32(65556), i32(0))
+							t14 := m._fail(v4+i32(16), i32(65518), i32(0))
 							v1 = t14
 							goto l4
 						}
@@ -100232,14 +100232,14 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 								if v5 != i32(13) {
 									goto l8
 								}
-								t18 := m._strncmp(v1, i32(92644), i32(13))
+								t18 := m._strncmp(v1, i32(92196), i32(13))
 								if t18 == 0 {
 									goto l9
 								}
 							}
 						l8:
-							store32(m.memory, uint32(v4), uint32(i32(92644)))
-							t19 := m._fail(v4+i32(16), i32(39042), v4)
+							store32(m.memory, uint32(v4), uint32(i32(92196)))
+							t19 := m._fail(v4+i32(16), i32(39086), v4)
 							v1 = t19
 							goto l4
 						}
@@ -100254,7 +100254,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 							}
 						}
 					l10:
-						t21 := m._fail(v4+i32(16), i32(52116), i32(0))
+						t21 := m._fail(v4+i32(16), i32(52160), i32(0))
 						v1 = t21
 					}
 				l4:
@@ -100321,7 +100321,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 		if v2 != i32(1) {
 			goto l0
 		}
-		t31 := m._fail(v4+i32(16), i32(31979), i32(0))
+		t31 := m._fail(v4+i32(16), i32(32023), i32(0))
 		v1 = t31
 	}
 l0:
@@ -100349,7 +100349,7 @@ func (m *Module) _fail(v0, v1, v2 int32) int32 {
 		}
 	l0:
 		store32(mem, uint32(v3), uint32(v0))
-		t3 := m._snprintf(v5, i32(256), i32(83482), v3)
+		t3 := m._snprintf(v5, i32(256), i32(83043), v3)
 		mem = m.memory
 		v0 = t3
 	}
@@ -100398,7 +100398,7 @@ l39:
 					t5 := int32(load32(mem, uint64(uint32(v6))+264))
 					v7 = t5
 					if v7 == 0 {
-						t74 := m._fail(v0, i32(82231), i32(0))
+						t74 := m._fail(v0, i32(81792), i32(0))
 						mem = m.memory
 						v1 = t74
 						goto l1
@@ -100408,13 +100408,13 @@ l39:
 				l7:
 					{
 						t6 := int32(load32(mem, uint32(v1)))
-						t7 := m._strcmp(t6, i32(30981))
+						t7 := m._strcmp(t6, i32(31025))
 						mem = m.memory
 						if t7 == 0 {
 							if uint32(v5) >= uint32(v7) {
 								goto l8
 							}
-							t9 := m._fail(v0, i32(60568), i32(0))
+							t9 := m._fail(v0, i32(60530), i32(0))
 							mem = m.memory
 							v1 = t9
 							goto l1
@@ -100439,7 +100439,7 @@ l39:
 							goto l9
 						}
 						t13 := int32(load32(mem, uint32(v6<<2+v1+i32(-4))))
-						t14 := m._strcmp(t13, i32(30981))
+						t14 := m._strcmp(t13, i32(31025))
 						mem = m.memory
 						var p15 int32
 						if t14 != i32(0) {
@@ -100471,7 +100471,7 @@ l39:
 					}
 				l11:
 					store32(mem, uint64(uint32(v2))+64, uint32(v5))
-					t18 := m._fail(v0, i32(40356), v2+i32(64))
+					t18 := m._fail(v0, i32(40400), v2+i32(64))
 					mem = m.memory
 					v1 = t18
 					goto l1
@@ -100495,7 +100495,7 @@ l39:
 		l15:
 			{
 				t21 := int32(load32(mem, uint32(v1)))
-				t22 := m._strcmp(t21, i32(30981))
+				t22 := m._strcmp(t21, i32(31025))
 				mem = m.memory
 				if t22 == 0 {
 					goto l14
@@ -100536,7 +100536,7 @@ l39:
 											goto l20
 										}
 										mem[uint32(v5)] = byte(i32(0))
-										t30 := m._strspn(v6, i32(58385))
+										t30 := m._strspn(v6, i32(58347))
 										mem = m.memory
 										v1 = t30
 										t31 := int32(load32(mem, uint32(v0)))
@@ -100557,7 +100557,7 @@ l39:
 										if t35 != 0 {
 											goto l21
 										}
-										t36 := m._fail(v0, i32(70129), i32(0))
+										t36 := m._fail(v0, i32(70173), i32(0))
 										mem = m.memory
 										v1 = t36
 										goto l22
@@ -100581,7 +100581,7 @@ l39:
 										goto l25
 									}
 									v1 = v6 + v1
-									t39 := m._strncmp(v1, i32(70533), i32(3))
+									t39 := m._strncmp(v1, i32(70577), i32(3))
 									mem = m.memory
 									if t39 == 0 {
 										goto l26
@@ -100596,7 +100596,7 @@ l39:
 										t42 := int32(mem[uint32(v6)])
 										if t42 != i32(123) {
 											{
-												t44 := m._strstr(v6, i32(70533))
+												t44 := m._strstr(v6, i32(70577))
 												mem = m.memory
 												if t44 != 0 {
 													goto l29
@@ -100607,31 +100607,31 @@ l39:
 													goto l29
 												}
 												store32(mem, uint64(uint32(v2))+32, uint32(v2+i32(80)))
-												t46 := m._fail(v0, i32(59196), v2+i32(32))
+												t46 := m._fail(v0, i32(59158), v2+i32(32))
 												mem = m.memory
 												v1 = t46
 												goto l22
 											}
 										l29:
-											t47 := m._fail(v0, i32(39144), i32(0))
+											t47 := m._fail(v0, i32(39188), i32(0))
 											mem = m.memory
 											v1 = t47
 											goto l22
 										}
-										t43 := m._fail(v0, i32(39373), i32(0))
+										t43 := m._fail(v0, i32(39417), i32(0))
 										mem = m.memory
 										v1 = t43
 										goto l22
 									}
 									store32(mem, uint64(uint32(v2))+48, uint32(v1))
-									t41 := m._fail(v0, i32(42615), v2+i32(48))
+									t41 := m._fail(v0, i32(42659), v2+i32(48))
 									mem = m.memory
 									v1 = t41
 									goto l22
 								}
 							l26:
 								{
-									t48 := m._strstr(v1+i32(3), i32(70533))
+									t48 := m._strstr(v1+i32(3), i32(70577))
 									mem = m.memory
 									if t48 != 0 {
 										goto l30
@@ -100639,7 +100639,7 @@ l39:
 									t49 := m._strlen(v6)
 									mem = m.memory
 									t50 := int32(int8(mem[uint32(t49+v6+i32(-1))]))
-									t51 := m._memchr(i32(58751), t50, i32(3))
+									t51 := m._memchr(i32(58713), t50, i32(3))
 									mem = m.memory
 									if t51 == 0 {
 										goto l31
@@ -100647,10 +100647,10 @@ l39:
 								}
 							l30:
 								{
-									t52 := m._strncmp(v6, i32(65287), i32(9))
+									t52 := m._strncmp(v6, i32(65249), i32(9))
 									mem = m.memory
 									if t52 != 0 {
-										t55 := m._fail(v0, i32(39262), i32(0))
+										t55 := m._fail(v0, i32(39306), i32(0))
 										mem = m.memory
 										v1 = t55
 										goto l22
@@ -100658,7 +100658,7 @@ l39:
 									t53 := m._rlk_advice_for_scheme(v6)
 									mem = m.memory
 									store32(mem, uint64(uint32(v2))+16, uint32(t53))
-									t54 := m._fail(v0, i32(42615), v2+i32(16))
+									t54 := m._fail(v0, i32(42659), v2+i32(16))
 									mem = m.memory
 									v1 = t54
 									goto l22
@@ -100670,7 +100670,7 @@ l39:
 									if t57 != i32(2) {
 										goto l33
 									}
-									t58 := m._fail(v0, i32(40411), i32(0))
+									t58 := m._fail(v0, i32(40455), i32(0))
 									mem = m.memory
 									v1 = t58
 									goto l22
@@ -100681,7 +100681,7 @@ l39:
 								if t59 != 0 {
 									goto l34
 								}
-								t60 := m._strstr(v6, i32(70533))
+								t60 := m._strstr(v6, i32(70577))
 								mem = m.memory
 								v1 = t60 + i32(3)
 								t61 := m._strrchr(v1, i32(64))
@@ -100693,7 +100693,7 @@ l39:
 								}
 								v1 = p62
 								{
-									t63 := m._strcspn(v1, i32(69723))
+									t63 := m._strcspn(v1, i32(69767))
 									mem = m.memory
 									t64 := int32(mem[uint32(v1+t63)])
 									v1 = t64
@@ -100708,7 +100708,7 @@ l39:
 								t65 := m._rlk_advice_for_hosts(v6)
 								mem = m.memory
 								store32(mem, uint32(v2), uint32(t65))
-								t66 := m._fail(v0, i32(42615), v2)
+								t66 := m._fail(v0, i32(42659), v2)
 								mem = m.memory
 								v1 = t66
 							}
@@ -100732,7 +100732,7 @@ l39:
 							store32(mem, uint32(v5+i32(132)), uint32(t70))
 							v5 = i32(0)
 							{
-								t71 := m._strspn(v4+v3, i32(84171))
+								t71 := m._strspn(v4+v3, i32(83732))
 								mem = m.memory
 								t72 := int32(mem[uint32(v4+(t71+v3))])
 								if t72 != i32(44) {
@@ -100752,7 +100752,7 @@ l39:
 						goto l18
 					}
 				}
-				t26 := m._fail(v0, i32(32870), i32(0))
+				t26 := m._fail(v0, i32(32914), i32(0))
 				mem = m.memory
 				v1 = t26
 				goto l1
@@ -100771,7 +100771,7 @@ l39:
 			}
 		l37:
 			{
-				t76 := m._strdup(i32(30981))
+				t76 := m._strdup(i32(31025))
 				mem = m.memory
 				v5 = t76
 				if v5 != 0 {
@@ -100853,7 +100853,7 @@ func (m *Module) _rlk_node_list_end(v0 int32) int32 {
 				}
 			}
 		l1:
-			t4 := m._fail(v1, i32(31979), i32(0))
+			t4 := m._fail(v1, i32(32023), i32(0))
 			mem = m.memory
 			v3 = t4
 			goto l2
@@ -100864,7 +100864,7 @@ func (m *Module) _rlk_node_list_end(v0 int32) int32 {
 			if t5 == 0 {
 				goto l4
 			}
-			t6 := m._fail(v1, i32(70129), i32(0))
+			t6 := m._fail(v1, i32(70173), i32(0))
 			mem = m.memory
 			v3 = t6
 			goto l2
@@ -100872,11 +100872,11 @@ func (m *Module) _rlk_node_list_end(v0 int32) int32 {
 	l4:
 		v3 = i32(0)
 		t7 := int32(load32(mem, uint32(v4<<2+v0+i32(-4))))
-		t8 := m._strcmp(t7, i32(30981))
+		t8 := m._strcmp(t7, i32(31025))
 		if t8 != 0 {
 			goto l2
 		}
-		t9 := m._fail(v1, i32(82231), i32(0))
+		t9 := m._fail(v1, i32(81792), i32(0))
 		v3 = t9
 	}
 l2:
@@ -100902,7 +100902,7 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 	store32(mem, uint64(uint32(v4))+68, uint32(v4+i32(72)))
 	{
 		{
-			t1 := m._sscanf(v1, i32(47370), v4+i32(64))
+			t1 := m._sscanf(v1, i32(47414), v4+i32(64))
 			mem = m.memory
 			if t1 != i32(1) {
 				goto l0
@@ -100924,7 +100924,7 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 			l2:
 				{
 					t5 := int32(load32(mem, uint32(v8)))
-					t6 := m._strcmp(t5, i32(30981))
+					t6 := m._strcmp(t5, i32(31025))
 					mem = m.memory
 					if t6 == 0 {
 						goto l1
@@ -100960,7 +100960,7 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 		}
 	l0:
 		store32(mem, uint32(v4), uint32(v1))
-		_ = m._snprintf(v2, v3, i32(42615), v4)
+		_ = m._snprintf(v2, v3, i32(42659), v4)
 		mem = m.memory
 		goto l4
 	l3:
@@ -100973,11 +100973,11 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 				goto l5
 			}
 			store32(mem, uint64(uint32(v4))+48, uint32(v7))
-			_ = m._snprintf(v4+i32(80), i32(32), i32(83482), v4+i32(48))
+			_ = m._snprintf(v4+i32(80), i32(32), i32(83043), v4+i32(48))
 			mem = m.memory
 		}
 	l5:
-		p16 := i32(84173)
+		p16 := i32(83734)
 		if v6 != 0 {
 			p16 = v6
 		}
@@ -101012,13 +101012,13 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 		store32(mem, uint64(uint32(v4))+28, uint32(t23))
 		store32(mem, uint32(v4+i32(32)), uint32(v4+i32(112)))
 		t25 := v4
-		p24 := i32(84173)
+		p24 := i32(83734)
 		if v8 != 0 {
-			p24 = i32(83682)
+			p24 = i32(83243)
 		}
 		store32(mem, uint64(uint32(t25))+20, uint32(p24))
 		store32(mem, uint64(uint32(v4))+24, uint32(v4+i32(80)))
-		_ = m._snprintf(v2, v3, i32(41513), v4+i32(16))
+		_ = m._snprintf(v2, v3, i32(41557), v4+i32(16))
 	}
 l4:
 	m.___stack_pointer = v4 + i32(272)
@@ -101157,7 +101157,7 @@ l1:
 func (m *Module) _rlk_skip_export(v0 int32) int32 {
 	var v1, v2 int32
 	{
-		t0 := m._strncmp(v0, i32(33262), i32(6))
+		t0 := m._strncmp(v0, i32(33306), i32(6))
 		if t0 != 0 {
 			goto l0
 		}
@@ -101192,7 +101192,7 @@ l0:
 func (m *Module) _rlk_starts_url(v0 int32) int32 {
 	var v1, v2 int32
 	v1 = i32(1)
-	t0 := m._strspn(v0, i32(58759))
+	t0 := m._strspn(v0, i32(58721))
 	v2 = t0
 	{
 		t1 := m._rlk_group_scheme(v0)
@@ -101205,11 +101205,11 @@ func (m *Module) _rlk_starts_url(v0 int32) int32 {
 		return i32(0)
 	l1:
 		v0 = v0 + v2
-		t2 := m._strncmp(v0, i32(70533), i32(3))
+		t2 := m._strncmp(v0, i32(70577), i32(3))
 		if t2 == 0 {
 			goto l0
 		}
-		t3 := m._strncmp(v0, i32(69727), i32(5))
+		t3 := m._strncmp(v0, i32(69771), i32(5))
 		var p4 int32
 		if t3 == 0 {
 			p4 = 1
@@ -101300,7 +101300,7 @@ l1:
 						if t10&p11 != 0 {
 							goto l10
 						}
-						t12 := m._strspn(v3, i32(82949))
+						t12 := m._strspn(v3, i32(82510))
 						mem = m.memory
 						v2 = t12
 						if v2 < i32(1) {
@@ -101316,7 +101316,7 @@ l1:
 						if t14 != 0 {
 							goto l9
 						}
-						t15 := m._strspn(v0, i32(58759))
+						t15 := m._strspn(v0, i32(58721))
 						mem = m.memory
 						v2 = t15
 						t16 := m._rlk_group_scheme(v0)
@@ -101328,12 +101328,12 @@ l1:
 							goto l11
 						}
 						v2 = v0 + v2
-						t17 := m._strncmp(v2, i32(70533), i32(3))
+						t17 := m._strncmp(v2, i32(70577), i32(3))
 						mem = m.memory
 						if t17 == 0 {
 							goto l9
 						}
-						t18 := m._strncmp(v2, i32(69727), i32(5))
+						t18 := m._strncmp(v2, i32(69771), i32(5))
 						mem = m.memory
 						if t18 != 0 {
 							goto l11
@@ -101391,11 +101391,11 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 	store64(mem, uint32(v5), uint64(i64(0)))
 	t1 := v1
 	v6 = v0 * i32(60)
-	t2 := int32(load32(mem, uint32(v6+i32(92684))))
+	t2 := int32(load32(mem, uint32(v6+i32(92236))))
 	v7 = t1 + t2
 	{
 		{
-			t3 := int32(load32(mem, uint32(v6+i32(92680))))
+			t3 := int32(load32(mem, uint32(v6+i32(92232))))
 			v1 = t3
 			if uint32(v1+i32(-5)) > uint32(i32(2)) {
 				goto l0
@@ -101409,96 +101409,96 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 			case 3:
 				{
 					{
-						t9 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(46313), v2)
+						t9 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(46357), v2)
 						mem = m.memory
 						if t9 != 0 {
 							goto l11
 						}
-						v1 = i32(94464)
+						v1 = i32(94016)
 						v8 = i64(0)
 						goto l12
 					}
 				l11:
 					v8 = i64(1)
 					{
-						t10 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(38102), v2)
+						t10 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(38146), v2)
 						mem = m.memory
 						if t10 != 0 {
 							goto l13
 						}
-						v1 = i32(94468)
+						v1 = i32(94020)
 						goto l12
 					}
 				l13:
 					{
-						t11 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(50257), v2)
+						t11 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(50301), v2)
 						mem = m.memory
 						if t11 != 0 {
 							goto l14
 						}
-						v1 = i32(94472)
+						v1 = i32(94024)
 						v8 = i64(0)
 						goto l12
 					}
 				l14:
 					{
-						t12 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(49501), v2)
+						t12 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(49545), v2)
 						mem = m.memory
 						if t12 != 0 {
 							goto l15
 						}
-						v1 = i32(94476)
+						v1 = i32(94028)
 						goto l12
 					}
 				l15:
 					{
-						t13 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(49416), v2)
+						t13 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(49460), v2)
 						mem = m.memory
 						if t13 != 0 {
 							goto l16
 						}
-						v1 = i32(94480)
+						v1 = i32(94032)
 						v8 = i64(0)
 						goto l12
 					}
 				l16:
 					{
-						t14 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(47073), v2)
+						t14 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(47117), v2)
 						mem = m.memory
 						if t14 != 0 {
 							goto l17
 						}
-						v1 = i32(94484)
+						v1 = i32(94036)
 						goto l12
 					}
 				l17:
 					{
-						t15 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(69721), v2)
+						t15 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(69765), v2)
 						mem = m.memory
 						if t15 != 0 {
 							goto l18
 						}
-						v1 = i32(94488)
+						v1 = i32(94040)
 						v8 = i64(0)
 						goto l12
 					}
 				l18:
 					{
-						t16 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(67475), v2)
+						t16 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(67478), v2)
 						mem = m.memory
 						if t16 == 0 {
 							goto l19
 						}
-						v1 = i32(46297)
+						v1 = i32(46341)
 						v8 = i64(0)
 						goto l20
 					}
 				l19:
-					v1 = i32(94492)
+					v1 = i32(94044)
 				l12:
 					t17 := int32(load32(mem, uint32(v1)))
 					v6 = t17
-					p18 := i32(46297)
+					p18 := i32(46341)
 					if v6 != 0 {
 						p18 = i32(0)
 					}
@@ -101523,9 +101523,9 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 					if v1 != v2 {
 						t22 := int32(mem[uint32(v1)])
 						v2 = t22
-						p23 := i32(53194)
+						p23 := i32(53238)
 						if v2 != 0 {
-							p23 = i32(45680)
+							p23 = i32(45724)
 						}
 						v1 = p23
 						if v2 != 0 {
@@ -101537,12 +101537,12 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 						t24 := int64(load64(mem, uint32(v5)))
 						p25 := i32(0)
 						if uint64(t24) > uint64(i64(0xffffffff)) {
-							p25 = i32(53194)
+							p25 = i32(53238)
 						}
 						v1 = p25
 						goto l7
 					}
-					v1 = i32(45680)
+					v1 = i32(45724)
 					goto l7
 				}
 			default:
@@ -101557,17 +101557,17 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 				if !(t27 == 0) {
 					goto l7
 				}
-				v1 = i32(69464)
+				v1 = i32(69508)
 				goto l22
 			}
 		}
 		{
 			v1 = v0 * i32(60)
-			t4 := int32(load32(mem, uint32(v1+i32(92708))))
+			t4 := int32(load32(mem, uint32(v1+i32(92260))))
 			t5 := m.t0[uint(v4)].(func(int32, int32) int32)(t4, v2)
 			mem = m.memory
 			if t5 != 0 {
-				v1 = v1 + i32(92712)
+				v1 = v1 + i32(92264)
 				v8 = i64(0)
 			l6:
 				{
@@ -101575,7 +101575,7 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 					v6 = t6
 					if v6 == 0 {
 						store64(mem, uint32(v5), uint64(i64(-1)))
-						t8 := int32(load32(mem, uint32(v0*i32(60)+i32(92724))))
+						t8 := int32(load32(mem, uint32(v0*i32(60)+i32(92276))))
 						v1 = t8
 						goto l7
 					}
@@ -101636,19 +101636,19 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 		if i32_shr_u(i32(16032671), v0)&i32(1) != 0 {
 			goto l0
 		}
-		p1 := i32(84173)
+		p1 := i32(83734)
 		if v0&i32(-2) == i32(6) {
-			p1 = i32(37867)
+			p1 = i32(37911)
 		}
 		p2 := p1
 		if i32_shr_u(i32(127008), v0)&i32(1) != 0 {
-			p2 = i32(37867)
+			p2 = i32(37911)
 		}
 		v6 = p2
 		v7 = v0 * i32(60)
-		v8 = v7 + i32(92692)
+		v8 = v7 + i32(92244)
 		v5 = i32(1)
-		t3 := int32(load32(mem, uint32(v7+i32(92684))))
+		t3 := int32(load32(mem, uint32(v7+i32(92236))))
 		t4 := int32(load32(mem, uint32(v1+t3)))
 		v7 = t4
 		{
@@ -101658,11 +101658,11 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 				}
 				t5 := v1
 				v9 = v0 * i32(60)
-				t6 := int32(load32(mem, uint32(v9+i32(92704))))
+				t6 := int32(load32(mem, uint32(v9+i32(92256))))
 				t7 := int32(load32(mem, uint32(t5+t6)))
 				v0 = t7
 				{
-					t8 := int32(load32(mem, uint32(v9+i32(92696))))
+					t8 := int32(load32(mem, uint32(v9+i32(92248))))
 					if uint32(v7) < uint32(t8) {
 						goto l2
 					}
@@ -101677,7 +101677,7 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 				store32(mem, uint64(uint32(v4))+4, uint32(v0))
 				t9 := int32(load32(mem, uint32(v8)))
 				store32(mem, uint32(v4), uint32(t9))
-				_ = m._snprintf(v2, v3, i32(40639), v4)
+				_ = m._snprintf(v2, v3, i32(40683), v4)
 				mem = m.memory
 				goto l3
 			}
@@ -101685,11 +101685,11 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 			{
 				t11 := v7
 				v0 = v0 * i32(60)
-				t12 := int32(load32(mem, uint32(v0+i32(92696))))
+				t12 := int32(load32(mem, uint32(v0+i32(92248))))
 				if uint32(t11) < uint32(t12) {
 					goto l4
 				}
-				t13 := int32(load32(mem, uint32(v0+i32(92700))))
+				t13 := int32(load32(mem, uint32(v0+i32(92252))))
 				if uint32(v7) <= uint32(t13) {
 					goto l0
 				}
@@ -101698,7 +101698,7 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 			store32(mem, uint64(uint32(v4))+36, uint32(v6))
 			t14 := int32(load32(mem, uint32(v8)))
 			store32(mem, uint64(uint32(v4))+32, uint32(t14))
-			_ = m._snprintf(v2, v3, i32(41173), v4+i32(32))
+			_ = m._snprintf(v2, v3, i32(41217), v4+i32(32))
 		}
 	l3:
 		v5 = i32(0)
@@ -101726,11 +101726,11 @@ func (m *Module) _rlk_option_text(v0, v1 int32) int32 {
 	mem := m.memory
 	{
 		v0 = v0 * i32(60)
-		t0 := int32(load32(mem, uint32(v0+i32(92680))))
+		t0 := int32(load32(mem, uint32(v0+i32(92232))))
 		if uint32(t0+i32(-5)) > uint32(i32(2)) {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint32(v0+i32(92684))))
+		t1 := int32(load32(mem, uint32(v0+i32(92236))))
 		t2 := int32(load32(mem, uint32(v1+t1)))
 		v2 = t2
 	}
@@ -101742,9 +101742,9 @@ func (m *Module) _rlk_option_equals(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		v3 = v0 * i32(60)
-		t0 := int32(load32(mem, uint32(v3+i32(92680))))
+		t0 := int32(load32(mem, uint32(v3+i32(92232))))
 		if uint32(t0+i32(-5)) < uint32(i32(3)) {
-			t2 := int32(load32(mem, uint32(v3+i32(92684))))
+			t2 := int32(load32(mem, uint32(v3+i32(92236))))
 			t3 := v1
 			v3 = t2
 			t4 := int32(load32(mem, uint32(t3+v3)))
@@ -101765,12 +101765,12 @@ func (m *Module) _rlk_option_equals(v0, v1, v2 int32) int32 {
 			}
 			return p7
 		}
-		t1 := int32(load32(mem, uint32(v3+i32(92684))))
+		t1 := int32(load32(mem, uint32(v3+i32(92236))))
 		v3 = t1
 		goto l1
 	}
 l1:
-	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(92688))))
+	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(92240))))
 	t9 := m._memcmp(v1+v3, v2+v3, t8)
 	var p10 int32
 	if t9 == 0 {
@@ -101781,7 +101781,7 @@ l1:
 func (m *Module) _rlk_options_unset(v0 int32) {
 	var v1, v2, v3 int32
 	v1 = i32(0)
-	v2 = i32(92684)
+	v2 = i32(92236)
 	mem := m.memory
 l2:
 	{
@@ -101796,7 +101796,7 @@ l2:
 		t1 := v0
 		v3 = t0
 		t2 := int32(load32(mem, uint32(v2+i32(4))))
-		memory_copy(mem, uint32(t1+v3), uint32(v3+i32(94312)), uint32(t2))
+		memory_copy(mem, uint32(t1+v3), uint32(v3+i32(93864)), uint32(t2))
 	}
 l1:
 	v2 = v2 + i32(60)
@@ -101820,9 +101820,9 @@ func (m *Module) _rlk_option_is_set(v0, v1 int32) int32 {
 		{
 			{
 				v2 = v0 * i32(60)
-				t0 := int32(load32(mem, uint32(v2+i32(92680))))
+				t0 := int32(load32(mem, uint32(v2+i32(92232))))
 				if uint32(t0+i32(-5)) < uint32(i32(3)) {
-					t2 := int32(load32(mem, uint32(v2+i32(92684))))
+					t2 := int32(load32(mem, uint32(v2+i32(92236))))
 					t3 := v1
 					v2 = t2
 					t4 := int32(load32(mem, uint32(t3+v2)))
@@ -101830,7 +101830,7 @@ func (m *Module) _rlk_option_is_set(v0, v1 int32) int32 {
 					if v3 == 0 {
 						goto l3
 					}
-					t5 := int32(load32(mem, uint32(v2+i32(94312))))
+					t5 := int32(load32(mem, uint32(v2+i32(93864))))
 					v4 = t5
 					if v4 == 0 {
 						goto l3
@@ -101840,13 +101840,13 @@ func (m *Module) _rlk_option_is_set(v0, v1 int32) int32 {
 					v0 = t6
 					goto l4
 				}
-				t1 := int32(load32(mem, uint32(v2+i32(92684))))
+				t1 := int32(load32(mem, uint32(v2+i32(92236))))
 				v2 = t1
 				goto l3
 			}
 		l3:
-			t7 := int32(load32(mem, uint32(v0*i32(60)+i32(92688))))
-			t8 := m._memcmp(v1+v2, v2+i32(94312), t7)
+			t7 := int32(load32(mem, uint32(v0*i32(60)+i32(92240))))
+			t8 := m._memcmp(v1+v2, v2+i32(93864), t7)
 			v0 = t8
 		}
 	l4:
@@ -101871,7 +101871,7 @@ func (m *Module) _rlk_options_fill(v0, v1 int32) {
 	}
 	v3 = p1
 	v4 = i32(0)
-	v5 = i32(92680)
+	v5 = i32(92232)
 l4:
 	{
 		if v4 == i32(23) {
@@ -101894,7 +101894,7 @@ l4:
 				if v7 == 0 {
 					goto l2
 				}
-				t5 := int32(load32(mem, uint32(v6+i32(94312))))
+				t5 := int32(load32(mem, uint32(v6+i32(93864))))
 				v8 = t5
 				if v8 == 0 {
 					goto l2
@@ -101906,7 +101906,7 @@ l4:
 			}
 		l2:
 			t7 := int32(load32(mem, uint32(v5+i32(8))))
-			t8 := m._memcmp(v0+v6, v6+i32(94312), t7)
+			t8 := m._memcmp(v0+v6, v6+i32(93864), t7)
 			mem = m.memory
 			v7 = t8
 		}
@@ -101949,7 +101949,7 @@ func (m *Module) _rlk_reason_about(v0, v1 int32) int32 {
 			goto l0
 		}
 		v1 = v0 + v3
-		t4 := m._strncmp(v1, i32(83682), i32(2))
+		t4 := m._strncmp(v1, i32(83243), i32(2))
 		p5 := v1 + i32(2)
 		if t4 != 0 {
 			p5 = i32(0)
@@ -101961,7 +101961,7 @@ l0:
 }
 func (m *Module) _rlk_option_of_message(v0, v1 int32) int32 {
 	var v2, v3, v4, v5 int32
-	v2 = i32(92672)
+	v2 = i32(92224)
 	v3 = i32(0)
 l1:
 	{
@@ -101977,7 +101977,7 @@ l1:
 				goto l0
 			}
 			v4 = v0 + v5
-			t5 := m._strncmp(v4, i32(83682), i32(2))
+			t5 := m._strncmp(v4, i32(83243), i32(2))
 			if t5 != 0 {
 				goto l0
 			}
@@ -102032,7 +102032,7 @@ func (m *Module) _rlk_percent_write(v0, v1, v2, v3 int32) int32 {
 				goto l3
 			l2:
 				store32(mem, uint32(v4), uint32(v5&i32(255)))
-				t3 := m._sprintf(v0, i32(58861), v4)
+				t3 := m._sprintf(v0, i32(58823), v4)
 				mem = m.memory
 				v0 = v0 + t3
 			}
@@ -102085,13 +102085,13 @@ l3:
 		if v6 == 0 {
 			goto l1
 		}
-		t2 := m._memchr(i32(94512), v6, i32(17))
+		t2 := m._memchr(i32(94064), v6, i32(17))
 		mem = m.memory
 		v7 = t2
 		if v7 == 0 {
 			goto l1
 		}
-		if v7-i32(94512) < i32(0) {
+		if v7-i32(94064) < i32(0) {
 			goto l1
 		}
 		t3 := int32(int8(mem[uint64(uint32(v0))+2]))
@@ -102099,23 +102099,23 @@ l3:
 		if v7 == 0 {
 			goto l1
 		}
-		t4 := m._memchr(i32(94512), v7, i32(17))
+		t4 := m._memchr(i32(94064), v7, i32(17))
 		mem = m.memory
 		v7 = t4
 		if v7 == 0 {
 			goto l1
 		}
-		v7 = v7 - i32(94512)
+		v7 = v7 - i32(94064)
 		if v7 < i32(0) {
 			goto l1
 		}
-		t5 := m._memchr(i32(94512), v6, i32(17))
+		t5 := m._memchr(i32(94064), v6, i32(17))
 		mem = m.memory
 		t6 := v2 + v5
 		v4 = t5
 		p7 := i32(240)
 		if v4 != 0 {
-			p7 = (v4 - i32(94512)) << 4
+			p7 = (v4 - i32(94064)) << 4
 		}
 		mem[uint32(t6)] = byte(p7 + v7)
 		v0 = v0 + i32(3)
@@ -102139,13 +102139,13 @@ l0:
 }
 func (m *Module) _redlock_strerror(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(35489)
+	v1 = i32(35533)
 	{
 		v0 = v0 + i32(16)
 		if uint32(v0) > uint32(i32(16)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(94644))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(94196))))
 		v1 = t0
 	}
 l0:
@@ -102153,13 +102153,13 @@ l0:
 }
 func (m *Module) _redlock_status_name(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(46394)
+	v1 = i32(46438)
 	{
 		v0 = v0 + i32(16)
 		if uint32(v0) > uint32(i32(16)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(94576))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(94128))))
 		v1 = t0
 	}
 l0:
@@ -102167,12 +102167,12 @@ l0:
 }
 func (m *Module) _redlock_vote_name(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(46394)
+	v1 = i32(46438)
 	{
 		if uint32(v0) > uint32(i32(7)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(94544))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(94096))))
 		v1 = t0
 	}
 l0:
@@ -102200,19 +102200,19 @@ func (m *Module) _rlk_error_of_status(v0, v1 int32) int32 {
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(16)
 	m.___stack_pointer = v2
-	v3 = i32(35489)
+	v3 = i32(35533)
 	mem := m.memory
 	{
 		v4 = v1 + i32(16)
 		if uint32(v4) > uint32(i32(16)) {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint32(v4<<2+i32(94644))))
+		t1 := int32(load32(mem, uint32(v4<<2+i32(94196))))
 		v3 = t1
 	}
 l0:
 	store32(mem, uint32(v2), uint32(v3))
-	t2 := m._rlk_error(v0, v1, i32(42615), v2)
+	t2 := m._rlk_error(v0, v1, i32(42659), v2)
 	v1 = t2
 	m.___stack_pointer = v2 + i32(16)
 	return v1
@@ -102225,14 +102225,14 @@ func (m *Module) Xrelease(v0 int32) {
 	m._free(v0)
 }
 func (m *Module) XerrorText() int32 {
-	return i32(98408)
+	return i32(97960)
 }
 func (m *Module) XstatusName(v0 int32) int32 {
 	t0 := m._redlock_status_name(v0)
 	return t0
 }
 func (m *Module) XerrorStatus() int32 {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+98404))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+97956))
 	return t0
 }
 func (m *Module) Xopen(v0, v1 int32) int32 {
@@ -102241,24 +102241,24 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 	v2 = t0 - i32(272)
 	m.___stack_pointer = v2
 	mem := m.memory
-	t1 := int32(mem[uint64(uint32(i32(100496)))+141])
+	t1 := int32(mem[uint64(uint32(i32(100048)))+141])
 	p2 := i32(0)
 	if t1 != 0 {
 		p2 = i32(187)
 	}
-	store32(mem, uint64(uint32(i32(100496)))+64, uint32(p2))
-	t3 := int32(mem[uint64(uint32(i32(100496)))+142])
+	store32(mem, uint64(uint32(i32(100048)))+64, uint32(p2))
+	t3 := int32(mem[uint64(uint32(i32(100048)))+142])
 	p4 := i32(0)
 	if t3 != 0 {
 		p4 = i32(188)
 	}
-	store32(mem, uint64(uint32(i32(100496)))+116, uint32(p4))
-	t5 := int32(mem[uint64(uint32(i32(100496)))+140])
+	store32(mem, uint64(uint32(i32(100048)))+116, uint32(p4))
+	t5 := int32(mem[uint64(uint32(i32(100048)))+140])
 	p6 := i32(0)
 	if t5 != 0 {
 		p6 = i32(189)
 	}
-	store32(mem, uint64(uint32(i32(100496)))+96, uint32(p6))
+	store32(mem, uint64(uint32(i32(100048)))+96, uint32(p6))
 	memory_zero(mem, uint32(v2), uint32(i32(264)))
 	{
 		{
@@ -102267,15 +102267,15 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			t7 := _rlk_loop()
 			mem = m.memory
-			t8 := int32(mem[uint64(uint32(i32(100496)))+143])
-			t9 := m._rlk_client_new(i32(99432), t7, i32(0), i32(0), i32(100496), t8, i32(98404))
+			t8 := int32(mem[uint64(uint32(i32(100048)))+143])
+			t9 := m._rlk_client_new(i32(98984), t7, i32(0), i32(0), i32(100048), t8, i32(97956))
 			mem = m.memory
 			v0 = t9
 			if v0 != 0 {
 				goto l1
 			}
 			v0 = i32(0)
-			t10 := int32(load32(mem, uint64(uint32(i32(0)))+99432))
+			t10 := int32(load32(mem, uint64(uint32(i32(0)))+98984))
 			store32(mem, uint32(t10+i32(76504)), uint32(i32(190)))
 			goto l1
 		}
@@ -102306,20 +102306,20 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			t13 := _rlk_loop()
 			mem = m.memory
-			t14 := int32(mem[uint64(uint32(i32(100496)))+143])
-			t15 := m._rlk_client_new(i32(99432), t13, v2, v3+i32(1), i32(100496), t14, i32(98404))
+			t14 := int32(mem[uint64(uint32(i32(100048)))+143])
+			t15 := m._rlk_client_new(i32(98984), t13, v2, v3+i32(1), i32(100048), t14, i32(97956))
 			mem = m.memory
 			v0 = t15
 			if v0 != 0 {
 				goto l1
 			}
 			v0 = i32(0)
-			t16 := int32(load32(mem, uint64(uint32(i32(0)))+99432))
+			t16 := int32(load32(mem, uint64(uint32(i32(0)))+98984))
 			store32(mem, uint32(t16+i32(76504)), uint32(i32(190)))
 			goto l1
 		}
 	l2:
-		t17 := m._redlock_nodes_parse(v2+i32(268), v0, i32(98404))
+		t17 := m._redlock_nodes_parse(v2+i32(268), v0, i32(97956))
 		mem = m.memory
 		v0 = t17
 		if v0 != 0 {
@@ -102334,14 +102334,14 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 		{
 			t21 := _rlk_loop()
 			mem = m.memory
-			t22 := int32(mem[uint64(uint32(i32(100496)))+143])
-			t23 := m._rlk_client_new(i32(99432), t21, v0, v1, i32(100496), t22, i32(98404))
+			t22 := int32(mem[uint64(uint32(i32(100048)))+143])
+			t23 := m._rlk_client_new(i32(98984), t21, v0, v1, i32(100048), t22, i32(97956))
 			mem = m.memory
 			v0 = t23
 			if v0 != 0 {
 				goto l4
 			}
-			t24 := int32(load32(mem, uint64(uint32(i32(0)))+99432))
+			t24 := int32(load32(mem, uint64(uint32(i32(0)))+98984))
 			store32(mem, uint32(t24+i32(76504)), uint32(i32(190)))
 		}
 	l4:
@@ -102392,26 +102392,26 @@ func (m *Module) _on_warning(v0, v1 int32) {
 }
 func (m *Module) Xwarning() int32 {
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+99432))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+98984))
 	t1 := int32(mem[uint32(t0+i32(76516))])
 	p2 := i32(0)
 	if t1 != 0 {
-		p2 = i32(98408)
+		p2 = i32(97960)
 	}
 	return p2
 }
 func (m *Module) Xclose() {
 	m._rlk_leases_revoke_adoptions()
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+99432))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+98984))
 	_ = m._redlock_client_close(t0, i32(191), i32(0))
 }
 func (m *Module) fn1074(v0, v1, v2, v3 int32) {
 	m._host_notify(i32(0), i32(6), v1, i32(0), i32(0))
 }
 func (m *Module) Xdrain(v0 int32) int32 {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+99432))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+98984))
 	t1 := m._redlock_client_drain(t0, i32(192), v0)
-	t2 := m._rlk_error_of_status(i32(98404), t1)
+	t2 := m._rlk_error_of_status(i32(97956), t1)
 	return t2
 }
 func (m *Module) fn1076(v0, v1, v2, v3 int32) {
@@ -102430,8 +102430,8 @@ func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
 			}
 			m._rlk_environment_forget()
 			mem = m.memory
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+99432))
-			t2 := m._redlock_client_set_nodes(t1, i32(0), i32(0), i32(193), v2, i32(98404))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+98984))
+			t2 := m._redlock_client_set_nodes(t1, i32(0), i32(0), i32(193), v2, i32(97956))
 			mem = m.memory
 			v0 = t2
 			goto l1
@@ -102462,25 +102462,25 @@ func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
 					goto l3
 				}
 			}
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+99432))
-			t6 := m._redlock_client_set_nodes(t5, v3, v4+i32(1), i32(193), v2, i32(98404))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+98984))
+			t6 := m._redlock_client_set_nodes(t5, v3, v4+i32(1), i32(193), v2, i32(97956))
 			mem = m.memory
 			v0 = t6
 			goto l1
 		}
 	l2:
-		t7 := m._redlock_nodes_parse(v3+i32(268), v0, i32(98404))
+		t7 := m._redlock_nodes_parse(v3+i32(268), v0, i32(97956))
 		mem = m.memory
 		v0 = t7
 		if v0 != 0 {
 			goto l1
 		}
-		t8 := int32(load32(mem, uint64(uint32(i32(0)))+99432))
+		t8 := int32(load32(mem, uint64(uint32(i32(0)))+98984))
 		t9 := int32(load32(mem, uint64(uint32(v3))+268))
 		v0 = t9
 		t10 := int32(load32(mem, uint64(uint32(v0))+4))
 		t11 := int32(load32(mem, uint32(v0)))
-		t12 := m._redlock_client_set_nodes(t8, t10, t11, i32(193), v2, i32(98404))
+		t12 := m._redlock_client_set_nodes(t8, t10, t11, i32(193), v2, i32(97956))
 		mem = m.memory
 		v0 = t12
 		t13 := int32(load32(mem, uint64(uint32(v3))+268))
@@ -102494,7 +102494,7 @@ func (m *Module) _on_changed(v0, v1, v2, v3 int32) {
 	if v1 != i32(-9) {
 		goto l0
 	}
-	m._host_notify(v3, i32(9), i32(-9), i32(35109), i32(0))
+	m._host_notify(v3, i32(9), i32(-9), i32(35153), i32(0))
 	return
 l0:
 	m._rlk_notify(v3, i32(9), v1, i32(0))
@@ -102505,7 +102505,7 @@ func (m *Module) XleaveNodes(v0 int32) {
 	v1 = t0 - i32(1040)
 	m.___stack_pointer = v1
 	{
-		t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+99432))
+		t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+98984))
 		t2 := m._rlk_set_nodes_leave(t1, v0, v1+i32(8))
 		if t2 == 0 {
 			goto l0
@@ -102519,7 +102519,7 @@ l0:
 func (m *Module) Xmetrics(v0 int32) int32 {
 	var v1, v2 int32
 	{
-		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+99432))
+		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+98984))
 		t1 := m._redlock_client_stats_text(t0, v0, i32(0), i32(0))
 		v1 = t1 + i32(1)
 		t2 := m._malloc(v1)
@@ -102527,7 +102527,7 @@ func (m *Module) Xmetrics(v0 int32) int32 {
 		if v2 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(m.memory, uint64(uint32(i32(0)))+99432))
+		t3 := int32(load32(m.memory, uint64(uint32(i32(0)))+98984))
 		_ = m._redlock_client_stats_text(t3, v0, v2, v1)
 	}
 l0:
@@ -102541,7 +102541,7 @@ func (m *Module) Xpeek(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+99432))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+98984))
 			t2 := m._redlock_peek_ex(t1, v0, v1, i32(194), v2)
 			mem = m.memory
 			v0 = t2
@@ -102550,12 +102550,12 @@ func (m *Module) Xpeek(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(v3))+4, uint32(v1))
 			store32(mem, uint32(v3), uint32(i32(65536)))
-			t3 := m._rlk_error(i32(98404), i32(-1), i32(32440), v3)
+			t3 := m._rlk_error(i32(97956), i32(-1), i32(32484), v3)
 			v1 = t3
 			goto l1
 		}
 	l0:
-		t4 := m._rlk_error_of_status(i32(98404), v0)
+		t4 := m._rlk_error_of_status(i32(97956), v0)
 		v1 = t4
 	}
 l1:
@@ -102587,7 +102587,7 @@ func (m *Module) _on_peeked(v0, v1, v2, v3, v4 int32) {
 			goto l1
 		}
 	l0:
-		t6 := m._strcmp(v2+i32(16), i32(56331))
+		t6 := m._strcmp(v2+i32(16), i32(56375))
 		v6 = t6
 		t8 := v5 + i32(8)
 		t9 := v0
@@ -102631,7 +102631,7 @@ func (m *Module) Xending(v0 int32) int32 {
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+99432))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+98984))
 		_ = m._rlk_cluster_deliver(t3 + i32(288))
 		mem = m.memory
 		t5 := int32(load32(mem, uint64(uint32(v0))+44))
@@ -102734,7 +102734,7 @@ func (m *Module) _rlk_notify(v0, v1, v2, v3 int32) {
 			}
 		}
 	l2:
-		t15 := int32(load32(mem, uint64(uint32(i32(0)))+99432))
+		t15 := int32(load32(mem, uint64(uint32(i32(0)))+98984))
 		_ = m._rlk_explain(v4+i32(1032), t15, i32(0), i32(0), v2, v3)
 		mem = m.memory
 		if v2 != i32(-9) {
@@ -102760,7 +102760,7 @@ func (m *Module) _rlk_leases_revoke_adoptions() {
 	m.___stack_pointer = v0
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+99436))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+98988))
 		v1 = t1
 		if v1 == 0 {
 			goto l0
@@ -102795,7 +102795,7 @@ func (m *Module) _rlk_leases_revoke_adoptions() {
 					if t6 != 0 {
 						goto l3
 					}
-					t7 := int32(load32(mem, uint64(uint32(i32(0)))+99432))
+					t7 := int32(load32(mem, uint64(uint32(i32(0)))+98984))
 					_ = m._rlk_explain(v0+i32(8), t7, i32(0), i32(0), i32(-10), i32(0))
 					mem = m.memory
 					t9 := m._strdup(v2)
@@ -102805,7 +102805,7 @@ func (m *Module) _rlk_leases_revoke_adoptions() {
 			l3:
 				t10 := int32(load32(mem, uint64(uint32(v1))+4))
 				v3 = t10
-				t11 := int32(load32(mem, uint64(uint32(i32(0)))+99432))
+				t11 := int32(load32(mem, uint64(uint32(i32(0)))+98984))
 				_ = m._rlk_explain(v0+i32(8), t11, i32(0), i32(0), i32(-10), i32(0))
 				mem = m.memory
 				m._host_notify(v3, i32(4), i32(-10), v2, i32(0))
@@ -102835,7 +102835,7 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 				mem = m.memory
 				v5 = t1
 				if v5 == 0 {
-					_ = m._rlk_error_of_status(i32(98404), i32(-2))
+					_ = m._rlk_error_of_status(i32(97956), i32(-2))
 					mem = m.memory
 					v5 = i32(0)
 					goto l4
@@ -102897,37 +102897,37 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 	l1:
 		store32(mem, uint64(uint32(v5))+44, uint32(i32(-7)))
 		store32(mem, uint64(uint32(v5))+4, uint32(v0))
-		t11 := int64(load64(mem, uint32(i32(100496)+i32(224))))
+		t11 := int64(load64(mem, uint32(i32(100048)+i32(224))))
 		store64(mem, uint64(uint32(v5))+8, uint64(t11))
 		{
 			{
-				t12 := int32(mem[uint32(i32(100496)+i32(196))])
+				t12 := int32(mem[uint32(i32(100048)+i32(196))])
 				if t12 == 0 {
 					goto l6
 				}
-				t13 := int32(load32(mem, uint32(i32(100496)+i32(176))))
+				t13 := int32(load32(mem, uint32(i32(100048)+i32(176))))
 				if t13 == 0 {
 					goto l6
 				}
-				t14 := m._rlk_error(i32(98404), i32(-1), i32(72118), i32(0))
+				t14 := m._rlk_error(i32(97956), i32(-1), i32(72162), i32(0))
 				mem = m.memory
 				v6 = t14
 				goto l7
 			}
 		l6:
-			store32(mem, uint32(i32(100496)+i32(188)), uint32(i32(195)))
-			store32(mem, uint32(i32(100496)+i32(184)), uint32(i32(196)))
-			store32(mem, uint32(i32(100496)+i32(204)), uint32(i32(98404)))
-			store32(mem, uint32(i32(100496)+i32(192)), uint32(v5))
-			t15 := int32(mem[uint32(i32(100496)+i32(232))])
-			t17 := i32(100496) + i32(200)
+			store32(mem, uint32(i32(100048)+i32(188)), uint32(i32(195)))
+			store32(mem, uint32(i32(100048)+i32(184)), uint32(i32(196)))
+			store32(mem, uint32(i32(100048)+i32(204)), uint32(i32(97956)))
+			store32(mem, uint32(i32(100048)+i32(192)), uint32(v5))
+			t15 := int32(mem[uint32(i32(100048)+i32(232))])
+			t17 := i32(100048) + i32(200)
 			p16 := i32(0)
 			if t15 != 0 {
 				p16 = i32(197)
 			}
 			store32(mem, uint32(t17), uint32(p16))
-			t18 := int32(load32(mem, uint64(uint32(i32(0)))+99432))
-			t19 := m._redlock_lock_new_all(v5, t18, v4, v3, i32(100496)+i32(144))
+			t18 := int32(load32(mem, uint64(uint32(i32(0)))+98984))
+			t19 := m._redlock_lock_new_all(v5, t18, v4, v3, i32(100048)+i32(144))
 			mem = m.memory
 			v6 = t19
 		}
@@ -102945,7 +102945,7 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 		store32(mem, uint32(v5+i32(36)), uint32(v0))
 		t20 := int32(load32(mem, uint32(v5)))
 		store32(mem, uint32(v5+i32(32)), uint32(t20))
-		t21 := int32(mem[uint32(i32(100496)+i32(232))])
+		t21 := int32(mem[uint32(i32(100048)+i32(232))])
 		mem[uint64(uint32(v5))+22] = byte(t21)
 	}
 l4:
@@ -102979,7 +102979,7 @@ func (m *Module) fn1089(v0, v1, v2, v3 int32) {
 			if t3 != 0 {
 				goto l2
 			}
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+99432))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+98984))
 			_ = m._rlk_explain(v4+i32(8), t4, i32(0), i32(0), v1, v2)
 			mem = m.memory
 			t6 := m._strdup(v4 + i32(8) | i32(4))
@@ -103060,7 +103060,7 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 				if t3 != 0 {
 					goto l0
 				}
-				t4 := int32(load32(mem, uint64(uint32(i32(0)))+99432))
+				t4 := int32(load32(mem, uint64(uint32(i32(0)))+98984))
 				_ = m._rlk_cluster_deliver(t4 + i32(288))
 				mem = m.memory
 				t6 := int32(load32(mem, uint64(uint32(v0))+44))
@@ -103108,7 +103108,7 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 				}
 				m._rlk_lock_check_expiry(v1 + i32(80))
 				mem = m.memory
-				t16 := int32(load32(mem, uint64(uint32(i32(0)))+99432))
+				t16 := int32(load32(mem, uint64(uint32(i32(0)))+98984))
 				_ = m._rlk_cluster_deliver(t16 + i32(288))
 				mem = m.memory
 			}
@@ -103126,14 +103126,14 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 					}
 				}
 			l8:
-				t20 := int32(load32(mem, uint64(uint32(i32(0)))+99432))
+				t20 := int32(load32(mem, uint64(uint32(i32(0)))+98984))
 				t21 := m._rlk_drain_strerror(t20, v3)
 				mem = m.memory
 				v0 = t21
 			}
 		l9:
 			store32(mem, uint32(v2), uint32(v0))
-			t22 := m._rlk_error(i32(98404), v3, i32(42615), v2)
+			t22 := m._rlk_error(i32(97956), v3, i32(42659), v2)
 			mem = m.memory
 			v3 = t22
 			goto l10
@@ -103227,8 +103227,8 @@ func (m *Module) fn1094(v0, v1, v2, v3 int32) {
 				goto l2
 			}
 			mem[uint64(uint32(v3))+20] = byte(i32(1))
-			store32(mem, uint64(uint32(v3))+56, uint32(i32(99436)))
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+99436))
+			store32(mem, uint64(uint32(v3))+56, uint32(i32(98988)))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+98988))
 			t5 := v3
 			v4 = t4
 			store32(mem, uint64(uint32(t5))+52, uint32(v4))
@@ -103237,7 +103237,7 @@ func (m *Module) fn1094(v0, v1, v2, v3 int32) {
 			}
 			store32(mem, uint64(uint32(v4))+56, uint32(v3+i32(52)))
 		l3:
-			store32(mem, uint64(uint32(i32(0)))+99436, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+98988, uint32(v3))
 		}
 	l2:
 		t6 := int32(load32(mem, uint64(uint32(v3))+4))
@@ -103297,7 +103297,7 @@ func (m *Module) Xleave(v0 int32) int32 {
 				if t3 != 0 {
 					goto l0
 				}
-				t4 := int32(load32(mem, uint64(uint32(i32(0)))+99432))
+				t4 := int32(load32(mem, uint64(uint32(i32(0)))+98984))
 				_ = m._rlk_cluster_deliver(t4 + i32(288))
 				mem = m.memory
 				t6 := int32(load32(mem, uint64(uint32(v0))+44))
@@ -103331,7 +103331,7 @@ func (m *Module) Xleave(v0 int32) int32 {
 			}
 			m._rlk_lock_check_expiry(v3 + i32(80))
 			mem = m.memory
-			t11 := int32(load32(mem, uint64(uint32(i32(0)))+99432))
+			t11 := int32(load32(mem, uint64(uint32(i32(0)))+98984))
 			_ = m._rlk_cluster_deliver(t11 + i32(288))
 			mem = m.memory
 		}
@@ -103349,14 +103349,14 @@ func (m *Module) Xleave(v0 int32) int32 {
 				}
 			}
 		l4:
-			t15 := int32(load32(mem, uint64(uint32(i32(0)))+99432))
+			t15 := int32(load32(mem, uint64(uint32(i32(0)))+98984))
 			t16 := m._rlk_drain_strerror(t15, v2)
 			mem = m.memory
 			v0 = t16
 		}
 	l5:
 		store32(mem, uint32(v1), uint32(v0))
-		t17 := m._rlk_error(i32(98404), v2, i32(42615), v1)
+		t17 := m._rlk_error(i32(97956), v2, i32(42659), v1)
 		v0 = t17
 	}
 l2:
@@ -103451,7 +103451,7 @@ func (m *Module) Xtoken(v0 int32) int32 {
 	return t1
 }
 func _rlk_loop() int32 {
-	return i32(99440)
+	return i32(98992)
 }
 func (m *Module) _uv_prepare_init(v0, v1 int32) int32 {
 	store32(m.memory, uint64(uint32(v1))+4, uint32(v0))
@@ -103521,7 +103521,7 @@ func (m *Module) _uv_poll_init_socket(v0, v1, v2 int32) int32 {
 	v3 = i32(0)
 	store32(mem, uint64(uint32(v1))+24, uint32(i32(0)))
 	store32(mem, uint64(uint32(v1))+20, uint32(v2))
-	store32(mem, uint32(v2<<2+i32(99472)), uint32(v1))
+	store32(mem, uint32(v2<<2+i32(99024)), uint32(v1))
 l0:
 	return v3
 }
@@ -103580,7 +103580,7 @@ l1:
 	v3 = i32(-1024)
 l8:
 	{
-		v4 = v3 + i32(100496)
+		v4 = v3 + i32(100048)
 		t5 := int32(load32(mem, uint32(v4)))
 		if t5 != v0 {
 			goto l4
@@ -103589,7 +103589,7 @@ l8:
 	}
 l4:
 	{
-		v4 = v3 + i32(100500)
+		v4 = v3 + i32(100052)
 		t6 := int32(load32(mem, uint32(v4)))
 		if t6 != v0 {
 			goto l5
@@ -103598,7 +103598,7 @@ l4:
 	}
 l5:
 	{
-		v4 = v3 + i32(100504)
+		v4 = v3 + i32(100056)
 		t7 := int32(load32(mem, uint32(v4)))
 		if t7 != v0 {
 			goto l6
@@ -103607,7 +103607,7 @@ l5:
 	}
 l6:
 	{
-		v4 = v3 + i32(100508)
+		v4 = v3 + i32(100060)
 		t8 := int32(load32(mem, uint32(v4)))
 		if t8 != v0 {
 			goto l7
@@ -103636,7 +103636,7 @@ func (m *Module) Xready(v0, v1 int32) int32 {
 			goto l0
 		}
 		{
-			t0 := int32(load32(mem, uint32(v0<<2+i32(99472))))
+			t0 := int32(load32(mem, uint32(v0<<2+i32(99024))))
 			v3 = t0
 			if v3 != 0 {
 				goto l1
@@ -103666,7 +103666,7 @@ func (m *Module) Xflush() float64 {
 	var v0, v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+99440))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+98992))
 		v0 = t0
 		if v0 == 0 {
 			goto l0
@@ -103677,14 +103677,14 @@ func (m *Module) Xflush() float64 {
 	}
 l0:
 	{
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+99456))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+99008))
 		v0 = t2
 		if v0 == 0 {
 			goto l1
 		}
 	l4:
 		{
-			store32(mem, uint64(uint32(i32(0)))+99456, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+99008, uint32(i32(0)))
 		l3:
 			{
 				t3 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -103704,7 +103704,7 @@ l0:
 					goto l3
 				}
 			}
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+99456))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+99008))
 			v0 = t5
 			if v0 != 0 {
 				goto l4
@@ -103713,9 +103713,9 @@ l0:
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+99452))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+99004))
 		if t6 == 0 {
-			t8 := int32(load32(mem, uint64(uint32(i32(0)))+99448))
+			t8 := int32(load32(mem, uint64(uint32(i32(0)))+99000))
 			v0 = t8
 			if v0 != 0 {
 				t9 := math.Float64frombits(load64(mem, uint64(uint32(v0))+24))
@@ -103734,7 +103734,7 @@ func (m *Module) Xturn() float64 {
 	var v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+99448))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+99000))
 		v0 = t0
 		if v0 == 0 {
 			goto l0
@@ -103756,7 +103756,7 @@ func (m *Module) Xturn() float64 {
 	}
 l0:
 	{
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+99444))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+98996))
 		v0 = t4
 		if v0 == 0 {
 			goto l1
@@ -103767,7 +103767,7 @@ l0:
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+99440))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+98992))
 		v0 = t6
 		if v0 == 0 {
 			goto l2
@@ -103778,14 +103778,14 @@ l1:
 	}
 l2:
 	{
-		t8 := int32(load32(mem, uint64(uint32(i32(0)))+99456))
+		t8 := int32(load32(mem, uint64(uint32(i32(0)))+99008))
 		v0 = t8
 		if v0 == 0 {
 			goto l3
 		}
 	l6:
 		{
-			store32(mem, uint64(uint32(i32(0)))+99456, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+99008, uint32(i32(0)))
 		l5:
 			{
 				t9 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -103805,7 +103805,7 @@ l2:
 					goto l5
 				}
 			}
-			t11 := int32(load32(mem, uint64(uint32(i32(0)))+99456))
+			t11 := int32(load32(mem, uint64(uint32(i32(0)))+99008))
 			v0 = t11
 			if v0 != 0 {
 				goto l6
@@ -103814,9 +103814,9 @@ l2:
 	}
 l3:
 	{
-		t12 := int32(load32(mem, uint64(uint32(i32(0)))+99452))
+		t12 := int32(load32(mem, uint64(uint32(i32(0)))+99004))
 		if t12 == 0 {
-			t14 := int32(load32(mem, uint64(uint32(i32(0)))+99448))
+			t14 := int32(load32(mem, uint64(uint32(i32(0)))+99000))
 			v0 = t14
 			if v0 != 0 {
 				t15 := math.Float64frombits(load64(mem, uint64(uint32(v0))+24))
@@ -103834,7 +103834,7 @@ func (m *Module) XawaitsReply(v0 int32) int32 {
 	v1 = i32(0)
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+99444))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+98996))
 		if t0 == 0 {
 			goto l0
 		}
@@ -103842,12 +103842,12 @@ func (m *Module) XawaitsReply(v0 int32) int32 {
 		if v0 > i32(255) {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+99432))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+98984))
 		t2 := int32(load32(mem, uint32(t1+i32(66492))))
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint32(v0<<2+i32(99472))))
+		t3 := int32(load32(mem, uint32(v0<<2+i32(99024))))
 		v0 = t3
 		if v0 == 0 {
 			goto l0
@@ -103863,7 +103863,7 @@ func (m *Module) Xrenew() float64 {
 	var v0, v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+99440))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+98992))
 		v0 = t0
 		if v0 == 0 {
 			goto l0
@@ -103874,14 +103874,14 @@ func (m *Module) Xrenew() float64 {
 	}
 l0:
 	{
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+99456))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+99008))
 		v0 = t2
 		if v0 == 0 {
 			goto l1
 		}
 	l4:
 		{
-			store32(mem, uint64(uint32(i32(0)))+99456, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+99008, uint32(i32(0)))
 		l3:
 			{
 				t3 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -103901,7 +103901,7 @@ l0:
 					goto l3
 				}
 			}
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+99456))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+99008))
 			v0 = t5
 			if v0 != 0 {
 				goto l4
@@ -103910,7 +103910,7 @@ l0:
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+99452))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+99004))
 		if t6 == 0 {
 			goto l5
 		}
@@ -103919,11 +103919,11 @@ l1:
 	}
 l5:
 	{
-		t8 := int32(load32(mem, uint64(uint32(i32(0)))+99444))
+		t8 := int32(load32(mem, uint64(uint32(i32(0)))+98996))
 		if t8 == 0 {
 			goto l6
 		}
-		t9 := int32(load32(mem, uint64(uint32(i32(0)))+99432))
+		t9 := int32(load32(mem, uint64(uint32(i32(0)))+98984))
 		v0 = t9
 		t10 := int32(load32(mem, uint32(v0+i32(66492))))
 		if t10 != 0 {
@@ -103934,7 +103934,7 @@ l5:
 	}
 l6:
 	{
-		t11 := int32(load32(mem, uint64(uint32(i32(0)))+99440))
+		t11 := int32(load32(mem, uint64(uint32(i32(0)))+98992))
 		v0 = t11
 		if v0 == 0 {
 			goto l7
@@ -103945,14 +103945,14 @@ l6:
 	}
 l7:
 	{
-		t13 := int32(load32(mem, uint64(uint32(i32(0)))+99456))
+		t13 := int32(load32(mem, uint64(uint32(i32(0)))+99008))
 		v0 = t13
 		if v0 == 0 {
 			goto l8
 		}
 	l11:
 		{
-			store32(mem, uint64(uint32(i32(0)))+99456, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+99008, uint32(i32(0)))
 		l10:
 			{
 				t14 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -103972,7 +103972,7 @@ l7:
 					goto l10
 				}
 			}
-			t16 := int32(load32(mem, uint64(uint32(i32(0)))+99456))
+			t16 := int32(load32(mem, uint64(uint32(i32(0)))+99008))
 			v0 = t16
 			if v0 != 0 {
 				goto l11
@@ -103981,9 +103981,9 @@ l7:
 	}
 l8:
 	{
-		t17 := int32(load32(mem, uint64(uint32(i32(0)))+99452))
+		t17 := int32(load32(mem, uint64(uint32(i32(0)))+99004))
 		if t17 == 0 {
-			t19 := int32(load32(mem, uint64(uint32(i32(0)))+99448))
+			t19 := int32(load32(mem, uint64(uint32(i32(0)))+99000))
 			v0 = t19
 			if v0 != 0 {
 				t20 := math.Float64frombits(load64(mem, uint64(uint32(v0))+24))
@@ -104016,7 +104016,7 @@ func (m *Module) _rlk_socket_send(v0, v1, v2 int32) int32 {
 			goto l0
 		}
 		t1 := m._host_fault(v0, i32(0), i32(0))
-		t2 := m.___tls_base + i32(101240)
+		t2 := m.___tls_base + i32(100792)
 		v2 = t1
 		p3 := i32(64)
 		if v2 != 0 {
@@ -104072,7 +104072,7 @@ l5:
 		t8 := int32(load32(mem, uint64(uint32(v0))+136))
 		t9 := m._host_fault(t8, v0+i32(8), i32(128))
 		mem = m.memory
-		t10 := m.___tls_base + i32(101240)
+		t10 := m.___tls_base + i32(100792)
 		v0 = t9
 		p11 := i32(64)
 		if v0 != 0 {
@@ -104098,13 +104098,13 @@ func (m *Module) _redisNetRead(v0, v1, v2 int32) int32 {
 			goto l0
 		case 6:
 			store32(mem, uint64(uint32(v0))+4, uint32(i32(3)))
-			t2 := int64(load64(mem, uint64(uint32(i32(0)))+46977))
+			t2 := int64(load64(mem, uint64(uint32(i32(0)))+47021))
 			store64(mem, uint64(uint32(v0))+8, uint64(t2))
-			t3 := int64(load64(mem, uint64(uint32(i32(0)))+46985))
+			t3 := int64(load64(mem, uint64(uint32(i32(0)))+47029))
 			store64(mem, uint32(v0+i32(16)), uint64(t3))
-			t4 := int64(load64(mem, uint64(uint32(i32(0)))+46993))
+			t4 := int64(load64(mem, uint64(uint32(i32(0)))+47037))
 			store64(mem, uint32(v0+i32(24)), uint64(t4))
-			t5 := int64(load64(mem, uint64(uint32(i32(0)))+46998))
+			t5 := int64(load64(mem, uint64(uint32(i32(0)))+47042))
 			store64(mem, uint32(v0+i32(29)), uint64(t5))
 			goto l3
 		default:
@@ -104116,7 +104116,7 @@ func (m *Module) _redisNetRead(v0, v1, v2 int32) int32 {
 			t6 := int32(load32(mem, uint64(uint32(v0))+136))
 			t7 := m._host_fault(t6, v0+i32(8), i32(128))
 			mem = m.memory
-			t8 := m.___tls_base + i32(101240)
+			t8 := m.___tls_base + i32(100792)
 			v0 = t7
 			p9 := i32(64)
 			if v0 != 0 {
@@ -104165,7 +104165,7 @@ func (m *Module) _redisCheckSocketError(v0 int32) int32 {
 		t2 := int32(load32(mem, uint64(uint32(v0))+136))
 		t3 := m._host_fault(t2, v0+i32(8), i32(128))
 		mem = m.memory
-		t4 := m.___tls_base + i32(101240)
+		t4 := m.___tls_base + i32(100792)
 		v0 = t3
 		p5 := i32(64)
 		if v0 != 0 {
@@ -104222,12 +104222,12 @@ func _redisSetTcpNoDelay(v0 int32) int32 {
 }
 func (m *Module) XoptionName(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(84173)
+	v1 = i32(83734)
 	{
 		if uint32(v0) > uint32(i32(40)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<4+i32(94720))))
+		t0 := int32(load32(m.memory, uint32(v0<<4+i32(94272))))
 		v1 = t0
 	}
 l0:
@@ -104241,29 +104241,29 @@ func (m *Module) XoptionOfLock(v0 int32) int32 {
 	return p0
 }
 func (m *Module) Xbegin() {
-	memory_zero(m.memory, uint32(i32(100496)), uint32(i32(240)))
-	m._redlock_options_init_sized(i32(100496), i32(140))
-	m._redlock_lock_options_init_sized(i32(100640), i32(80))
-	store64(m.memory, uint64(uint32(i32(0)))+100720, uint64(i64(-1)))
+	memory_zero(m.memory, uint32(i32(100048)), uint32(i32(240)))
+	m._redlock_options_init_sized(i32(100048), i32(140))
+	m._redlock_lock_options_init_sized(i32(100192), i32(80))
+	store64(m.memory, uint64(uint32(i32(0)))+100272, uint64(i64(-1)))
 }
 func (m *Module) Xexpected(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(52183)
+	v1 = i32(52227)
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint32(v0<<4+i32(94724))))
+		t0 := int32(load32(mem, uint32(v0<<4+i32(94276))))
 		switch t0 {
 		case 1:
-			return i32(69484)
+			return i32(69528)
 		case 4:
-			t1 := int32(load32(mem, uint64(uint32(i32(92672)+v0*i32(60)))+56))
+			t1 := int32(load32(mem, uint64(uint32(i32(92224)+v0*i32(60)))+56))
 			return t1
 		case 2:
-			return i32(50249)
+			return i32(50293)
 		case 5:
-			return i32(46664)
+			return i32(46708)
 		default:
-			v1 = i32(49212)
+			v1 = i32(49256)
 			fallthrough
 		case 0:
 			return v1
@@ -104276,7 +104276,7 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 	switch v0 + i32(-19) {
 	case 0, 5:
 		v3 = i32(0)
-		t0 := m._rlk_option_parse(v0, i32(100496), v1, i32(0), i32(201))
+		t0 := m._rlk_option_parse(v0, i32(100048), v1, i32(0), i32(201))
 		mem = m.memory
 		if t0 == 0 {
 			goto l2
@@ -104286,23 +104286,23 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 		if int32(i64_shr_u(i64(0x80000031f), int64(uint32(v0))))&i32(1) != 0 {
 			goto l3
 		}
-		v3 = i32(52183)
+		v3 = i32(52227)
 		{
-			t1 := int32(load32(mem, uint32(v0<<4+i32(94724))))
+			t1 := int32(load32(mem, uint32(v0<<4+i32(94276))))
 			switch t1 {
 			case 0:
 				goto l2
 			case 1:
-				return i32(69484)
+				return i32(69528)
 			case 4:
-				t2 := int32(load32(mem, uint64(uint32(i32(92672)+v0*i32(60)))+56))
+				t2 := int32(load32(mem, uint64(uint32(i32(92224)+v0*i32(60)))+56))
 				return t2
 			case 2:
-				return i32(50249)
+				return i32(50293)
 			case 5:
-				return i32(46664)
+				return i32(46708)
 			default:
-				return i32(49212)
+				return i32(49256)
 			}
 		}
 	l3:
@@ -104310,10 +104310,10 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 			if v0 != i32(35) {
 				goto l9
 			}
-			store32(mem, uint64(uint32(i32(0)))+100676, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+100228, uint32(v2))
 			goto l10
 		l9:
-			v3 = i32(45172)
+			v3 = i32(45216)
 			t3 := m._strlen(v1)
 			mem = m.memory
 			if t3 != v2 {
@@ -104321,8 +104321,8 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 			}
 		}
 	l10:
-		t4 := int32(load32(mem, uint32(v0<<4+i32(94728))))
-		store32(mem, uint32(t4+i32(100496)), uint32(v1))
+		t4 := int32(load32(mem, uint32(v0<<4+i32(94280))))
+		store32(mem, uint32(t4+i32(100048)), uint32(v1))
 		v3 = i32(0)
 	}
 l2:
@@ -104363,27 +104363,27 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 		if int32(i64_shr_u(i64(0xc1c00000c0), v3))&i32(1) != 0 {
 			goto l0
 		}
-		v6 = i32(52183)
+		v6 = i32(52227)
 		{
-			t6 := int32(load32(mem, uint32(v0<<4+i32(94724))))
+			t6 := int32(load32(mem, uint32(v0<<4+i32(94276))))
 			switch t6 {
 			case 0:
 				goto l1
 			case 1:
-				v6 = i32(69484)
+				v6 = i32(69528)
 				goto l1
 			case 4:
-				t7 := int32(load32(mem, uint64(uint32(i32(92672)+v0*i32(60)))+56))
+				t7 := int32(load32(mem, uint64(uint32(i32(92224)+v0*i32(60)))+56))
 				v6 = t7
 				goto l1
 			case 2:
-				v6 = i32(50249)
+				v6 = i32(50293)
 				goto l1
 			case 5:
-				v6 = i32(46664)
+				v6 = i32(46708)
 				goto l1
 			default:
-				v6 = i32(49212)
+				v6 = i32(49256)
 				goto l1
 			}
 		}
@@ -104393,7 +104393,7 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 		}
 		v6 = i32(0)
 		{
-			t8 := int32(load32(mem, uint32(v0<<4+i32(94728))))
+			t8 := int32(load32(mem, uint32(v0<<4+i32(94280))))
 			v7 = t8
 			switch v7 + i32(-216) {
 			case 0, 8:
@@ -104417,44 +104417,44 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 			goto l10
 		}
 	l9:
-		v6 = i32(45663)
+		v6 = i32(45707)
 		if v4 < v1 {
 			goto l1
 		}
-		v6 = i32(52183)
+		v6 = i32(52227)
 		{
-			t9 := int32(load32(mem, uint32(v0<<4+i32(94724))))
+			t9 := int32(load32(mem, uint32(v0<<4+i32(94276))))
 			switch t9 {
 			case 0:
 				goto l1
 			case 1:
-				v6 = i32(69484)
+				v6 = i32(69528)
 				goto l1
 			case 4:
-				t10 := int32(load32(mem, uint64(uint32(i32(92672)+v0*i32(60)))+56))
+				t10 := int32(load32(mem, uint64(uint32(i32(92224)+v0*i32(60)))+56))
 				v6 = t10
 				goto l1
 			case 2:
-				v6 = i32(50249)
+				v6 = i32(50293)
 				goto l1
 			case 5:
-				v6 = i32(46664)
+				v6 = i32(46708)
 				goto l1
 			default:
-				v6 = i32(49212)
+				v6 = i32(49256)
 				goto l1
 			}
 		}
 	l10:
-		t11 := int32(load32(mem, uint32(v0<<4+i32(94728))))
-		t12 := int32(load32(mem, uint32(v0<<4+i32(94732))))
-		memory_copy(mem, uint32(t11+i32(100496)), uint32(v2+i32(8)), uint32(t12))
+		t11 := int32(load32(mem, uint32(v0<<4+i32(94280))))
+		t12 := int32(load32(mem, uint32(v0<<4+i32(94284))))
+		memory_copy(mem, uint32(t11+i32(100048)), uint32(v2+i32(8)), uint32(t12))
 		v6 = i32(0)
 		if uint32(v0) > uint32(i32(24)) {
 			goto l1
 		}
-		t13 := m._rlk_option_is_set(v0, i32(100496))
-		p14 := i32(45663)
+		t13 := m._rlk_option_is_set(v0, i32(100048))
+		p14 := i32(45707)
 		if t13 != 0 {
 			p14 = i32(0)
 		}
@@ -104468,21 +104468,21 @@ func (m *Module) XsetFlag(v0, v1 int32) int32 {
 	var v2, v3, v4 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(16)
-	v3 = i32(52183)
+	v3 = i32(52227)
 	mem := m.memory
 	{
 		v4 = v0 << 4
-		t1 := int32(load32(mem, uint32(v4+i32(94724))))
+		t1 := int32(load32(mem, uint32(v4+i32(94276))))
 		switch t1 {
 		case 1:
-			return i32(69484)
+			return i32(69528)
 		case 4:
-			t2 := int32(load32(mem, uint64(uint32(i32(92672)+v0*i32(60)))+56))
+			t2 := int32(load32(mem, uint64(uint32(i32(92224)+v0*i32(60)))+56))
 			return t2
 		case 5:
-			return i32(46664)
+			return i32(46708)
 		default:
-			return i32(49212)
+			return i32(49256)
 		case 2:
 			v3 = i32(0)
 			t3 := v2
@@ -104491,9 +104491,9 @@ func (m *Module) XsetFlag(v0, v1 int32) int32 {
 				p4 = 1
 			}
 			store32(mem, uint64(uint32(t3))+12, uint32(p4))
-			t5 := int32(load32(mem, uint32(v4+i32(94728))))
-			t6 := int32(load32(mem, uint32(v4+i32(94732))))
-			memory_copy(mem, uint32(t5+i32(100496)), uint32(v2+i32(12)), uint32(t6))
+			t5 := int32(load32(mem, uint32(v4+i32(94280))))
+			t6 := int32(load32(mem, uint32(v4+i32(94284))))
+			memory_copy(mem, uint32(t5+i32(100048)), uint32(v2+i32(12)), uint32(t6))
 			fallthrough
 		case 0:
 			return v3
@@ -104504,26 +104504,26 @@ func (m *Module) XsetFunction(v0 int32) int32 {
 	var v1, v2, v3 int32
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(16)
-	v2 = i32(52183)
+	v2 = i32(52227)
 	mem := m.memory
 	{
 		v3 = v0 << 4
-		t1 := int32(load32(mem, uint32(v3+i32(94724))))
+		t1 := int32(load32(mem, uint32(v3+i32(94276))))
 		switch t1 {
 		case 1:
-			return i32(69484)
+			return i32(69528)
 		case 4:
-			t2 := int32(load32(mem, uint64(uint32(i32(92672)+v0*i32(60)))+56))
+			t2 := int32(load32(mem, uint64(uint32(i32(92224)+v0*i32(60)))+56))
 			return t2
 		case 2:
-			return i32(50249)
+			return i32(50293)
 		default:
-			return i32(49212)
+			return i32(49256)
 		case 5:
 			store32(mem, uint64(uint32(v1))+12, uint32(i32(1)))
-			t3 := int32(load32(mem, uint32(v3+i32(94728))))
-			t4 := int32(load32(mem, uint32(v3+i32(94732))))
-			memory_copy(mem, uint32(t3+i32(100496)), uint32(v1+i32(12)), uint32(t4))
+			t3 := int32(load32(mem, uint32(v3+i32(94280))))
+			t4 := int32(load32(mem, uint32(v3+i32(94284))))
+			memory_copy(mem, uint32(t3+i32(100048)), uint32(v1+i32(12)), uint32(t4))
 			v2 = i32(0)
 			fallthrough
 		case 0:
@@ -104542,7 +104542,7 @@ func (m *Module) XmessageOption(v0 int32) int32 {
 		if v2 != i32(25) {
 			goto l0
 		}
-		t2 := m._rlk_reason_about(v0, i32(37871))
+		t2 := m._rlk_reason_about(v0, i32(37915))
 		p3 := i32(-1)
 		if t2 != 0 {
 			p3 = i32(25)
@@ -104569,7 +104569,7 @@ func (m *Module) XmessageReason(v0 int32) int32 {
 			goto l1
 		}
 	l0:
-		t3 := m._rlk_reason_about(v0, i32(37871))
+		t3 := m._rlk_reason_about(v0, i32(37915))
 		v0 = t3
 	}
 l1:
@@ -104689,7 +104689,7 @@ func (m *Module) Xresolved(v0, v1, v2 int32) {
 				goto l2
 			}
 			store32(mem, uint32(v3), uint32(v1))
-			_ = m._snprintf(v0+i32(1036), i32(128), i32(42615), v3)
+			_ = m._snprintf(v0+i32(1036), i32(128), i32(42659), v3)
 			mem = m.memory
 			t5 := v0 + i32(1164)
 			var p6 int32
@@ -104735,7 +104735,7 @@ func (m *Module) _clock_gettime(v0, v1 int32) int32 {
 	var v3 int64
 	{
 		{
-			if v0 != i32(95380) {
+			if v0 != i32(94932) {
 				goto l0
 			}
 			t0 := m._host_wall()
@@ -104798,7 +104798,7 @@ func (m *Module) _rlk_environment_forget() {
 	m._free(v0)
 }
 func (m *Module) _rlk_process_note(v0 int32) {
-	store32(m.memory, uint32(v0), uint32(i32(95376)))
+	store32(m.memory, uint32(v0), uint32(i32(94928)))
 	t0 := m._host_process()
 	store32(m.memory, uint64(uint32(v0))+4, uint32(t0))
 }
@@ -104830,7 +104830,7 @@ func (m *Module) ___assert_fail(v0, v1, v2, v3 int32) {
 	store32(mem, uint64(uint32(v4))+4, uint32(v1))
 	store32(mem, uint64(uint32(v4))+8, uint32(v2))
 	store32(mem, uint64(uint32(v4))+12, uint32(v3))
-	_ = m._snprintf(v4+i32(16), i32(256), i32(80144), v4)
+	_ = m._snprintf(v4+i32(16), i32(256), i32(79705), v4)
 	m._host_fail(v4 + i32(16))
 	panic("unreachable")
 }
@@ -104928,7 +104928,7 @@ func (m *Module) _rlk_tls_end(v0 int32) {
 		}
 	l1:
 		store32(m.memory, uint32(v1), uint32(v1+i32(16)))
-		_ = m._snprintf(v0+i32(158), i32(65), i32(42615), v1)
+		_ = m._snprintf(v0+i32(158), i32(65), i32(42659), v1)
 		t8 := m._strlen(v1 + i32(16))
 		v3 = v1 + i32(16) + t8
 		t9 := int32(m.memory[uint64(uint32(v3))+1])
@@ -104971,27 +104971,27 @@ func (m *Module) _rlk_tls_waits(v0 int32) int32 {
 func (m *Module) _rlk_waiter_add(v0 int32) {
 	var v1 int32
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+100736))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+100288))
 	store32(mem, uint64(uint32(v0))+16, uint32(t0))
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+100740))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+100292))
 		v1 = t1
 		if v1 != 0 {
 			goto l0
 		}
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+99432))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+98984))
 		t3 := m._rlk_clock_us()
 		mem = m.memory
-		m._rlk_timer_set(t2+i32(384), i32(98224), t3+i64(1000000))
+		m._rlk_timer_set(t2+i32(384), i32(97776), t3+i64(1000000))
 		mem = m.memory
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+100740))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+100292))
 		v1 = t4
 	}
 l0:
 	store32(mem, uint32(v0), uint32(v1))
-	store32(mem, uint64(uint32(v0))+4, uint32(i32(100740)))
+	store32(mem, uint64(uint32(v0))+4, uint32(i32(100292)))
 	{
-		t5 := int32(load32(mem, uint64(uint32(i32(0)))+100740))
+		t5 := int32(load32(mem, uint64(uint32(i32(0)))+100292))
 		v1 = t5
 		if v1 == 0 {
 			goto l1
@@ -104999,7 +104999,7 @@ l0:
 		store32(mem, uint64(uint32(v1))+4, uint32(v0))
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+100740, uint32(v0))
+	store32(mem, uint64(uint32(i32(0)))+100292, uint32(v0))
 }
 func (m *Module) _rlk_waiter_remove(v0 int32) {
 	var v1 int32
@@ -105023,12 +105023,12 @@ func (m *Module) _rlk_waiter_remove(v0 int32) {
 		}
 	l1:
 		store32(mem, uint64(uint32(v0))+4, uint32(i32(0)))
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+100740))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+100292))
 		if t4 != 0 {
 			return
 		}
-		t5 := int32(load32(mem, uint64(uint32(i32(0)))+99432))
-		m._rlk_timer_stop(t5+i32(384), i32(98224))
+		t5 := int32(load32(mem, uint64(uint32(i32(0)))+98984))
+		m._rlk_timer_stop(t5+i32(384), i32(97776))
 	}
 }
 func (m *Module) fn1187(v0 int32, v1 int64) {
@@ -105037,18 +105037,18 @@ func (m *Module) fn1187(v0 int32, v1 int64) {
 	v2 = t0 - i32(112)
 	m.___stack_pointer = v2
 	mem := m.memory
-	t1 := int32(load32(mem, uint64(uint32(i32(0)))+100736))
-	store32(mem, uint64(uint32(i32(0)))+100736, uint32(t1+i32(1)))
-	t2 := int32(load32(mem, uint64(uint32(i32(0)))+99432))
+	t1 := int32(load32(mem, uint64(uint32(i32(0)))+100288))
+	store32(mem, uint64(uint32(i32(0)))+100288, uint32(t1+i32(1)))
+	t2 := int32(load32(mem, uint64(uint32(i32(0)))+98984))
 	m._rlk_timer_set(t2+i32(384), v0, v1+i64(1000000))
 	mem = m.memory
 	{
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+100740))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+100292))
 		v0 = t3
 		if v0 == 0 {
 			goto l0
 		}
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+100736))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+100288))
 		v3 = t4
 		v4 = i32(0)
 		{
@@ -105064,7 +105064,7 @@ func (m *Module) fn1187(v0 int32, v1 int64) {
 					t7 := m._rlk_lock_why(t6, v2)
 					mem = m.memory
 					v6 = t7
-					t8 := int32(load32(mem, uint64(uint32(i32(0)))+100736))
+					t8 := int32(load32(mem, uint64(uint32(i32(0)))+100288))
 					v3 = t8
 					if v6 == i32(-1) {
 						goto l1
@@ -105128,7 +105128,7 @@ func (m *Module) fn1187(v0 int32, v1 int64) {
 			if v5 == 0 {
 				goto l0
 			}
-			t14 := int32(load32(mem, uint64(uint32(i32(0)))+100736))
+			t14 := int32(load32(mem, uint64(uint32(i32(0)))+100288))
 			t15 := int32(load32(mem, uint64(uint32(v5))+16))
 			v0 = t14 - t15
 			if uint32(v0) < uint32(i32(2)) {
@@ -105208,74 +105208,74 @@ func (m *Module) _dlmalloc(v0 int32) int32 {
 	m.___stack_pointer = v1
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+100768))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+100320))
 		if t1 != 0 {
 			goto l0
 		}
 		t2 := m._sbrk(i32(0))
 		mem = m.memory
-		v2 = t2 - i32(363472)
+		v2 = t2 - i32(363024)
 		if uint32(v2) < uint32(i32(89)) {
 			goto l0
 		}
 		v3 = i32(0)
 		{
-			t3 := int32(load32(mem, uint64(uint32(i32(0)))+101216))
+			t3 := int32(load32(mem, uint64(uint32(i32(0)))+100768))
 			v4 = t3
 			if v4 != 0 {
 				goto l1
 			}
-			store64(mem, uint64(uint32(i32(0)))+101228, uint64(i64(-1)))
-			store64(mem, uint64(uint32(i32(0)))+101220, uint64(i64(0x1000000010000)))
+			store64(mem, uint64(uint32(i32(0)))+100780, uint64(i64(-1)))
+			store64(mem, uint64(uint32(i32(0)))+100772, uint64(i64(0x1000000010000)))
 			v4 = (v1+i32(8))&i32(-16) ^ i32(0x55555558)
-			store32(mem, uint64(uint32(i32(0)))+101216, uint32(v4))
-			store32(mem, uint64(uint32(i32(0)))+101236, uint32(i32(0)))
-			store32(mem, uint64(uint32(i32(0)))+101188, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+100768, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+100788, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+100740, uint32(i32(0)))
 		}
 	l1:
-		store32(mem, uint64(uint32(i32(0)))+101196, uint32(v2))
-		store32(mem, uint64(uint32(i32(0)))+101192, uint32(i32(363472)))
-		store32(mem, uint64(uint32(i32(0)))+100760, uint32(i32(363472)))
-		store32(mem, uint64(uint32(i32(0)))+100780, uint32(v4))
-		store32(mem, uint64(uint32(i32(0)))+100776, uint32(i32(-1)))
+		store32(mem, uint64(uint32(i32(0)))+100748, uint32(v2))
+		store32(mem, uint64(uint32(i32(0)))+100744, uint32(i32(363024)))
+		store32(mem, uint64(uint32(i32(0)))+100312, uint32(i32(363024)))
+		store32(mem, uint64(uint32(i32(0)))+100332, uint32(v4))
+		store32(mem, uint64(uint32(i32(0)))+100328, uint32(i32(-1)))
 	l2:
 		{
-			t4 := v3 + i32(100804)
-			v4 = v3 + i32(100792)
+			t4 := v3 + i32(100356)
+			v4 = v3 + i32(100344)
 			store32(mem, uint32(t4), uint32(v4))
 			t5 := v4
-			v5 = v3 + i32(100784)
+			v5 = v3 + i32(100336)
 			store32(mem, uint32(t5), uint32(v5))
-			store32(mem, uint32(v3+i32(100796)), uint32(v5))
-			t6 := v3 + i32(100812)
-			v5 = v3 + i32(100800)
+			store32(mem, uint32(v3+i32(100348)), uint32(v5))
+			t6 := v3 + i32(100364)
+			v5 = v3 + i32(100352)
 			store32(mem, uint32(t6), uint32(v5))
 			store32(mem, uint32(v5), uint32(v4))
-			t7 := v3 + i32(100820)
-			v4 = v3 + i32(100808)
+			t7 := v3 + i32(100372)
+			v4 = v3 + i32(100360)
 			store32(mem, uint32(t7), uint32(v4))
 			store32(mem, uint32(v4), uint32(v5))
-			store32(mem, uint32(v3+i32(100816)), uint32(v4))
+			store32(mem, uint32(v3+i32(100368)), uint32(v4))
 			v3 = v3 + i32(32)
 			if v3 != i32(256) {
 				goto l2
 			}
 		}
 		p8 := i32(0)
-		if (i32(363472)+i32(8))&i32(15) != 0 {
-			p8 = (i32(-8) - i32(363472)) & i32(15)
+		if (i32(363024)+i32(8))&i32(15) != 0 {
+			p8 = (i32(-8) - i32(363024)) & i32(15)
 		}
 		v3 = p8
-		v4 = i32(363472) + v3
+		v4 = i32(363024) + v3
 		t9 := v4 + i32(4)
 		v5 = v2 + i32(-56)
 		v3 = v5 - v3
 		store32(mem, uint32(t9), uint32(v3|i32(1)))
-		t10 := int32(load32(mem, uint64(uint32(i32(0)))+101232))
-		store32(mem, uint64(uint32(i32(0)))+100772, uint32(t10))
-		store32(mem, uint64(uint32(i32(0)))+100756, uint32(v3))
-		store32(mem, uint64(uint32(i32(0)))+100768, uint32(v4))
-		store32(mem, uint64(uint32(i32(363472)+v5))+4, uint32(i32(56)))
+		t10 := int32(load32(mem, uint64(uint32(i32(0)))+100784))
+		store32(mem, uint64(uint32(i32(0)))+100324, uint32(t10))
+		store32(mem, uint64(uint32(i32(0)))+100308, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+100320, uint32(v4))
+		store32(mem, uint64(uint32(i32(363024)+v5))+4, uint32(i32(56)))
 	}
 l0:
 	{
@@ -105288,7 +105288,7 @@ l0:
 					}
 					v3 = v0 + i32(19)
 					v2 = v3 & i32(-16)
-					t58 := int32(load32(mem, uint64(uint32(i32(0)))+100748))
+					t58 := int32(load32(mem, uint64(uint32(i32(0)))+100300))
 					v7 = t58
 					if v7 == 0 {
 						goto l8
@@ -105318,7 +105318,7 @@ l0:
 					v4 = i32(0) - v2
 					{
 						{
-							t62 := int32(load32(mem, uint32(v11<<2+i32(101048))))
+							t62 := int32(load32(mem, uint32(v11<<2+i32(100600))))
 							v5 = t62
 							if v5 != 0 {
 								goto l24
@@ -105402,7 +105402,7 @@ l0:
 						t76 := t75 | v5
 						v3 = i32_shr_u(v3, v5)
 						v5 = int32(uint32(v3)>>1) & i32(1)
-						t77 := int32(load32(mem, uint32((t76|v5+i32_shr_u(v3, v5))<<2+i32(101048))))
+						t77 := int32(load32(mem, uint32((t76|v5+i32_shr_u(v3, v5))<<2+i32(100600))))
 						v3 = t77
 					}
 				l29:
@@ -105447,7 +105447,7 @@ l0:
 					if v8 == 0 {
 						goto l8
 					}
-					t84 := int32(load32(mem, uint64(uint32(i32(0)))+100752))
+					t84 := int32(load32(mem, uint64(uint32(i32(0)))+100304))
 					if uint32(v4) >= uint32(t84-v2) {
 						goto l8
 					}
@@ -105492,7 +105492,7 @@ l0:
 							store32(mem, uint32(v6), uint32(i32(0)))
 							goto l34
 						}
-						t87 := int32(load32(mem, uint64(uint32(i32(0)))+100760))
+						t87 := int32(load32(mem, uint64(uint32(i32(0)))+100312))
 						t88 := int32(load32(mem, uint64(uint32(v8))+8))
 						v3 = t88
 						var p89 int32
@@ -105506,7 +105506,7 @@ l0:
 					}
 				}
 				{
-					t11 := int32(load32(mem, uint64(uint32(i32(0)))+100744))
+					t11 := int32(load32(mem, uint64(uint32(i32(0)))+100296))
 					v6 = t11
 					t13 := v6
 					p12 := (v0 + i32(19)) & i32(-16)
@@ -105517,7 +105517,7 @@ l0:
 					v4 = int32(uint32(v2) >> 3)
 					v3 = i32_shr_u(t13, v4)
 					if v3&i32(3) == 0 {
-						t19 := int32(load32(mem, uint64(uint32(i32(0)))+100752))
+						t19 := int32(load32(mem, uint64(uint32(i32(0)))+100304))
 						t20 := v2
 						v7 = t19
 						if uint32(t20) <= uint32(v7) {
@@ -105525,7 +105525,7 @@ l0:
 						}
 						{
 							if v3 == 0 {
-								t34 := int32(load32(mem, uint64(uint32(i32(0)))+100748))
+								t34 := int32(load32(mem, uint64(uint32(i32(0)))+100300))
 								v9 = t34
 								if v9 == 0 {
 									goto l8
@@ -105544,7 +105544,7 @@ l0:
 								t38 := t37 | v4
 								v3 = i32_shr_u(v3, v4)
 								v4 = int32(uint32(v3)>>1) & i32(1)
-								t39 := int32(load32(mem, uint32((t38|v4+i32_shr_u(v3, v4))<<2+i32(101048))))
+								t39 := int32(load32(mem, uint32((t38|v4+i32_shr_u(v3, v4))<<2+i32(100600))))
 								v0 = t39
 								t40 := int32(load32(mem, uint64(uint32(v0))+4))
 								v4 = t40&i32(-8) - v2
@@ -105601,7 +105601,7 @@ l0:
 													store32(mem, uint32(v11), uint32(i32(0)))
 													goto l19
 												}
-												t51 := int32(load32(mem, uint64(uint32(i32(0)))+100760))
+												t51 := int32(load32(mem, uint64(uint32(i32(0)))+100312))
 												t52 := int32(load32(mem, uint64(uint32(v0))+8))
 												v3 = t52
 												var p53 int32
@@ -105659,17 +105659,17 @@ l0:
 								v4 = int32(uint32(v3)>>1) & i32(1)
 								v5 = t25 | v4 + i32_shr_u(v3, v4)
 								v0 = v5 << 3
-								t26 := int32(load32(mem, uint32(v0+i32(100792))))
+								t26 := int32(load32(mem, uint32(v0+i32(100344))))
 								v4 = t26
 								t27 := int32(load32(mem, uint64(uint32(v4))+8))
 								v3 = t27
 								t28 := v3
-								v0 = v0 + i32(100784)
+								v0 = v0 + i32(100336)
 								if t28 != v0 {
 									goto l10
 								}
 								v6 = v6 & i32_rotl(i32(-2), v5)
-								store32(mem, uint64(uint32(i32(0)))+100744, uint32(v6))
+								store32(mem, uint64(uint32(i32(0)))+100296, uint32(v6))
 								goto l11
 							}
 						l10:
@@ -105690,8 +105690,8 @@ l0:
 									goto l12
 								}
 								v8 = int32(uint32(v7) >> 3)
-								v2 = v8<<3 + i32(100784)
-								t31 := int32(load32(mem, uint64(uint32(i32(0)))+100764))
+								v2 = v8<<3 + i32(100336)
+								t31 := int32(load32(mem, uint64(uint32(i32(0)))+100316))
 								v4 = t31
 								{
 									{
@@ -105700,7 +105700,7 @@ l0:
 										if t32&v8 != 0 {
 											goto l13
 										}
-										store32(mem, uint64(uint32(i32(0)))+100744, uint32(v6|v8))
+										store32(mem, uint64(uint32(i32(0)))+100296, uint32(v6|v8))
 										v8 = v2
 										goto l14
 									}
@@ -105715,25 +105715,25 @@ l0:
 								store32(mem, uint64(uint32(v4))+8, uint32(v8))
 							}
 						l12:
-							store32(mem, uint64(uint32(i32(0)))+100764, uint32(v0))
-							store32(mem, uint64(uint32(i32(0)))+100752, uint32(v5))
+							store32(mem, uint64(uint32(i32(0)))+100316, uint32(v0))
+							store32(mem, uint64(uint32(i32(0)))+100304, uint32(v5))
 							goto l7
 						}
 					}
 					v5 = v3&i32(1) | v4 ^ i32(1)
 					v0 = v5 << 3
-					t14 := int32(load32(mem, uint32(v0+i32(100792))))
+					t14 := int32(load32(mem, uint32(v0+i32(100344))))
 					v4 = t14
 					v3 = v4 + i32(8)
 					{
 						t15 := int32(load32(mem, uint64(uint32(v4))+8))
 						v2 = t15
 						t16 := v2
-						v0 = v0 + i32(100784)
+						v0 = v0 + i32(100336)
 						if t16 != v0 {
 							goto l5
 						}
-						store32(mem, uint64(uint32(i32(0)))+100744, uint32(v6&i32_rotl(i32(-2), v5)))
+						store32(mem, uint64(uint32(i32(0)))+100296, uint32(v6&i32_rotl(i32(-2), v5)))
 						goto l6
 					}
 				l5:
@@ -105750,27 +105750,27 @@ l0:
 				}
 			l8:
 				{
-					t94 := int32(load32(mem, uint64(uint32(i32(0)))+100752))
+					t94 := int32(load32(mem, uint64(uint32(i32(0)))+100304))
 					v3 = t94
 					if uint32(v3) < uint32(v2) {
-						t97 := int32(load32(mem, uint64(uint32(i32(0)))+100756))
+						t97 := int32(load32(mem, uint64(uint32(i32(0)))+100308))
 						v0 = t97
 						if uint32(v0) <= uint32(v2) {
 							{
-								t100 := int32(load32(mem, uint64(uint32(i32(0)))+101216))
+								t100 := int32(load32(mem, uint64(uint32(i32(0)))+100768))
 								if t100 == 0 {
 									goto l42
 								}
-								t101 := int32(load32(mem, uint64(uint32(i32(0)))+101224))
+								t101 := int32(load32(mem, uint64(uint32(i32(0)))+100776))
 								v4 = t101
 								goto l43
 							}
 						l42:
-							store64(mem, uint64(uint32(i32(0)))+101228, uint64(i64(-1)))
-							store64(mem, uint64(uint32(i32(0)))+101220, uint64(i64(0x1000000010000)))
-							store32(mem, uint64(uint32(i32(0)))+101216, uint32((v1+i32(12))&i32(-16)^i32(0x55555558)))
-							store32(mem, uint64(uint32(i32(0)))+101236, uint32(i32(0)))
-							store32(mem, uint64(uint32(i32(0)))+101188, uint32(i32(0)))
+							store64(mem, uint64(uint32(i32(0)))+100780, uint64(i64(-1)))
+							store64(mem, uint64(uint32(i32(0)))+100772, uint64(i64(0x1000000010000)))
+							store32(mem, uint64(uint32(i32(0)))+100768, uint32((v1+i32(12))&i32(-16)^i32(0x55555558)))
+							store32(mem, uint64(uint32(i32(0)))+100788, uint32(i32(0)))
+							store32(mem, uint64(uint32(i32(0)))+100740, uint32(i32(0)))
 							v4 = i32(65536)
 						l43:
 							v3 = i32(0)
@@ -105783,13 +105783,13 @@ l0:
 								v8 = t103 & v11
 								if uint32(v8) > uint32(v2) {
 									{
-										t104 := int32(load32(mem, uint64(uint32(i32(0)))+101184))
+										t104 := int32(load32(mem, uint64(uint32(i32(0)))+100736))
 										v3 = t104
 										if v3 == 0 {
 											goto l45
 										}
 										{
-											t105 := int32(load32(mem, uint64(uint32(i32(0)))+101176))
+											t105 := int32(load32(mem, uint64(uint32(i32(0)))+100728))
 											v4 = t105
 											v5 = v4 + v8
 											if uint32(v5) <= uint32(v4) {
@@ -105801,23 +105801,23 @@ l0:
 										}
 									l46:
 										v3 = i32(0)
-										store32(mem, uint64(uint32(i32(0)))+101240, uint32(i32(48)))
+										store32(mem, uint64(uint32(i32(0)))+100792, uint32(i32(48)))
 										goto l7
 									}
 								l45:
-									t106 := int32(mem[uint64(uint32(i32(0)))+101188])
+									t106 := int32(mem[uint64(uint32(i32(0)))+100740])
 									if t106&i32(4) != 0 {
 										goto l47
 									}
 									{
 										{
 											{
-												t107 := int32(load32(mem, uint64(uint32(i32(0)))+100768))
+												t107 := int32(load32(mem, uint64(uint32(i32(0)))+100320))
 												v4 = t107
 												if v4 == 0 {
 													goto l48
 												}
-												v3 = i32(101192)
+												v3 = i32(100744)
 											l51:
 												{
 													{
@@ -105848,7 +105848,7 @@ l0:
 											}
 											v6 = v8
 											{
-												t112 := int32(load32(mem, uint64(uint32(i32(0)))+101220))
+												t112 := int32(load32(mem, uint64(uint32(i32(0)))+100772))
 												v3 = t112
 												v4 = v3 + i32(-1)
 												if v4&v0 == 0 {
@@ -105864,12 +105864,12 @@ l0:
 												goto l52
 											}
 											{
-												t113 := int32(load32(mem, uint64(uint32(i32(0)))+101184))
+												t113 := int32(load32(mem, uint64(uint32(i32(0)))+100736))
 												v3 = t113
 												if v3 == 0 {
 													goto l54
 												}
-												t114 := int32(load32(mem, uint64(uint32(i32(0)))+101176))
+												t114 := int32(load32(mem, uint64(uint32(i32(0)))+100728))
 												v4 = t114
 												v5 = v4 + v6
 												if uint32(v5) <= uint32(v4) {
@@ -105911,7 +105911,7 @@ l0:
 										goto l58
 									}
 									{
-										t119 := int32(load32(mem, uint64(uint32(i32(0)))+101224))
+										t119 := int32(load32(mem, uint64(uint32(i32(0)))+100776))
 										t120 := v7 - v6
 										v4 = t119
 										v4 = (t120 + v4) & (i32(0) - v4)
@@ -105937,23 +105937,23 @@ l0:
 									}
 									goto l52
 								}
-								store32(mem, uint64(uint32(i32(0)))+101240, uint32(i32(48)))
+								store32(mem, uint64(uint32(i32(0)))+100792, uint32(i32(48)))
 								goto l7
 							}
 						}
-						t98 := int32(load32(mem, uint64(uint32(i32(0)))+100768))
+						t98 := int32(load32(mem, uint64(uint32(i32(0)))+100320))
 						v3 = t98
 						v4 = v3 + v2
 						t99 := v4
 						v5 = v0 - v2
 						store32(mem, uint64(uint32(t99))+4, uint32(v5|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+100756, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+100768, uint32(v4))
+						store32(mem, uint64(uint32(i32(0)))+100308, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+100320, uint32(v4))
 						store32(mem, uint64(uint32(v3))+4, uint32(v2|i32(3)))
 						v3 = v3 + i32(8)
 						goto l7
 					}
-					t95 := int32(load32(mem, uint64(uint32(i32(0)))+100764))
+					t95 := int32(load32(mem, uint64(uint32(i32(0)))+100316))
 					v4 = t95
 					{
 						v5 = v3 - v2
@@ -105962,8 +105962,8 @@ l0:
 						}
 						v0 = v4 + v2
 						store32(mem, uint64(uint32(v0))+4, uint32(v5|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+100752, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+100764, uint32(v0))
+						store32(mem, uint64(uint32(i32(0)))+100304, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+100316, uint32(v0))
 						store32(mem, uint32(v4+v3), uint32(v5))
 						store32(mem, uint64(uint32(v4))+4, uint32(v2|i32(3)))
 						goto l40
@@ -105972,8 +105972,8 @@ l0:
 						v3 = v4 + v3
 						t96 := int32(load32(mem, uint64(uint32(v3))+4))
 						store32(mem, uint64(uint32(v3))+4, uint32(t96|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+100764, uint32(i32(0)))
-						store32(mem, uint64(uint32(i32(0)))+100752, uint32(i32(0)))
+						store32(mem, uint64(uint32(i32(0)))+100316, uint32(i32(0)))
+						store32(mem, uint64(uint32(i32(0)))+100304, uint32(i32(0)))
 					}
 				l40:
 					v3 = v4 + i32(8)
@@ -105984,8 +105984,8 @@ l0:
 					goto l56
 				}
 			l52:
-				t123 := int32(load32(mem, uint64(uint32(i32(0)))+101188))
-				store32(mem, uint64(uint32(i32(0)))+101188, uint32(t123|i32(4)))
+				t123 := int32(load32(mem, uint64(uint32(i32(0)))+100740))
+				store32(mem, uint64(uint32(i32(0)))+100740, uint32(t123|i32(4)))
 			}
 		l47:
 			if uint32(v8) > uint32(i32(0x7ffffffe)) {
@@ -106012,24 +106012,24 @@ l0:
 			}
 		}
 	l56:
-		t126 := int32(load32(mem, uint64(uint32(i32(0)))+101176))
+		t126 := int32(load32(mem, uint64(uint32(i32(0)))+100728))
 		v3 = t126 + v6
-		store32(mem, uint64(uint32(i32(0)))+101176, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+100728, uint32(v3))
 		{
-			t127 := int32(load32(mem, uint64(uint32(i32(0)))+101180))
+			t127 := int32(load32(mem, uint64(uint32(i32(0)))+100732))
 			if uint32(v3) <= uint32(t127) {
 				goto l62
 			}
-			store32(mem, uint64(uint32(i32(0)))+101180, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+100732, uint32(v3))
 		}
 	l62:
 		{
 			{
-				t128 := int32(load32(mem, uint64(uint32(i32(0)))+100768))
+				t128 := int32(load32(mem, uint64(uint32(i32(0)))+100320))
 				v4 = t128
 				if v4 == 0 {
 					{
-						t134 := int32(load32(mem, uint64(uint32(i32(0)))+100760))
+						t134 := int32(load32(mem, uint64(uint32(i32(0)))+100312))
 						v3 = t134
 						if v3 == 0 {
 							goto l67
@@ -106039,33 +106039,33 @@ l0:
 						}
 					}
 				l67:
-					store32(mem, uint64(uint32(i32(0)))+100760, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+100312, uint32(v0))
 				l68:
 					v3 = i32(0)
-					store32(mem, uint64(uint32(i32(0)))+101196, uint32(v6))
-					store32(mem, uint64(uint32(i32(0)))+101192, uint32(v0))
-					store32(mem, uint64(uint32(i32(0)))+100776, uint32(i32(-1)))
-					t135 := int32(load32(mem, uint64(uint32(i32(0)))+101216))
-					store32(mem, uint64(uint32(i32(0)))+100780, uint32(t135))
-					store32(mem, uint64(uint32(i32(0)))+101204, uint32(i32(0)))
+					store32(mem, uint64(uint32(i32(0)))+100748, uint32(v6))
+					store32(mem, uint64(uint32(i32(0)))+100744, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+100328, uint32(i32(-1)))
+					t135 := int32(load32(mem, uint64(uint32(i32(0)))+100768))
+					store32(mem, uint64(uint32(i32(0)))+100332, uint32(t135))
+					store32(mem, uint64(uint32(i32(0)))+100756, uint32(i32(0)))
 				l69:
 					{
-						t136 := v3 + i32(100804)
-						v4 = v3 + i32(100792)
+						t136 := v3 + i32(100356)
+						v4 = v3 + i32(100344)
 						store32(mem, uint32(t136), uint32(v4))
 						t137 := v4
-						v5 = v3 + i32(100784)
+						v5 = v3 + i32(100336)
 						store32(mem, uint32(t137), uint32(v5))
-						store32(mem, uint32(v3+i32(100796)), uint32(v5))
-						t138 := v3 + i32(100812)
-						v5 = v3 + i32(100800)
+						store32(mem, uint32(v3+i32(100348)), uint32(v5))
+						t138 := v3 + i32(100364)
+						v5 = v3 + i32(100352)
 						store32(mem, uint32(t138), uint32(v5))
 						store32(mem, uint32(v5), uint32(v4))
-						t139 := v3 + i32(100820)
-						v4 = v3 + i32(100808)
+						t139 := v3 + i32(100372)
+						v4 = v3 + i32(100360)
 						store32(mem, uint32(t139), uint32(v4))
 						store32(mem, uint32(v4), uint32(v5))
-						store32(mem, uint32(v3+i32(100816)), uint32(v4))
+						store32(mem, uint32(v3+i32(100368)), uint32(v4))
 						v3 = v3 + i32(32)
 						if v3 != i32(256) {
 							goto l69
@@ -106082,14 +106082,14 @@ l0:
 					v5 = v6 + i32(-56)
 					v3 = v5 - v3
 					store32(mem, uint64(uint32(t142))+4, uint32(v3|i32(1)))
-					t143 := int32(load32(mem, uint64(uint32(i32(0)))+101232))
-					store32(mem, uint64(uint32(i32(0)))+100772, uint32(t143))
-					store32(mem, uint64(uint32(i32(0)))+100756, uint32(v3))
-					store32(mem, uint64(uint32(i32(0)))+100768, uint32(v4))
+					t143 := int32(load32(mem, uint64(uint32(i32(0)))+100784))
+					store32(mem, uint64(uint32(i32(0)))+100324, uint32(t143))
+					store32(mem, uint64(uint32(i32(0)))+100308, uint32(v3))
+					store32(mem, uint64(uint32(i32(0)))+100320, uint32(v4))
 					store32(mem, uint64(uint32(v0+v5))+4, uint32(i32(56)))
 					goto l70
 				}
-				v3 = i32(101192)
+				v3 = i32(100744)
 			l65:
 				{
 					t129 := int32(load32(mem, uint32(v3)))
@@ -106116,16 +106116,16 @@ l0:
 						}
 						v5 = p145
 						v0 = t146 + v5
-						t147 := int32(load32(mem, uint64(uint32(i32(0)))+100756))
+						t147 := int32(load32(mem, uint64(uint32(i32(0)))+100308))
 						t148 := v0
 						v11 = t147 + v6
 						v5 = v11 - v5
 						store32(mem, uint64(uint32(t148))+4, uint32(v5|i32(1)))
 						store32(mem, uint64(uint32(v3))+4, uint32(v8+v6))
-						t149 := int32(load32(mem, uint64(uint32(i32(0)))+101232))
-						store32(mem, uint64(uint32(i32(0)))+100772, uint32(t149))
-						store32(mem, uint64(uint32(i32(0)))+100756, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+100768, uint32(v0))
+						t149 := int32(load32(mem, uint64(uint32(i32(0)))+100784))
+						store32(mem, uint64(uint32(i32(0)))+100324, uint32(t149))
+						store32(mem, uint64(uint32(i32(0)))+100308, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+100320, uint32(v0))
 						store32(mem, uint64(uint32(v4+v11))+4, uint32(i32(56)))
 						goto l70
 					}
@@ -106139,18 +106139,18 @@ l0:
 			}
 		l66:
 			{
-				t150 := int32(load32(mem, uint64(uint32(i32(0)))+100760))
+				t150 := int32(load32(mem, uint64(uint32(i32(0)))+100312))
 				t151 := v0
 				v8 = t150
 				if uint32(t151) >= uint32(v8) {
 					goto l71
 				}
-				store32(mem, uint64(uint32(i32(0)))+100760, uint32(v0))
+				store32(mem, uint64(uint32(i32(0)))+100312, uint32(v0))
 				v8 = v0
 			}
 		l71:
 			v5 = v0 + v6
-			v3 = i32(101192)
+			v3 = i32(100744)
 			{
 				{
 				l73:
@@ -106190,7 +106190,7 @@ l0:
 						v5 = t163 - v2
 						{
 							if v4 != v6 {
-								t165 := int32(load32(mem, uint64(uint32(i32(0)))+100764))
+								t165 := int32(load32(mem, uint64(uint32(i32(0)))+100316))
 								if t165 != v6 {
 									{
 										t167 := int32(load32(mem, uint64(uint32(v6))+4))
@@ -106208,7 +106208,7 @@ l0:
 												v4 = t168
 												t169 := v4
 												v8 = int32(uint32(v3) >> 3)
-												v0 = v8<<3 + i32(100784)
+												v0 = v8<<3 + i32(100336)
 												var p170 int32
 												if t169 == v0 {
 													p170 = 1
@@ -106227,8 +106227,8 @@ l0:
 														store32(mem, uint64(uint32(v4))+12, uint32(v3))
 														goto l85
 													}
-													t172 := int32(load32(mem, uint64(uint32(i32(0)))+100744))
-													store32(mem, uint64(uint32(i32(0)))+100744, uint32(t172&i32_rotl(i32(-2), v8)))
+													t172 := int32(load32(mem, uint64(uint32(i32(0)))+100296))
+													store32(mem, uint64(uint32(i32(0)))+100296, uint32(t172&i32_rotl(i32(-2), v8)))
 													goto l85
 												}
 											}
@@ -106296,7 +106296,7 @@ l0:
 												{
 													t183 := int32(load32(mem, uint64(uint32(v6))+28))
 													v4 = t183
-													v3 = v4<<2 + i32(101048)
+													v3 = v4<<2 + i32(100600)
 													t184 := int32(load32(mem, uint32(v3)))
 													if t184 != v6 {
 														goto l90
@@ -106305,8 +106305,8 @@ l0:
 													if v0 != 0 {
 														goto l91
 													}
-													t185 := int32(load32(mem, uint64(uint32(i32(0)))+100748))
-													store32(mem, uint64(uint32(i32(0)))+100748, uint32(t185&i32_rotl(i32(-2), v4)))
+													t185 := int32(load32(mem, uint64(uint32(i32(0)))+100300))
+													store32(mem, uint64(uint32(i32(0)))+100300, uint32(t185&i32_rotl(i32(-2), v4)))
 													goto l85
 												}
 											l90:
@@ -106371,9 +106371,9 @@ l0:
 									l96:
 										store32(mem, uint64(uint32(v2))+28, uint32(v3))
 										store64(mem, uint64(uint32(v2))+16, uint64(i64(0)))
-										v4 = v3<<2 + i32(101048)
+										v4 = v3<<2 + i32(100600)
 										{
-											t198 := int32(load32(mem, uint64(uint32(i32(0)))+100748))
+											t198 := int32(load32(mem, uint64(uint32(i32(0)))+100300))
 											v0 = t198
 											t199 := v0
 											v8 = i32_shl(i32(1), v3)
@@ -106409,7 +106409,7 @@ l0:
 												goto l80
 											}
 											store32(mem, uint32(v4), uint32(v2))
-											store32(mem, uint64(uint32(i32(0)))+100748, uint32(v0|v8))
+											store32(mem, uint64(uint32(i32(0)))+100300, uint32(v0|v8))
 											store32(mem, uint64(uint32(v2))+24, uint32(v4))
 											store32(mem, uint64(uint32(v2))+8, uint32(v2))
 											store32(mem, uint64(uint32(v2))+12, uint32(v2))
@@ -106417,17 +106417,17 @@ l0:
 										}
 									}
 									v4 = int32(uint32(v5) >> 3)
-									v3 = v4<<3 + i32(100784)
+									v3 = v4<<3 + i32(100336)
 									{
 										{
-											t192 := int32(load32(mem, uint64(uint32(i32(0)))+100744))
+											t192 := int32(load32(mem, uint64(uint32(i32(0)))+100296))
 											v5 = t192
 											t193 := v5
 											v4 = i32_shl(i32(1), v4)
 											if t193&v4 != 0 {
 												goto l94
 											}
-											store32(mem, uint64(uint32(i32(0)))+100744, uint32(v5|v4))
+											store32(mem, uint64(uint32(i32(0)))+100296, uint32(v5|v4))
 											v4 = v3
 											goto l95
 										}
@@ -106442,25 +106442,25 @@ l0:
 									store32(mem, uint64(uint32(v2))+8, uint32(v4))
 									goto l80
 								}
-								store32(mem, uint64(uint32(i32(0)))+100764, uint32(v2))
-								t166 := int32(load32(mem, uint64(uint32(i32(0)))+100752))
+								store32(mem, uint64(uint32(i32(0)))+100316, uint32(v2))
+								t166 := int32(load32(mem, uint64(uint32(i32(0)))+100304))
 								v3 = t166 + v5
-								store32(mem, uint64(uint32(i32(0)))+100752, uint32(v3))
+								store32(mem, uint64(uint32(i32(0)))+100304, uint32(v3))
 								store32(mem, uint64(uint32(v2))+4, uint32(v3|i32(1)))
 								store32(mem, uint32(v2+v3), uint32(v3))
 								goto l80
 							}
-							store32(mem, uint64(uint32(i32(0)))+100768, uint32(v2))
-							t164 := int32(load32(mem, uint64(uint32(i32(0)))+100756))
+							store32(mem, uint64(uint32(i32(0)))+100320, uint32(v2))
+							t164 := int32(load32(mem, uint64(uint32(i32(0)))+100308))
 							v3 = t164 + v5
-							store32(mem, uint64(uint32(i32(0)))+100756, uint32(v3))
+							store32(mem, uint64(uint32(i32(0)))+100308, uint32(v3))
 							store32(mem, uint64(uint32(v2))+4, uint32(v3|i32(1)))
 							goto l80
 						}
 					}
 				}
 			l74:
-				v3 = i32(101192)
+				v3 = i32(100744)
 			l78:
 				{
 					{
@@ -106497,18 +106497,18 @@ l0:
 							}
 							v8 = p211
 							store32(mem, uint64(uint32(v8))+4, uint32(i32(35)))
-							t212 := int32(load32(mem, uint64(uint32(i32(0)))+101232))
-							store32(mem, uint64(uint32(i32(0)))+100772, uint32(t212))
-							store32(mem, uint64(uint32(i32(0)))+100756, uint32(v3))
-							store32(mem, uint64(uint32(i32(0)))+100768, uint32(v11))
-							t213 := int64(load64(mem, uint64(uint32(i32(0)))+101200))
+							t212 := int32(load32(mem, uint64(uint32(i32(0)))+100784))
+							store32(mem, uint64(uint32(i32(0)))+100324, uint32(t212))
+							store32(mem, uint64(uint32(i32(0)))+100308, uint32(v3))
+							store32(mem, uint64(uint32(i32(0)))+100320, uint32(v11))
+							t213 := int64(load64(mem, uint64(uint32(i32(0)))+100752))
 							store64(mem, uint32(v8+i32(16)), uint64(t213))
-							t214 := int64(load64(mem, uint64(uint32(i32(0)))+101192))
+							t214 := int64(load64(mem, uint64(uint32(i32(0)))+100744))
 							store64(mem, uint64(uint32(v8))+8, uint64(t214))
-							store32(mem, uint64(uint32(i32(0)))+101200, uint32(v8+i32(8)))
-							store32(mem, uint64(uint32(i32(0)))+101196, uint32(v6))
-							store32(mem, uint64(uint32(i32(0)))+101192, uint32(v0))
-							store32(mem, uint64(uint32(i32(0)))+101204, uint32(i32(0)))
+							store32(mem, uint64(uint32(i32(0)))+100752, uint32(v8+i32(8)))
+							store32(mem, uint64(uint32(i32(0)))+100748, uint32(v6))
+							store32(mem, uint64(uint32(i32(0)))+100744, uint32(v0))
+							store32(mem, uint64(uint32(i32(0)))+100756, uint32(i32(0)))
 							v3 = v8 + i32(36)
 						l100:
 							{
@@ -106549,9 +106549,9 @@ l0:
 							l104:
 								store64(mem, uint64(uint32(v4))+16, uint64(i64(0)))
 								store32(mem, uint32(v4+i32(28)), uint32(v3))
-								v5 = v3<<2 + i32(101048)
+								v5 = v3<<2 + i32(100600)
 								{
-									t224 := int32(load32(mem, uint64(uint32(i32(0)))+100748))
+									t224 := int32(load32(mem, uint64(uint32(i32(0)))+100300))
 									v0 = t224
 									t225 := v0
 									v8 = i32_shl(i32(1), v3)
@@ -106587,7 +106587,7 @@ l0:
 										goto l70
 									}
 									store32(mem, uint32(v5), uint32(v4))
-									store32(mem, uint64(uint32(i32(0)))+100748, uint32(v0|v8))
+									store32(mem, uint64(uint32(i32(0)))+100300, uint32(v0|v8))
 									store32(mem, uint32(v4+i32(24)), uint32(v5))
 									store32(mem, uint64(uint32(v4))+8, uint32(v4))
 									store32(mem, uint64(uint32(v4))+12, uint32(v4))
@@ -106595,17 +106595,17 @@ l0:
 								}
 							}
 							v5 = int32(uint32(v6) >> 3)
-							v3 = v5<<3 + i32(100784)
+							v3 = v5<<3 + i32(100336)
 							{
 								{
-									t218 := int32(load32(mem, uint64(uint32(i32(0)))+100744))
+									t218 := int32(load32(mem, uint64(uint32(i32(0)))+100296))
 									v0 = t218
 									t219 := v0
 									v5 = i32_shl(i32(1), v5)
 									if t219&v5 != 0 {
 										goto l102
 									}
-									store32(mem, uint64(uint32(i32(0)))+100744, uint32(v0|v5))
+									store32(mem, uint64(uint32(i32(0)))+100296, uint32(v0|v5))
 									v5 = v3
 									goto l103
 								}
@@ -106648,26 +106648,26 @@ l0:
 			store32(mem, uint64(uint32(v4))+8, uint32(v3))
 		}
 	l70:
-		t233 := int32(load32(mem, uint64(uint32(i32(0)))+100756))
+		t233 := int32(load32(mem, uint64(uint32(i32(0)))+100308))
 		v3 = t233
 		if uint32(v3) <= uint32(v2) {
 			goto l61
 		}
-		t234 := int32(load32(mem, uint64(uint32(i32(0)))+100768))
+		t234 := int32(load32(mem, uint64(uint32(i32(0)))+100320))
 		v4 = t234
 		v5 = v4 + v2
 		t235 := v5
 		v3 = v3 - v2
 		store32(mem, uint64(uint32(t235))+4, uint32(v3|i32(1)))
-		store32(mem, uint64(uint32(i32(0)))+100756, uint32(v3))
-		store32(mem, uint64(uint32(i32(0)))+100768, uint32(v5))
+		store32(mem, uint64(uint32(i32(0)))+100308, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+100320, uint32(v5))
 		store32(mem, uint64(uint32(v4))+4, uint32(v2|i32(3)))
 		v3 = v4 + i32(8)
 		goto l7
 	}
 l61:
 	v3 = i32(0)
-	store32(mem, uint64(uint32(i32(0)))+101240, uint32(i32(48)))
+	store32(mem, uint64(uint32(i32(0)))+100792, uint32(i32(48)))
 	goto l7
 l34:
 	{
@@ -106679,7 +106679,7 @@ l34:
 				t236 := int32(load32(mem, uint64(uint32(v8))+28))
 				t237 := v8
 				v5 = t236
-				v3 = v5<<2 + i32(101048)
+				v3 = v5<<2 + i32(100600)
 				t238 := int32(load32(mem, uint32(v3)))
 				if t237 != t238 {
 					goto l109
@@ -106689,7 +106689,7 @@ l34:
 					goto l110
 				}
 				v7 = v7 & i32_rotl(i32(-2), v5)
-				store32(mem, uint64(uint32(i32(0)))+100748, uint32(v7))
+				store32(mem, uint64(uint32(i32(0)))+100300, uint32(v7))
 				goto l108
 			}
 		l109:
@@ -106747,17 +106747,17 @@ l108:
 			goto l114
 		}
 		v4 = int32(uint32(v4) >> 3)
-		v3 = v4<<3 + i32(100784)
+		v3 = v4<<3 + i32(100336)
 		{
 			{
-				t246 := int32(load32(mem, uint64(uint32(i32(0)))+100744))
+				t246 := int32(load32(mem, uint64(uint32(i32(0)))+100296))
 				v5 = t246
 				t247 := v5
 				v4 = i32_shl(i32(1), v4)
 				if t247&v4 != 0 {
 					goto l115
 				}
-				store32(mem, uint64(uint32(i32(0)))+100744, uint32(v5|v4))
+				store32(mem, uint64(uint32(i32(0)))+100296, uint32(v5|v4))
 				v4 = v3
 				goto l116
 			}
@@ -106792,7 +106792,7 @@ l108:
 	l117:
 		store32(mem, uint64(uint32(v0))+28, uint32(v3))
 		store64(mem, uint64(uint32(v0))+16, uint64(i64(0)))
-		v5 = v3<<2 + i32(101048)
+		v5 = v3<<2 + i32(100600)
 		{
 			t252 := v7
 			v2 = i32_shl(i32(1), v3)
@@ -106800,7 +106800,7 @@ l108:
 				goto l118
 			}
 			store32(mem, uint32(v5), uint32(v0))
-			store32(mem, uint64(uint32(i32(0)))+100748, uint32(v7|v2))
+			store32(mem, uint64(uint32(i32(0)))+100300, uint32(v7|v2))
 			store32(mem, uint64(uint32(v0))+24, uint32(v5))
 			store32(mem, uint64(uint32(v0))+8, uint32(v0))
 			store32(mem, uint64(uint32(v0))+12, uint32(v0))
@@ -106858,7 +106858,7 @@ l19:
 				t259 := int32(load32(mem, uint64(uint32(v0))+28))
 				t260 := v0
 				v5 = t259
-				v3 = v5<<2 + i32(101048)
+				v3 = v5<<2 + i32(100600)
 				t261 := int32(load32(mem, uint32(v3)))
 				if t260 != t261 {
 					goto l122
@@ -106867,7 +106867,7 @@ l19:
 				if v8 != 0 {
 					goto l123
 				}
-				store32(mem, uint64(uint32(i32(0)))+100748, uint32(v9&i32_rotl(i32(-2), v5)))
+				store32(mem, uint64(uint32(i32(0)))+100300, uint32(v9&i32_rotl(i32(-2), v5)))
 				goto l121
 			}
 		l122:
@@ -106925,15 +106925,15 @@ l125:
 			goto l127
 		}
 		v8 = int32(uint32(v7) >> 3)
-		v2 = v8<<3 + i32(100784)
-		t269 := int32(load32(mem, uint64(uint32(i32(0)))+100764))
+		v2 = v8<<3 + i32(100336)
+		t269 := int32(load32(mem, uint64(uint32(i32(0)))+100316))
 		v3 = t269
 		{
 			v8 = i32_shl(i32(1), v8)
 			if v8&v6 != 0 {
 				goto l128
 			}
-			store32(mem, uint64(uint32(i32(0)))+100744, uint32(v8|v6))
+			store32(mem, uint64(uint32(i32(0)))+100296, uint32(v8|v6))
 			v8 = v2
 			goto l129
 		l128:
@@ -106947,8 +106947,8 @@ l125:
 		store32(mem, uint64(uint32(v3))+8, uint32(v8))
 	}
 l127:
-	store32(mem, uint64(uint32(i32(0)))+100764, uint32(v5))
-	store32(mem, uint64(uint32(i32(0)))+100752, uint32(v4))
+	store32(mem, uint64(uint32(i32(0)))+100316, uint32(v5))
+	store32(mem, uint64(uint32(i32(0)))+100304, uint32(v4))
 l126:
 	v3 = v0 + i32(8)
 l7:
@@ -106982,7 +106982,7 @@ func (m *Module) _dlfree(v0 int32) {
 			t3 := v1
 			v2 = t2
 			v1 = t3 - v2
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+100760))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+100312))
 			t5 := v1
 			v4 = t4
 			if uint32(t5) < uint32(v4) {
@@ -106990,7 +106990,7 @@ func (m *Module) _dlfree(v0 int32) {
 			}
 			v0 = v2 + v0
 			{
-				t6 := int32(load32(mem, uint64(uint32(i32(0)))+100764))
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+100316))
 				if t6 == v1 {
 					t30 := int32(load32(mem, uint64(uint32(v3))+4))
 					v2 = t30
@@ -106998,7 +106998,7 @@ func (m *Module) _dlfree(v0 int32) {
 						goto l1
 					}
 					store32(mem, uint64(uint32(v3))+4, uint32(v2&i32(-2)))
-					store32(mem, uint64(uint32(i32(0)))+100752, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+100304, uint32(v0))
 					store32(mem, uint32(v1+v0), uint32(v0))
 					store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
 					return
@@ -107068,7 +107068,7 @@ func (m *Module) _dlfree(v0 int32) {
 							{
 								t22 := int32(load32(mem, uint64(uint32(v1))+28))
 								v4 = t22
-								v2 = v4<<2 + i32(101048)
+								v2 = v4<<2 + i32(100600)
 								t23 := int32(load32(mem, uint32(v2)))
 								if t23 != v1 {
 									goto l9
@@ -107077,8 +107077,8 @@ func (m *Module) _dlfree(v0 int32) {
 								if v6 != 0 {
 									goto l10
 								}
-								t24 := int32(load32(mem, uint64(uint32(i32(0)))+100748))
-								store32(mem, uint64(uint32(i32(0)))+100748, uint32(t24&i32_rotl(i32(-2), v4)))
+								t24 := int32(load32(mem, uint64(uint32(i32(0)))+100300))
+								store32(mem, uint64(uint32(i32(0)))+100300, uint32(t24&i32_rotl(i32(-2), v4)))
 								goto l1
 							}
 						l9:
@@ -107118,7 +107118,7 @@ func (m *Module) _dlfree(v0 int32) {
 					v4 = t7
 					t8 := v4
 					v5 = int32(uint32(v2) >> 3)
-					v6 = v5<<3 + i32(100784)
+					v6 = v5<<3 + i32(100336)
 					var p9 int32
 					if t8 == v6 {
 						p9 = 1
@@ -107137,8 +107137,8 @@ func (m *Module) _dlfree(v0 int32) {
 							store32(mem, uint64(uint32(v4))+12, uint32(v2))
 							goto l1
 						}
-						t11 := int32(load32(mem, uint64(uint32(i32(0)))+100744))
-						store32(mem, uint64(uint32(i32(0)))+100744, uint32(t11&i32_rotl(i32(-2), v5)))
+						t11 := int32(load32(mem, uint64(uint32(i32(0)))+100296))
+						store32(mem, uint64(uint32(i32(0)))+100296, uint32(t11&i32_rotl(i32(-2), v5)))
 						goto l1
 					}
 				}
@@ -107157,9 +107157,9 @@ func (m *Module) _dlfree(v0 int32) {
 			goto l12
 		}
 		{
-			t32 := int32(load32(mem, uint64(uint32(i32(0)))+100768))
+			t32 := int32(load32(mem, uint64(uint32(i32(0)))+100320))
 			if t32 != v3 {
-				t35 := int32(load32(mem, uint64(uint32(i32(0)))+100764))
+				t35 := int32(load32(mem, uint64(uint32(i32(0)))+100316))
 				if t35 != v3 {
 					v0 = v2&i32(-8) + v0
 					{
@@ -107171,7 +107171,7 @@ func (m *Module) _dlfree(v0 int32) {
 							v4 = t37
 							t38 := v4
 							v5 = int32(uint32(v2) >> 3)
-							v6 = v5<<3 + i32(100784)
+							v6 = v5<<3 + i32(100336)
 							var p39 int32
 							if t38 == v6 {
 								p39 = 1
@@ -107190,8 +107190,8 @@ func (m *Module) _dlfree(v0 int32) {
 									store32(mem, uint64(uint32(v4))+12, uint32(v2))
 									goto l17
 								}
-								t41 := int32(load32(mem, uint64(uint32(i32(0)))+100744))
-								store32(mem, uint64(uint32(i32(0)))+100744, uint32(t41&i32_rotl(i32(-2), v5)))
+								t41 := int32(load32(mem, uint64(uint32(i32(0)))+100296))
+								store32(mem, uint64(uint32(i32(0)))+100296, uint32(t41&i32_rotl(i32(-2), v5)))
 								goto l17
 							}
 						}
@@ -107204,7 +107204,7 @@ func (m *Module) _dlfree(v0 int32) {
 							if v6 == v3 {
 								goto l18
 							}
-							t45 := int32(load32(mem, uint64(uint32(i32(0)))+100760))
+							t45 := int32(load32(mem, uint64(uint32(i32(0)))+100312))
 							t46 := int32(load32(mem, uint64(uint32(v3))+8))
 							v2 = t46
 							var p47 int32
@@ -107259,7 +107259,7 @@ func (m *Module) _dlfree(v0 int32) {
 							{
 								t52 := int32(load32(mem, uint64(uint32(v3))+28))
 								v4 = t52
-								v2 = v4<<2 + i32(101048)
+								v2 = v4<<2 + i32(100600)
 								t53 := int32(load32(mem, uint32(v2)))
 								if t53 != v3 {
 									goto l22
@@ -107268,8 +107268,8 @@ func (m *Module) _dlfree(v0 int32) {
 								if v6 != 0 {
 									goto l23
 								}
-								t54 := int32(load32(mem, uint64(uint32(i32(0)))+100748))
-								store32(mem, uint64(uint32(i32(0)))+100748, uint32(t54&i32_rotl(i32(-2), v4)))
+								t54 := int32(load32(mem, uint64(uint32(i32(0)))+100300))
+								store32(mem, uint64(uint32(i32(0)))+100300, uint32(t54&i32_rotl(i32(-2), v4)))
 								goto l17
 							}
 						l22:
@@ -107307,32 +107307,32 @@ func (m *Module) _dlfree(v0 int32) {
 				l17:
 					store32(mem, uint32(v1+v0), uint32(v0))
 					store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
-					t60 := int32(load32(mem, uint64(uint32(i32(0)))+100764))
+					t60 := int32(load32(mem, uint64(uint32(i32(0)))+100316))
 					if v1 != t60 {
 						goto l25
 					}
-					store32(mem, uint64(uint32(i32(0)))+100752, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+100304, uint32(v0))
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+100764, uint32(v1))
-				t36 := int32(load32(mem, uint64(uint32(i32(0)))+100752))
+				store32(mem, uint64(uint32(i32(0)))+100316, uint32(v1))
+				t36 := int32(load32(mem, uint64(uint32(i32(0)))+100304))
 				v0 = t36 + v0
-				store32(mem, uint64(uint32(i32(0)))+100752, uint32(v0))
+				store32(mem, uint64(uint32(i32(0)))+100304, uint32(v0))
 				store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
 				store32(mem, uint32(v1+v0), uint32(v0))
 				return
 			}
-			store32(mem, uint64(uint32(i32(0)))+100768, uint32(v1))
-			t33 := int32(load32(mem, uint64(uint32(i32(0)))+100756))
+			store32(mem, uint64(uint32(i32(0)))+100320, uint32(v1))
+			t33 := int32(load32(mem, uint64(uint32(i32(0)))+100308))
 			v0 = t33 + v0
-			store32(mem, uint64(uint32(i32(0)))+100756, uint32(v0))
+			store32(mem, uint64(uint32(i32(0)))+100308, uint32(v0))
 			store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
-			t34 := int32(load32(mem, uint64(uint32(i32(0)))+100764))
+			t34 := int32(load32(mem, uint64(uint32(i32(0)))+100316))
 			if v1 != t34 {
 				return
 			}
-			store32(mem, uint64(uint32(i32(0)))+100752, uint32(i32(0)))
-			store32(mem, uint64(uint32(i32(0)))+100764, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+100304, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+100316, uint32(i32(0)))
 			return
 		}
 	l12:
@@ -107344,17 +107344,17 @@ func (m *Module) _dlfree(v0 int32) {
 			goto l26
 		}
 		v2 = int32(uint32(v0) >> 3)
-		v0 = v2<<3 + i32(100784)
+		v0 = v2<<3 + i32(100336)
 		{
 			{
-				t61 := int32(load32(mem, uint64(uint32(i32(0)))+100744))
+				t61 := int32(load32(mem, uint64(uint32(i32(0)))+100296))
 				v4 = t61
 				t62 := v4
 				v2 = i32_shl(i32(1), v2)
 				if t62&v2 != 0 {
 					goto l27
 				}
-				store32(mem, uint64(uint32(i32(0)))+100744, uint32(v4|v2))
+				store32(mem, uint64(uint32(i32(0)))+100296, uint32(v4|v2))
 				v2 = v0
 				goto l28
 			}
@@ -107389,10 +107389,10 @@ func (m *Module) _dlfree(v0 int32) {
 	l29:
 		store64(mem, uint64(uint32(v1))+16, uint64(i64(0)))
 		store32(mem, uint32(v1+i32(28)), uint32(v2))
-		v4 = v2<<2 + i32(101048)
+		v4 = v2<<2 + i32(100600)
 		{
 			{
-				t67 := int32(load32(mem, uint64(uint32(i32(0)))+100748))
+				t67 := int32(load32(mem, uint64(uint32(i32(0)))+100300))
 				v6 = t67
 				t68 := v6
 				v3 = i32_shl(i32(1), v2)
@@ -107400,7 +107400,7 @@ func (m *Module) _dlfree(v0 int32) {
 					goto l30
 				}
 				store32(mem, uint32(v4), uint32(v1))
-				store32(mem, uint64(uint32(i32(0)))+100748, uint32(v6|v3))
+				store32(mem, uint64(uint32(i32(0)))+100300, uint32(v6|v3))
 				store32(mem, uint32(v1+i32(24)), uint32(v4))
 				store32(mem, uint64(uint32(v1))+8, uint32(v1))
 				store32(mem, uint64(uint32(v1))+12, uint32(v1))
@@ -107446,13 +107446,13 @@ func (m *Module) _dlfree(v0 int32) {
 			store32(mem, uint64(uint32(v1))+8, uint32(v0))
 		}
 	l31:
-		t75 := int32(load32(mem, uint64(uint32(i32(0)))+100776))
+		t75 := int32(load32(mem, uint64(uint32(i32(0)))+100328))
 		v1 = t75 + i32(-1)
 		p76 := i32(-1)
 		if v1 != 0 {
 			p76 = v1
 		}
-		store32(mem, uint64(uint32(i32(0)))+100776, uint32(p76))
+		store32(mem, uint64(uint32(i32(0)))+100328, uint32(p76))
 	}
 }
 func (m *Module) _calloc(v0, v1 int32) int32 {
@@ -107514,9 +107514,9 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 							v7 = v6 + v5
 							{
 								if uint32(v5) < uint32(v2) {
-									t5 := int32(load32(mem, uint64(uint32(i32(0)))+100768))
+									t5 := int32(load32(mem, uint64(uint32(i32(0)))+100320))
 									if t5 != v7 {
-										t7 := int32(load32(mem, uint64(uint32(i32(0)))+100764))
+										t7 := int32(load32(mem, uint64(uint32(i32(0)))+100316))
 										if t7 != v7 {
 											t11 := int32(load32(mem, uint64(uint32(v7))+4))
 											v8 = t11
@@ -107537,7 +107537,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													v1 = t12
 													t13 := v1
 													v11 = int32(uint32(v8) >> 3)
-													v8 = v11<<3 + i32(100784)
+													v8 = v11<<3 + i32(100336)
 													var p14 int32
 													if t13 == v8 {
 														p14 = 1
@@ -107556,8 +107556,8 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 															store32(mem, uint64(uint32(v1))+12, uint32(v5))
 															goto l12
 														}
-														t16 := int32(load32(mem, uint64(uint32(i32(0)))+100744))
-														store32(mem, uint64(uint32(i32(0)))+100744, uint32(t16&i32_rotl(i32(-2), v11)))
+														t16 := int32(load32(mem, uint64(uint32(i32(0)))+100296))
+														store32(mem, uint64(uint32(i32(0)))+100296, uint32(t16&i32_rotl(i32(-2), v11)))
 														goto l12
 													}
 												}
@@ -107570,7 +107570,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													if v8 == v7 {
 														goto l13
 													}
-													t20 := int32(load32(mem, uint64(uint32(i32(0)))+100760))
+													t20 := int32(load32(mem, uint64(uint32(i32(0)))+100312))
 													t21 := int32(load32(mem, uint64(uint32(v7))+8))
 													v1 = t21
 													var p22 int32
@@ -107625,7 +107625,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													{
 														t27 := int32(load32(mem, uint64(uint32(v7))+28))
 														v5 = t27
-														v1 = v5<<2 + i32(101048)
+														v1 = v5<<2 + i32(100600)
 														t28 := int32(load32(mem, uint32(v1)))
 														if t28 != v7 {
 															goto l17
@@ -107634,8 +107634,8 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 														if v8 != 0 {
 															goto l18
 														}
-														t29 := int32(load32(mem, uint64(uint32(i32(0)))+100748))
-														store32(mem, uint64(uint32(i32(0)))+100748, uint32(t29&i32_rotl(i32(-2), v5)))
+														t29 := int32(load32(mem, uint64(uint32(i32(0)))+100300))
+														store32(mem, uint64(uint32(i32(0)))+100300, uint32(t29&i32_rotl(i32(-2), v5)))
 														goto l12
 													}
 												l17:
@@ -107690,7 +107690,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 												return v0
 											}
 										}
-										t8 := int32(load32(mem, uint64(uint32(i32(0)))+100752))
+										t8 := int32(load32(mem, uint64(uint32(i32(0)))+100304))
 										v5 = t8 + v5
 										if uint32(v5) < uint32(v2) {
 											goto l3
@@ -107719,20 +107719,20 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 											v2 = i32(0)
 										}
 									l9:
-										store32(mem, uint64(uint32(i32(0)))+100764, uint32(v2))
-										store32(mem, uint64(uint32(i32(0)))+100752, uint32(v1))
+										store32(mem, uint64(uint32(i32(0)))+100316, uint32(v2))
+										store32(mem, uint64(uint32(i32(0)))+100304, uint32(v1))
 										return v0
 									}
-									t6 := int32(load32(mem, uint64(uint32(i32(0)))+100756))
+									t6 := int32(load32(mem, uint64(uint32(i32(0)))+100308))
 									v5 = t6 + v5
 									if uint32(v5) <= uint32(v2) {
 										goto l3
 									}
 									store32(mem, uint32(v3), uint32(v2|v4&i32(1)|i32(2)))
 									v1 = v6 + v2
-									store32(mem, uint64(uint32(i32(0)))+100768, uint32(v1))
+									store32(mem, uint64(uint32(i32(0)))+100320, uint32(v1))
 									v2 = v5 - v2
-									store32(mem, uint64(uint32(i32(0)))+100756, uint32(v2))
+									store32(mem, uint64(uint32(i32(0)))+100308, uint32(v2))
 									store32(mem, uint64(uint32(v1))+4, uint32(v2|i32(1)))
 									return v0
 								}
@@ -107756,7 +107756,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 						if uint32(v5) < uint32(v2|i32(4)) {
 							goto l3
 						}
-						t3 := int32(load32(mem, uint64(uint32(i32(0)))+101224))
+						t3 := int32(load32(mem, uint64(uint32(i32(0)))+100776))
 						if uint32(v5-v2) <= uint32(t3<<1) {
 							goto l4
 						}
@@ -107794,7 +107794,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 			l4:
 				return v0
 			}
-			store32(mem, uint64(uint32(i32(0)))+101240, uint32(i32(48)))
+			store32(mem, uint64(uint32(i32(0)))+100792, uint32(i32(48)))
 			return i32(0)
 		}
 		t0 := m._dlmalloc(v1)
@@ -107819,7 +107819,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 			v3 = t1
 			v1 = v3 + v1
 			{
-				t2 := int32(load32(mem, uint64(uint32(i32(0)))+100764))
+				t2 := int32(load32(mem, uint64(uint32(i32(0)))+100316))
 				v0 = v0 - v3
 				if t2 == v0 {
 					t25 := int32(load32(mem, uint64(uint32(v2))+4))
@@ -107828,7 +107828,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 						goto l0
 					}
 					store32(mem, uint64(uint32(v2))+4, uint32(v3&i32(-2)))
-					store32(mem, uint64(uint32(i32(0)))+100752, uint32(v1))
+					store32(mem, uint64(uint32(i32(0)))+100304, uint32(v1))
 					store32(mem, uint32(v2), uint32(v1))
 					store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
 					return
@@ -107843,7 +107843,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 							if v6 == v0 {
 								goto l5
 							}
-							t10 := int32(load32(mem, uint64(uint32(i32(0)))+100760))
+							t10 := int32(load32(mem, uint64(uint32(i32(0)))+100312))
 							t11 := int32(load32(mem, uint64(uint32(v0))+8))
 							v3 = t11
 							var p12 int32
@@ -107898,7 +107898,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 							{
 								t17 := int32(load32(mem, uint64(uint32(v0))+28))
 								v4 = t17
-								v3 = v4<<2 + i32(101048)
+								v3 = v4<<2 + i32(100600)
 								t18 := int32(load32(mem, uint32(v3)))
 								if t18 != v0 {
 									goto l9
@@ -107907,8 +107907,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								if v6 != 0 {
 									goto l10
 								}
-								t19 := int32(load32(mem, uint64(uint32(i32(0)))+100748))
-								store32(mem, uint64(uint32(i32(0)))+100748, uint32(t19&i32_rotl(i32(-2), v4)))
+								t19 := int32(load32(mem, uint64(uint32(i32(0)))+100300))
+								store32(mem, uint64(uint32(i32(0)))+100300, uint32(t19&i32_rotl(i32(-2), v4)))
 								goto l0
 							}
 						l9:
@@ -107948,7 +107948,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					v4 = t3
 					t4 := v4
 					v5 = int32(uint32(v3) >> 3)
-					v6 = v5<<3 + i32(100784)
+					v6 = v5<<3 + i32(100336)
 					var p5 int32
 					if t4 == v6 {
 						p5 = 1
@@ -107959,8 +107959,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					if v3 != v4 {
 						goto l4
 					}
-					t7 := int32(load32(mem, uint64(uint32(i32(0)))+100744))
-					store32(mem, uint64(uint32(i32(0)))+100744, uint32(t7&i32_rotl(i32(-2), v5)))
+					t7 := int32(load32(mem, uint64(uint32(i32(0)))+100296))
+					store32(mem, uint64(uint32(i32(0)))+100296, uint32(t7&i32_rotl(i32(-2), v5)))
 					goto l0
 				}
 			}
@@ -107982,9 +107982,9 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 				goto l12
 			}
 			{
-				t28 := int32(load32(mem, uint64(uint32(i32(0)))+100768))
+				t28 := int32(load32(mem, uint64(uint32(i32(0)))+100320))
 				if t28 != v2 {
-					t31 := int32(load32(mem, uint64(uint32(i32(0)))+100764))
+					t31 := int32(load32(mem, uint64(uint32(i32(0)))+100316))
 					if t31 != v2 {
 						v1 = v3&i32(-8) + v1
 						{
@@ -107996,7 +107996,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								v4 = t33
 								t34 := v4
 								v5 = int32(uint32(v3) >> 3)
-								v6 = v5<<3 + i32(100784)
+								v6 = v5<<3 + i32(100336)
 								var p35 int32
 								if t34 == v6 {
 									p35 = 1
@@ -108015,8 +108015,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 										store32(mem, uint64(uint32(v4))+12, uint32(v3))
 										goto l17
 									}
-									t37 := int32(load32(mem, uint64(uint32(i32(0)))+100744))
-									store32(mem, uint64(uint32(i32(0)))+100744, uint32(t37&i32_rotl(i32(-2), v5)))
+									t37 := int32(load32(mem, uint64(uint32(i32(0)))+100296))
+									store32(mem, uint64(uint32(i32(0)))+100296, uint32(t37&i32_rotl(i32(-2), v5)))
 									goto l17
 								}
 							}
@@ -108029,7 +108029,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								if v6 == v2 {
 									goto l18
 								}
-								t41 := int32(load32(mem, uint64(uint32(i32(0)))+100760))
+								t41 := int32(load32(mem, uint64(uint32(i32(0)))+100312))
 								t42 := int32(load32(mem, uint64(uint32(v2))+8))
 								v3 = t42
 								var p43 int32
@@ -108084,7 +108084,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								{
 									t48 := int32(load32(mem, uint64(uint32(v2))+28))
 									v4 = t48
-									v3 = v4<<2 + i32(101048)
+									v3 = v4<<2 + i32(100600)
 									t49 := int32(load32(mem, uint32(v3)))
 									if t49 != v2 {
 										goto l22
@@ -108093,8 +108093,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 									if v6 != 0 {
 										goto l23
 									}
-									t50 := int32(load32(mem, uint64(uint32(i32(0)))+100748))
-									store32(mem, uint64(uint32(i32(0)))+100748, uint32(t50&i32_rotl(i32(-2), v4)))
+									t50 := int32(load32(mem, uint64(uint32(i32(0)))+100300))
+									store32(mem, uint64(uint32(i32(0)))+100300, uint32(t50&i32_rotl(i32(-2), v4)))
 									goto l17
 								}
 							l22:
@@ -108132,32 +108132,32 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					l17:
 						store32(mem, uint32(v0+v1), uint32(v1))
 						store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
-						t56 := int32(load32(mem, uint64(uint32(i32(0)))+100764))
+						t56 := int32(load32(mem, uint64(uint32(i32(0)))+100316))
 						if v0 != t56 {
 							goto l25
 						}
-						store32(mem, uint64(uint32(i32(0)))+100752, uint32(v1))
+						store32(mem, uint64(uint32(i32(0)))+100304, uint32(v1))
 						return
 					}
-					store32(mem, uint64(uint32(i32(0)))+100764, uint32(v0))
-					t32 := int32(load32(mem, uint64(uint32(i32(0)))+100752))
+					store32(mem, uint64(uint32(i32(0)))+100316, uint32(v0))
+					t32 := int32(load32(mem, uint64(uint32(i32(0)))+100304))
 					v1 = t32 + v1
-					store32(mem, uint64(uint32(i32(0)))+100752, uint32(v1))
+					store32(mem, uint64(uint32(i32(0)))+100304, uint32(v1))
 					store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
 					store32(mem, uint32(v0+v1), uint32(v1))
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+100768, uint32(v0))
-				t29 := int32(load32(mem, uint64(uint32(i32(0)))+100756))
+				store32(mem, uint64(uint32(i32(0)))+100320, uint32(v0))
+				t29 := int32(load32(mem, uint64(uint32(i32(0)))+100308))
 				v1 = t29 + v1
-				store32(mem, uint64(uint32(i32(0)))+100756, uint32(v1))
+				store32(mem, uint64(uint32(i32(0)))+100308, uint32(v1))
 				store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
-				t30 := int32(load32(mem, uint64(uint32(i32(0)))+100764))
+				t30 := int32(load32(mem, uint64(uint32(i32(0)))+100316))
 				if v0 != t30 {
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+100752, uint32(i32(0)))
-				store32(mem, uint64(uint32(i32(0)))+100764, uint32(i32(0)))
+				store32(mem, uint64(uint32(i32(0)))+100304, uint32(i32(0)))
+				store32(mem, uint64(uint32(i32(0)))+100316, uint32(i32(0)))
 				return
 			}
 		}
@@ -108170,17 +108170,17 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 			goto l26
 		}
 		v3 = int32(uint32(v1) >> 3)
-		v1 = v3<<3 + i32(100784)
+		v1 = v3<<3 + i32(100336)
 		{
 			{
-				t57 := int32(load32(mem, uint64(uint32(i32(0)))+100744))
+				t57 := int32(load32(mem, uint64(uint32(i32(0)))+100296))
 				v4 = t57
 				t58 := v4
 				v3 = i32_shl(i32(1), v3)
 				if t58&v3 != 0 {
 					goto l27
 				}
-				store32(mem, uint64(uint32(i32(0)))+100744, uint32(v4|v3))
+				store32(mem, uint64(uint32(i32(0)))+100296, uint32(v4|v3))
 				v3 = v1
 				goto l28
 			}
@@ -108215,9 +108215,9 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 	l29:
 		store64(mem, uint64(uint32(v0))+16, uint64(i64(0)))
 		store32(mem, uint32(v0+i32(28)), uint32(v3))
-		v4 = v3<<2 + i32(101048)
+		v4 = v3<<2 + i32(100600)
 		{
-			t63 := int32(load32(mem, uint64(uint32(i32(0)))+100748))
+			t63 := int32(load32(mem, uint64(uint32(i32(0)))+100300))
 			v6 = t63
 			t64 := v6
 			v2 = i32_shl(i32(1), v3)
@@ -108225,7 +108225,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 				goto l30
 			}
 			store32(mem, uint32(v4), uint32(v0))
-			store32(mem, uint64(uint32(i32(0)))+100748, uint32(v6|v2))
+			store32(mem, uint64(uint32(i32(0)))+100300, uint32(v6|v2))
 			store32(mem, uint32(v0+i32(24)), uint32(v4))
 			store32(mem, uint64(uint32(v0))+8, uint32(v0))
 			store32(mem, uint64(uint32(v0))+12, uint32(v0))
@@ -108291,7 +108291,7 @@ func (m *Module) _read(v0, v1, v2 int32) int32 {
 			if v0 == i32(76) {
 				p2 = i32(8)
 			}
-			store32(mem, uint64(uint32(i32(0)))+101240, uint32(p2))
+			store32(mem, uint64(uint32(i32(0)))+100792, uint32(p2))
 			v0 = i32(-1)
 			goto l1
 		}
@@ -108307,7 +108307,7 @@ func (m *Module) _close(v0 int32) int32 {
 	t0 := m.___wasi_fd_close(v0)
 	v0 = t0
 	if v0 != 0 {
-		store32(m.memory, uint64(uint32(i32(0)))+101240, uint32(v0))
+		store32(m.memory, uint64(uint32(i32(0)))+100792, uint32(v0))
 		return i32(-1)
 	}
 	return i32(0)
@@ -108328,7 +108328,7 @@ func (m *Module) _fstat(v0, v1 int32) int32 {
 			if v0 == 0 {
 				goto l0
 			}
-			store32(mem, uint64(uint32(i32(0)))+101240, uint32(v0))
+			store32(mem, uint64(uint32(i32(0)))+100792, uint32(v0))
 			v0 = i32(-1)
 			goto l1
 		}
@@ -108384,7 +108384,7 @@ func (m *Module) _fstat(v0, v1 int32) int32 {
 		if uint32(v9&i32(255)) > uint32(i32(6)) {
 			goto l1
 		}
-		t20 := int32(load32(mem, uint32(v9<<24>>24<<2+i32(95388))))
+		t20 := int32(load32(mem, uint32(v9<<24>>24<<2+i32(94940))))
 		store32(mem, uint32(v1+i32(24)), uint32(t20))
 	}
 l1:
@@ -108405,7 +108405,7 @@ func (m *Module) _sbrk(v0 int32) int32 {
 			if v0 != i32(-1) {
 				return v0 << 16
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+101240, uint32(i32(48)))
+			store32(m.memory, uint64(uint32(i32(0)))+100792, uint32(i32(48)))
 			return i32(-1)
 		}
 	l1:
@@ -108431,13 +108431,13 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			goto l0
 		}
 		{
-			t0 := int32(load32(mem, uint64(uint32(i32(0)))+101244))
+			t0 := int32(load32(mem, uint64(uint32(i32(0)))+100796))
 			v2 = t0
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+101252))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+100804))
 			if v2 != t1 {
 				goto l7
 			}
-			t2 := int32(load32(mem, uint64(uint32(i32(0)))+101248))
+			t2 := int32(load32(mem, uint64(uint32(i32(0)))+100800))
 			v3 = t2
 			{
 				p3 := i32(4)
@@ -108457,8 +108457,8 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			t5 := m._memcpy(v5, v3, v2<<3)
 			mem = m.memory
 			v2 = t5
-			store32(mem, uint64(uint32(i32(0)))+101252, uint32(v4))
-			store32(mem, uint64(uint32(i32(0)))+101248, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+100804, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+100800, uint32(v2))
 			m._free(v3)
 			mem = m.memory
 			m._assert_invariants()
@@ -108494,10 +108494,10 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			mem = m.memory
 			v2 = t8
 			if v2 != 0 {
-				t9 := int32(load32(mem, uint64(uint32(i32(0)))+101244))
+				t9 := int32(load32(mem, uint64(uint32(i32(0)))+100796))
 				v1 = t9
-				store32(mem, uint64(uint32(i32(0)))+101244, uint32(v1+i32(1)))
-				t10 := int32(load32(mem, uint64(uint32(i32(0)))+101248))
+				store32(mem, uint64(uint32(i32(0)))+100796, uint32(v1+i32(1)))
+				t10 := int32(load32(mem, uint64(uint32(i32(0)))+100800))
 				v1 = t10 + v1<<3
 				store32(mem, uint64(uint32(v1))+4, uint32(v0))
 				store32(mem, uint32(v1), uint32(v2))
@@ -108515,15 +108515,15 @@ func (m *Module) _assert_invariants() {
 	var v0, v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+101244))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+100796))
 		v0 = t0
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+101252))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+100804))
 		t2 := v0
 		v1 = t1
 		if uint32(t2) > uint32(v1) {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+101248))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+100800))
 		v2 = t3
 		if v1 == 0 {
 			goto l1
@@ -108606,12 +108606,12 @@ l0:
 	}
 	v4 = i32(0)
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+101244))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+100796))
 		v5 = t1
 		if v5 == 0 {
 			goto l1
 		}
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+101248))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+100800))
 		v6 = t2
 		v7 = i32(-1)
 	l8:
@@ -108695,7 +108695,7 @@ l0:
 				}
 			}
 			t13 := v2
-			p12 := i32(71517)
+			p12 := i32(71561)
 			if v3 != 0 {
 				p12 = v0
 			}
@@ -108704,7 +108704,7 @@ l0:
 		}
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+101240, uint32(i32(44)))
+	store32(mem, uint64(uint32(i32(0)))+100792, uint32(i32(44)))
 	return i32(-1)
 }
 func (m *Module) ___wasilibc_populate_preopens() {
@@ -108781,7 +108781,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 				goto l2
 			}
 		l0:
-			store32(mem, uint64(uint32(i32(0)))+101240, uint32(i32(28)))
+			store32(mem, uint64(uint32(i32(0)))+100792, uint32(i32(28)))
 			v4 = i32(-1)
 			goto l3
 		l1:
@@ -108804,7 +108804,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 			if v4 == 0 {
 				goto l4
 			}
-			store32(mem, uint64(uint32(i32(0)))+101240, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+100792, uint32(v4))
 			v4 = i32(-1)
 			goto l3
 		}
@@ -108823,7 +108823,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l5
 			}
-			store32(mem, uint64(uint32(i32(0)))+101240, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+100792, uint32(v2))
 			goto l3
 		}
 	l5:
@@ -108844,13 +108844,13 @@ func (m *Module) _open(v0, v1, v2 int32) int32 {
 			if i32(0) == 0 {
 				goto l0
 			}
-			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v3+i32(12), i32(101256), i32(101260), i32(1))
+			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v3+i32(12), i32(100808), i32(100812), i32(1))
 			v4 = t1
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+101260))
-		t3 := m.___wasilibc_find_relpath(v0, v3+i32(12), i32(101256), t2)
+		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+100812))
+		t3 := m.___wasilibc_find_relpath(v0, v3+i32(12), i32(100808), t2)
 		v4 = t3
 	}
 l1:
@@ -108859,10 +108859,10 @@ l1:
 		if v4 != i32(-1) {
 			goto l2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+101240, uint32(i32(76)))
+		store32(m.memory, uint64(uint32(i32(0)))+100792, uint32(i32(76)))
 		goto l3
 	l2:
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+101256))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+100808))
 		t5 := m.___wasilibc_nocwd_openat_nomode(v4, t4, v1)
 		v0 = t5
 	}
@@ -108880,13 +108880,13 @@ func (m *Module) ___wasilibc_open_nomode(v0, v1 int32) int32 {
 			if i32(0) == 0 {
 				goto l0
 			}
-			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v2+i32(12), i32(101256), i32(101260), i32(1))
+			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v2+i32(12), i32(100808), i32(100812), i32(1))
 			v3 = t1
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+101260))
-		t3 := m.___wasilibc_find_relpath(v0, v2+i32(12), i32(101256), t2)
+		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+100812))
+		t3 := m.___wasilibc_find_relpath(v0, v2+i32(12), i32(100808), t2)
 		v3 = t3
 	}
 l1:
@@ -108895,10 +108895,10 @@ l1:
 		if v3 != i32(-1) {
 			goto l2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+101240, uint32(i32(76)))
+		store32(m.memory, uint64(uint32(i32(0)))+100792, uint32(i32(76)))
 		goto l3
 	l2:
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+101256))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+100808))
 		t5 := m.___wasilibc_nocwd_openat_nomode(v3, t4, v1)
 		v0 = t5
 	}
@@ -108963,7 +108963,7 @@ func (m *Module) ___wasi_proc_exit(v0 int32) {
 	panic("unreachable")
 }
 func (m *Module) ___wasilibc_ensure_environ() {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+98264))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+97816))
 	if t0 != i32(-1) {
 		return
 	}
@@ -108985,7 +108985,7 @@ func (m *Module) ___wasilibc_initialize_environ() {
 			if v1 != 0 {
 				goto l1
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+98264, uint32(i32(101264)))
+			store32(m.memory, uint64(uint32(i32(0)))+97816, uint32(i32(100816)))
 			goto l2
 		}
 	l1:
@@ -109022,43 +109022,43 @@ l0:
 	m.__Exit(i32(71))
 	panic("unreachable")
 l5:
-	store32(m.memory, uint64(uint32(i32(0)))+98264, uint32(v1))
+	store32(m.memory, uint64(uint32(i32(0)))+97816, uint32(v1))
 l2:
 	m.___stack_pointer = v0 + i32(16)
 }
 func (m *Module) ___wasilibc_deinitialize_environ() {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+98264))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+97816))
 	if t0 == i32(-1) {
 		return
 	}
 	_ = m._clearenv()
-	store32(m.memory, uint64(uint32(i32(0)))+98264, uint32(i32(-1)))
+	store32(m.memory, uint64(uint32(i32(0)))+97816, uint32(i32(-1)))
 }
 func (m *Module) ___wasilibc_get_environ() int32 {
 	m.___wasilibc_ensure_environ()
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+98264))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+97816))
 	return t0
 }
 func (m *Module) _strerror(v0 int32) int32 {
 	var v1 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+101292))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+100844))
 		v1 = t0
 		if v1 != 0 {
 			goto l0
 		}
-		v1 = i32(101268)
-		store32(mem, uint64(uint32(i32(0)))+101292, uint32(i32(101268)))
+		v1 = i32(100820)
+		store32(mem, uint64(uint32(i32(0)))+100844, uint32(i32(100820)))
 	}
 l0:
 	p1 := v0
 	if uint32(v0) > uint32(i32(76)) {
 		p1 = i32(0)
 	}
-	t2 := int32(load16(mem, uint32(p1<<1+i32(96976))))
+	t2 := int32(load16(mem, uint32(p1<<1+i32(96528))))
 	t3 := int32(load32(mem, uint64(uint32(v1))+20))
-	t4 := ___lctrans(t2+i32(95416), t3)
+	t4 := ___lctrans(t2+i32(94968), t3)
 	return t4
 }
 func (m *Module) _inet_pton(v0, v1, v2 int32) int32 {
@@ -109269,7 +109269,7 @@ func (m *Module) _inet_pton(v0, v1, v2 int32) int32 {
 		v4 = p41
 		goto l3
 	default:
-		store32(mem, uint64(uint32(i32(0)))+101240, uint32(i32(5)))
+		store32(mem, uint64(uint32(i32(0)))+100792, uint32(i32(5)))
 		goto l3
 	case 1:
 		{
@@ -109695,9 +109695,9 @@ func (m *Module) _clearenv() int32 {
 	var v0, v1 int32
 	m.___wasilibc_ensure_environ()
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+98264))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+97816))
 	v0 = t0
-	store32(mem, uint64(uint32(i32(0)))+98264, uint32(i32(0)))
+	store32(mem, uint64(uint32(i32(0)))+97816, uint32(i32(0)))
 	{
 		if v0 == 0 {
 			goto l0
@@ -109737,7 +109737,7 @@ func (m *Module) _getenv(v0 int32) int32 {
 				if t1 != 0 {
 					goto l1
 				}
-				t2 := int32(load32(mem, uint64(uint32(i32(0)))+98264))
+				t2 := int32(load32(mem, uint64(uint32(i32(0)))+97816))
 				v3 = t2
 				if v3 == 0 {
 					goto l1
@@ -109878,22 +109878,22 @@ func (m *Module) _fflush(v0 int32) int32 {
 	}
 	v1 = i32(0)
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+101296))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+100848))
 		if t0 == 0 {
 			goto l1
 		}
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+101296))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+100848))
 		t2 := m._fflush(t1)
 		mem = m.memory
 		v1 = t2
 	}
 l1:
 	{
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+98384))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+97936))
 		if t3 == 0 {
 			goto l2
 		}
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+98384))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+97936))
 		t5 := m._fflush(t4)
 		mem = m.memory
 		v1 = t5 | v1
@@ -110208,7 +110208,7 @@ func (m *Module) _fcntl(v0, v1, v2 int32) int32 {
 			v1 = v1 | i32(0x14000000)
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+101240, uint32(v1))
+		store32(mem, uint64(uint32(i32(0)))+100792, uint32(v1))
 		goto l6
 	case 3:
 		store32(mem, uint64(uint32(v3))+8, uint32(v2+i32(4)))
@@ -110218,14 +110218,14 @@ func (m *Module) _fcntl(v0, v1, v2 int32) int32 {
 			mem = m.memory
 			v1 = t5
 			if v1 != 0 {
-				store32(mem, uint64(uint32(i32(0)))+101240, uint32(v1))
+				store32(mem, uint64(uint32(i32(0)))+100792, uint32(v1))
 				goto l6
 			}
 			v1 = i32(0)
 			goto l0
 		}
 	default:
-		store32(mem, uint64(uint32(i32(0)))+101240, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+100792, uint32(i32(28)))
 	}
 l6:
 	v1 = i32(-1)
@@ -110260,7 +110260,7 @@ func (m *Module) ___isatty(v0 int32) int32 {
 	}
 l0:
 	v2 = i32(0)
-	store32(mem, uint64(uint32(i32(0)))+101240, uint32(v0))
+	store32(mem, uint64(uint32(i32(0)))+100792, uint32(v0))
 l1:
 	m.___stack_pointer = v1 + i32(32)
 	return v2
@@ -110281,7 +110281,7 @@ func (m *Module) ___lseek(v0 int32, v1 int64, v2 int32) int64 {
 			if v0 == i32(76) {
 				p2 = i32(70)
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+101240, uint32(p2))
+			store32(m.memory, uint64(uint32(i32(0)))+100792, uint32(p2))
 			v1 = i64(-1)
 			goto l1
 		}
@@ -110309,7 +110309,7 @@ func (m *Module) _writev(v0, v1, v2 int32) int32 {
 		if v2 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+101240, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+100792, uint32(i32(28)))
 		goto l1
 	l0:
 		{
@@ -110319,7 +110319,7 @@ func (m *Module) _writev(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l2
 			}
-			store32(mem, uint64(uint32(i32(0)))+101240, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+100792, uint32(v2))
 			v4 = i32(-1)
 			goto l1
 		}
@@ -110449,7 +110449,7 @@ func (m *Module) _readv(v0, v1, v2 int32) int32 {
 		if v2 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+101240, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+100792, uint32(i32(28)))
 		goto l1
 	l0:
 		{
@@ -110459,7 +110459,7 @@ func (m *Module) _readv(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l2
 			}
-			store32(mem, uint64(uint32(i32(0)))+101240, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+100792, uint32(v2))
 			v4 = i32(-1)
 			goto l1
 		}
@@ -110575,13 +110575,13 @@ func (m *Module) ___fdopen(v0, v1 int32) int32 {
 		{
 			t1 := int32(int8(mem[uint32(v1)]))
 			v3 = t1
-			t2 := m._memchr(i32(57958), v3, i32(4))
+			t2 := m._memchr(i32(57920), v3, i32(4))
 			mem = m.memory
 			if t2 != 0 {
 				goto l0
 			}
 			v4 = i32(0)
-			store32(mem, uint64(uint32(i32(0)))+101240, uint32(i32(28)))
+			store32(mem, uint64(uint32(i32(0)))+100792, uint32(i32(28)))
 			goto l1
 		}
 	l0:
@@ -110680,7 +110680,7 @@ func (m *Module) _fopen(v0, v1 int32) int32 {
 	var v2 int32
 	{
 		t0 := int32(int8(m.memory[uint32(v1)]))
-		t1 := m._memchr(i32(57958), t0, i32(4))
+		t1 := m._memchr(i32(57920), t0, i32(4))
 		if t1 != 0 {
 			v2 = i32(0)
 			{
@@ -110701,12 +110701,12 @@ func (m *Module) _fopen(v0, v1 int32) int32 {
 		l1:
 			return v2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+101240, uint32(i32(28)))
+		store32(m.memory, uint64(uint32(i32(0)))+100792, uint32(i32(28)))
 		return i32(0)
 	}
 }
 func ___ofl_lock() int32 {
-	return i32(101300)
+	return i32(100852)
 }
 func ___ofl_unlock() {
 }
@@ -111539,7 +111539,7 @@ l7:
 					goto l14
 				}
 				v1 = v1 + i32(1)
-				t44 := int32(mem[uint32(v20+v25*i32(58)+i32(97071))])
+				t44 := int32(mem[uint32(v20+v25*i32(58)+i32(96623))])
 				v20 = t44
 				if uint32(v20+i32(-1)) < uint32(i32(8)) {
 					goto l43
@@ -111618,7 +111618,7 @@ l7:
 											v35 = -v35
 											v36 = i32(1)
 											v37 = i32(0)
-											v38 = i32(32351)
+											v38 = i32(32395)
 											goto l104
 										l103:
 											if v30&i32(2048) == 0 {
@@ -111626,13 +111626,13 @@ l7:
 											}
 											v36 = i32(1)
 											v37 = i32(0)
-											v38 = i32(32354)
+											v38 = i32(32398)
 											goto l104
 										l105:
 											v36 = v30 & i32(1)
-											p123 := i32(32352)
+											p123 := i32(32396)
 											if v36 != 0 {
-												p123 = i32(32357)
+												p123 = i32(32401)
 											}
 											v38 = p123
 											var p124 int32
@@ -112470,7 +112470,7 @@ l7:
 															if t272&i32(32) != 0 {
 																goto l181
 															}
-															_ = m.___fwritex(i32(71517), i32(1), v0)
+															_ = m.___fwritex(i32(71561), i32(1), v0)
 															mem = m.memory
 														}
 													l181:
@@ -112641,7 +112641,7 @@ l7:
 															if t294&i32(32) != 0 {
 																goto l197
 															}
-															_ = m.___fwritex(i32(71517), i32(1), v0)
+															_ = m.___fwritex(i32(71561), i32(1), v0)
 															mem = m.memory
 														}
 													l197:
@@ -112799,13 +112799,13 @@ l7:
 													goto l112
 												}
 												v20 = v31 & i32(32)
-												p137 := i32(61019)
+												p137 := i32(60981)
 												if v20 != 0 {
-													p137 = i32(47305)
+													p137 = i32(47349)
 												}
-												p138 := i32(62807)
+												p138 := i32(62769)
 												if v20 != 0 {
-													p138 = i32(49327)
+													p138 = i32(49371)
 												}
 												p139 := p138
 												if v35 != v35 {
@@ -112883,13 +112883,13 @@ l7:
 										t83 := int64(load64(mem, uint64(uint32(v5))+56))
 										mem[uint64(uint32(v5))+55] = byte(t83)
 										v23 = i32(0)
-										v32 = i32(32341)
+										v32 = i32(32385)
 										v26 = i32(1)
 										v21 = v7
 										v20 = v17
 										goto l83
 									case 44:
-										t84 := int32(load32(mem, uint64(uint32(i32(0)))+101240))
+										t84 := int32(load32(mem, uint64(uint32(i32(0)))+100792))
 										t85 := m._strerror(t84)
 										mem = m.memory
 										v21 = t85
@@ -112900,7 +112900,7 @@ l7:
 										goto l50
 									case 52:
 										v23 = i32(0)
-										v32 = i32(32341)
+										v32 = i32(32385)
 										t50 := int64(load64(mem, uint64(uint32(v5))+56))
 										v33 = t50
 										goto l62
@@ -112949,7 +112949,7 @@ l7:
 										fallthrough
 									case 23, 55:
 										v23 = i32(0)
-										v32 = i32(32341)
+										v32 = i32(32385)
 										{
 											t59 := int64(load64(mem, uint64(uint32(v5))+56))
 											v33 = t59
@@ -112959,7 +112959,7 @@ l7:
 											l72:
 												{
 													v21 = v21 + i32(-1)
-													t60 := int32(mem[uint32(int32(v33)&i32(15)+i32(97600))])
+													t60 := int32(mem[uint32(int32(v33)&i32(15)+i32(97152))])
 													mem[uint32(v21)] = byte(t60 | v25)
 													var p61 int32
 													if uint64(v33) > uint64(i64(15)) {
@@ -112974,7 +112974,7 @@ l7:
 												if v30&i32(8) == 0 {
 													goto l71
 												}
-												v32 = v31>>4 + i32(32341)
+												v32 = v31>>4 + i32(32385)
 												v23 = i32(2)
 												goto l71
 											}
@@ -113007,7 +113007,7 @@ l7:
 										}
 									l73:
 										v23 = i32(0)
-										v32 = i32(32341)
+										v32 = i32(32385)
 										if v30&i32(8) == 0 {
 											goto l71
 										}
@@ -113030,7 +113030,7 @@ l7:
 											v33 = i64(0) - v33
 											store64(mem, uint64(uint32(t67))+56, uint64(v33))
 											v23 = i32(1)
-											v32 = i32(32341)
+											v32 = i32(32385)
 											goto l62
 										}
 									l75:
@@ -113038,13 +113038,13 @@ l7:
 											goto l76
 										}
 										v23 = i32(1)
-										v32 = i32(32342)
+										v32 = i32(32386)
 										goto l62
 									l76:
 										v23 = v30 & i32(1)
-										p68 := i32(32341)
+										p68 := i32(32385)
 										if v23 != 0 {
-											p68 = i32(32343)
+											p68 = i32(32387)
 										}
 										v32 = p68
 									}
@@ -113145,7 +113145,7 @@ l7:
 						l60:
 							t86 := int32(load32(mem, uint64(uint32(v5))+56))
 							v20 = t86
-							p87 := i32(72111)
+							p87 := i32(72155)
 							if v20 != 0 {
 								p87 = v20
 							}
@@ -113163,7 +113163,7 @@ l7:
 						mem = m.memory
 						v26 = t91
 						v20 = t89 + v26
-						v32 = i32(32341)
+						v32 = i32(32385)
 						if v24 > i32(-1) {
 							goto l83
 						}
@@ -113361,7 +113361,7 @@ l7:
 			}
 		l50:
 			v23 = i32(0)
-			v32 = i32(32341)
+			v32 = i32(32385)
 			v20 = v17
 			v29 = v30
 			v26 = v24
@@ -113588,7 +113588,7 @@ l7:
 			goto l7
 		}
 	l14:
-		store32(mem, uint64(uint32(i32(0)))+101240, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+100792, uint32(i32(28)))
 		goto l90
 	l119:
 		v23 = v38 + v31<<26>>31&i32(9)
@@ -113699,7 +113699,7 @@ l7:
 		l234:
 			v21 = i32(-0x80000000)
 		l235:
-			t364 := int32(mem[uint32(v21+i32(97600))])
+			t364 := int32(mem[uint32(v21+i32(97152))])
 			mem[uint32(v20)] = byte(t364 | v22)
 			v35 = float64(float64(v35-float64(v21)) * float64(16))
 			v21 = v20 + i32(1)
@@ -113964,7 +113964,7 @@ l206:
 		goto l7
 	}
 l0:
-	store32(mem, uint64(uint32(i32(0)))+101240, uint32(i32(61)))
+	store32(mem, uint64(uint32(i32(0)))+100792, uint32(i32(61)))
 l90:
 	v19 = i32(-1)
 l21:
@@ -114171,7 +114171,7 @@ l0:
 	m.___stack_pointer = v5 + i32(256)
 }
 func (m *Module) _long_double_not_supported() {
-	_ = m._fputs(i32(83750), i32(98272))
+	_ = m._fputs(i32(83311), i32(97824))
 	_abort()
 	panic("unreachable")
 }
@@ -114206,7 +114206,7 @@ func (m *Module) _vsnprintf(v0, v1, v2, v3 int32) int32 {
 		if v1 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+101240, uint32(i32(61)))
+		store32(mem, uint64(uint32(i32(0)))+100792, uint32(i32(61)))
 		goto l1
 	l0:
 		mem[uint32(v0)] = byte(i32(0))
@@ -114501,7 +114501,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 						}
 					l13:
 						v1 = i32(16)
-						t18 := int32(mem[uint32(v5+i32(97617))])
+						t18 := int32(mem[uint32(v5+i32(97169))])
 						if uint32(t18) < uint32(i32(16)) {
 							goto l14
 						}
@@ -114537,7 +114537,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 						p22 = v1
 					}
 					v1 = p22
-					t23 := int32(mem[uint32(v5+i32(97617))])
+					t23 := int32(mem[uint32(v5+i32(97169))])
 					if uint32(v1) > uint32(t23) {
 						goto l18
 					}
@@ -114553,7 +114553,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l19:
 					m.___shlim(v0, i64(0))
 					mem = m.memory
-					store32(mem, uint64(uint32(i32(0)))+101240, uint32(i32(28)))
+					store32(mem, uint64(uint32(i32(0)))+100792, uint32(i32(28)))
 					goto l17
 				}
 			l18:
@@ -114642,7 +114642,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				v1 = i32(10)
 				goto l29
 			l0:
-				store32(mem, uint64(uint32(i32(0)))+101240, uint32(i32(28)))
+				store32(mem, uint64(uint32(i32(0)))+100792, uint32(i32(28)))
 				v3 = i64(0)
 				goto l17
 			l25:
@@ -114657,7 +114657,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				}
 				v7 = i64(0)
 				{
-					t35 := int32(mem[uint32(v5+i32(97617))])
+					t35 := int32(mem[uint32(v5+i32(97169))])
 					t36 := v1
 					v10 = t35
 					if uint32(t36) <= uint32(v10) {
@@ -114687,7 +114687,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l34:
 					v2 = v10 + v2
 					{
-						t41 := int32(mem[uint32(v5+i32(97617))])
+						t41 := int32(mem[uint32(v5+i32(97169))])
 						t42 := v1
 						v10 = t41
 						if uint32(t42) <= uint32(v10) {
@@ -114733,7 +114733,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					}
 				l38:
 					v7 = v9 + v11
-					t48 := int32(mem[uint32(v5+i32(97617))])
+					t48 := int32(mem[uint32(v5+i32(97169))])
 					t49 := v1
 					v10 = t48
 					if uint32(t49) <= uint32(v10) {
@@ -114748,11 +114748,11 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					goto l39
 				}
 			l31:
-				t51 := int32(int8(mem[uint32(int32(uint32(v1*i32(23))>>5)&i32(7)+i32(97873))]))
+				t51 := int32(int8(mem[uint32(int32(uint32(v1*i32(23))>>5)&i32(7)+i32(97425))]))
 				v12 = t51
 				v7 = i64(0)
 				{
-					t52 := int32(mem[uint32(v5+i32(97617))])
+					t52 := int32(mem[uint32(v5+i32(97169))])
 					t53 := v1
 					v2 = t52
 					if uint32(t53) <= uint32(v2) {
@@ -114782,7 +114782,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l42:
 					v10 = v2 | v10
 					{
-						t58 := int32(mem[uint32(v5+i32(97617))])
+						t58 := int32(mem[uint32(v5+i32(97169))])
 						t59 := v1
 						v2 = t58
 						if uint32(t59) <= uint32(v2) {
@@ -114828,7 +114828,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					}
 				l46:
 					v7 = v7 | v8
-					t64 := int32(mem[uint32(v5+i32(97617))])
+					t64 := int32(mem[uint32(v5+i32(97169))])
 					t65 := v1
 					v2 = t64
 					if uint32(t65) <= uint32(v2) {
@@ -114840,7 +114840,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				}
 			}
 		l29:
-			t66 := int32(mem[uint32(v5+i32(97617))])
+			t66 := int32(mem[uint32(v5+i32(97169))])
 			if uint32(v1) <= uint32(t66) {
 				goto l30
 			}
@@ -114865,12 +114865,12 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					v5 = t70
 				}
 			l49:
-				t71 := int32(mem[uint32(v5+i32(97617))])
+				t71 := int32(mem[uint32(v5+i32(97169))])
 				if uint32(v1) > uint32(t71) {
 					goto l50
 				}
 			}
-			store32(mem, uint64(uint32(i32(0)))+101240, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+100792, uint32(i32(68)))
 			p72 := i32(0)
 			if v3&i64(1) == 0 {
 				p72 = v6
@@ -114897,14 +114897,14 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 		if v6 != 0 {
 			goto l53
 		}
-		store32(mem, uint64(uint32(i32(0)))+101240, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+100792, uint32(i32(68)))
 		v3 = v3 + i64(-1)
 		goto l17
 	l53:
 		if uint64(v7) <= uint64(v3) {
 			goto l52
 		}
-		store32(mem, uint64(uint32(i32(0)))+101240, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+100792, uint32(i32(68)))
 		goto l17
 	l52:
 		t75 := v7
@@ -115122,7 +115122,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 					}
 				l48:
 					if v2 == 0 {
-						store32(mem, uint64(uint32(i32(0)))+101240, uint32(i32(28)))
+						store32(mem, uint64(uint32(i32(0)))+100792, uint32(i32(28)))
 						m.___shlim(v0, i64(0))
 						mem = m.memory
 						goto l2
@@ -115430,7 +115430,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 			store32(mem, uint32(v8), uint32(t70+i32(-1)))
 		}
 	l58:
-		store32(mem, uint64(uint32(i32(0)))+101240, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+100792, uint32(i32(28)))
 		m.___shlim(v0, i64(0))
 		mem = m.memory
 		goto l2
@@ -115749,7 +115749,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 			goto l89
 		}
 	l88:
-		store32(mem, uint64(uint32(i32(0)))+101240, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+100792, uint32(i32(28)))
 		m.___shlim(v0, i64(0))
 		mem = m.memory
 		v7 = float64(0)
@@ -115787,14 +115787,14 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 		if v12 <= int64(uint32(v4/i32(-2))) {
 			goto l93
 		}
-		store32(mem, uint64(uint32(i32(0)))+101240, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+100792, uint32(i32(68)))
 		v7 = float64(float64(float64(v9)*float64(0x1.fffffffffffffp+1023)) * float64(0x1.fffffffffffffp+1023))
 		goto l2
 	l93:
 		if v12 >= int64(v4+i32(-106)) {
 			goto l94
 		}
-		store32(mem, uint64(uint32(i32(0)))+101240, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+100792, uint32(i32(68)))
 		v7 = float64(float64(float64(v9)*float64(0x1p-1022)) * float64(0x1p-1022))
 		goto l2
 	l94:
@@ -115863,12 +115863,12 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 						goto l102
 					}
 				l105:
-					t119 := int32(load32(mem, uint32(v16<<2+i32(97848))))
+					t119 := int32(load32(mem, uint32(v16<<2+i32(97400))))
 					v7 = float64(float64(float64(v9)*float64(uint32(v0))) * float64(t119))
 					goto l2
 				}
 				t116 := int32(load32(mem, uint32(v3)))
-				t117 := int32(load32(mem, uint32((i32(8)-v16)<<2+i32(97888))))
+				t117 := int32(load32(mem, uint32((i32(8)-v16)<<2+i32(97440))))
 				v7 = float64(float64(float64(v9)*float64(uint32(t116))) / float64(t117))
 				goto l2
 			}
@@ -115916,7 +115916,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 				v1 = i32(0)
 				goto l110
 			l109:
-				t124 := int32(load32(mem, uint32((i32(8)-v21)<<2+i32(97888))))
+				t124 := int32(load32(mem, uint32((i32(8)-v21)<<2+i32(97440))))
 				v6 = t124
 				t125 := i32_div_s(i32(1000000000), v6)
 				v17 = t125
@@ -116316,7 +116316,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 				}
 			}
 		l141:
-			store32(mem, uint64(uint32(i32(0)))+101240, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+100792, uint32(i32(68)))
 		}
 	l140:
 		t187 := _scalbn(v24, v0)
@@ -116607,7 +116607,7 @@ l15:
 			v9 = p35<<2 + v17 + i64(-32)
 			if v9 <= int64(uint32(i32(0)-v2)) {
 				if v9 < int64(v2+i32(-106)) {
-					store32(mem, uint64(uint32(i32(0)))+101240, uint32(i32(68)))
+					store32(mem, uint64(uint32(i32(0)))+100792, uint32(i32(68)))
 					return float64(float64(float64(v3)*float64(0x1p-1022)) * float64(0x1p-1022))
 				}
 				if v12 < i32(0) {
@@ -116687,14 +116687,14 @@ l15:
 					if v11 != float64(0) {
 						goto l44
 					}
-					store32(mem, uint64(uint32(i32(0)))+101240, uint32(i32(68)))
+					store32(mem, uint64(uint32(i32(0)))+100792, uint32(i32(68)))
 				}
 			l44:
 				t51 := _scalbn(v11, int32(v9))
 				mem = m.memory
 				return t51
 			}
-			store32(mem, uint64(uint32(i32(0)))+101240, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+100792, uint32(i32(68)))
 			return float64(float64(float64(v3)*float64(0x1.fffffffffffffp+1023)) * float64(0x1.fffffffffffffp+1023))
 		}
 		return float64(float64(v3) * float64(0))
@@ -117971,7 +117971,7 @@ l3:
 	return v6
 }
 func (m *Module) fn1274() {
-	_ = m._fputs(i32(83750), i32(98272))
+	_ = m._fputs(i32(83311), i32(97824))
 	_abort()
 	panic("unreachable")
 }
@@ -120699,7 +120699,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 	var v4, v5, v6, v7 int32
 	t0 := m.___stack_pointer
 	v4 = t0 - i32(16)
-	p1 := i32(101312)
+	p1 := i32(100864)
 	if v3 != 0 {
 		p1 = v3
 	}
@@ -120748,7 +120748,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 			}
 		l5:
 			{
-				t6 := int32(load32(mem, uint64(uint32(i32(0)))+101268))
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+100820))
 				if t6 != 0 {
 					goto l6
 				}
@@ -120760,7 +120760,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 			if uint32(v3) > uint32(i32(50)) {
 				goto l1
 			}
-			t7 := int32(load32(mem, uint32(v3<<2+i32(97920))))
+			t7 := int32(load32(mem, uint32(v3<<2+i32(97472))))
 			v3 = t7
 			v7 = v2 + i32(-1)
 			if v7 == 0 {
@@ -120800,7 +120800,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 		}
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+101240, uint32(i32(25)))
+	store32(mem, uint64(uint32(i32(0)))+100792, uint32(i32(25)))
 	store32(mem, uint32(v5), uint32(i32(0)))
 	v6 = i32(-1)
 l2:
@@ -120834,7 +120834,7 @@ func (m *Module) _wcrtomb(v0, v1, v2 int32) int32 {
 	return i32(1)
 l1:
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+101268))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+100820))
 		if t0 != 0 {
 			goto l2
 		}
@@ -120842,7 +120842,7 @@ l1:
 			mem[uint32(v0)] = byte(v1)
 			return i32(1)
 		}
-		store32(mem, uint64(uint32(i32(0)))+101240, uint32(i32(25)))
+		store32(mem, uint64(uint32(i32(0)))+100792, uint32(i32(25)))
 		goto l4
 	}
 l2:
@@ -120874,7 +120874,7 @@ l7:
 	mem[uint64(uint32(v0))+1] = byte(int32(uint32(v1)>>12)&i32(63) | i32(128))
 	return i32(4)
 l8:
-	store32(mem, uint64(uint32(i32(0)))+101240, uint32(i32(25)))
+	store32(mem, uint64(uint32(i32(0)))+100792, uint32(i32(25)))
 l4:
 	v3 = i32(-1)
 l0:
@@ -121339,4 +121339,4 @@ func table_init[T1, T2, T3 int | int32 | int64](tab, elems []any, dest T1, src T
 	copy(tab[x:y:len(tab)], elems[z:w:len(elems)])
 }
 
-const data0 = "\ufeff\x00»\x00\u202f\x00\u00ad\x00«\x00\u2029\x00\u2028\x00\u00a0\x00\u2060\x00\xe2\x80\x00\u3000\x00-_.:/{}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function past(time) return time + 0 > now and shown or time end\nlocal function max_ttl_us(settings) return string.match(settings, ' (%d+)') * 1000 end\nlocal function read_records(key, settings)\n  local text, mine, kept, busy_until = redis.pcall('GET', key), nil, {}, 0\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == settings then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n    if used then busy_until = math.max(busy_until, past(seen) + 1.6 * max_ttl_us(used) + 2e6) end\n  end\n  return mine, kept, busy_until\nend\nlocal function write_records(key, lines, evicts)\n  local text = table.concat(lines, '\\n')\n  if evicts then return not redis.pcall('SET', key, text).err end\n  return not redis.pcall('SET', key, text, 'PX', 86400000).err\nend\nlocal function exchange_in(key, settings, client_name, evicts)\n  local mine, kept, busy_until = read_records(key, settings)\n  local came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if settings ~= '' then\n    local ttl = max_ttl_us(settings)\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, settings, client_name}, ' '))\n      if not write_records(key, kept, evicts) then all, busy_until = false, now end\n    end\n  end\n  return came, all and others or others .. '\\n?', busy_until\nend\nlocal function may_use(key)\n  if redis.acl_check_cmd then return redis.acl_check_cmd('SET', key, '') end\n  return not string.find((redis.pcall('GET', key) or {}).err or '', 'access')\nend\nlocal function exchange_settings(settings, client_name, common_key, evicts)\n  local own_key = KEYS[1] .. ':clients'\n  local key = common_key ~= '' and may_use(common_key) and common_key or own_key\n  local came, others, busy_until = exchange_in(key, settings, client_name, evicts == '1')\n  if key ~= own_key then\n    local marked = string.gsub(settings, ' 0?', ' 0', 1)\n    local _, _, own_busy_until = exchange_in(own_key, marked, client_name, evicts == '1')\n    if busy_until > 0 and (own_busy_until == 0 or own_busy_until > busy_until) then\n      busy_until = own_busy_until\n    end\n  end\n  return came, others, busy_until > 0 and busy_until < now\nend\nlocal came, others = exchange_settings(ARGV[1], ARGV[2], ARGV[3], ARGV[4])\nreturn {shown, came, others}\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nlocal due = tonumber(redis.pcall('GET', line .. ':on'))\nlocal owner = redis.pcall('GET', KEYS[1])\nlocal left = redis.call('PTTL', KEYS[1])\nif type(owner) == 'table' then\n  if not string.find(owner.err, 'WRONGTYPE', 1, true) then return owner end\n  if left == -1 then return {0, '-1 0 1'} end\n  return {0, '-2 0 1'}\nend\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nlocal function wait_beside_readers()\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal function is_reader(s) return s and string.sub(s, 57, 57) == 'r' end\nlocal function notify(s, letter, ms)\n  return redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n    letter .. string.sub(s, 49) .. ms)\nend\nlocal function first_ticket(verify)\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s or not verify or is_reader(s) then return s end\n    local n = notify(s, 'n', math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return s end\n    redis.call('ZREM', line, s)\n  end\nend\nlocal function call_readers(own)\n  local longest = 0\n  for _, s in ipairs(redis.pcall('ZRANGE', line, 0, 999)) do\n    if is_reader(s) then\n      local token, ms = string.sub(s, 1, 32), string.sub(s, 45, 48) + 0\n      redis.call('ZADD', set, math.max(redis.call('ZSCORE', set, token) or 0, now + ms), token)\n      redis.pcall('ZREM', line, s)\n      if s ~= own then notify(s, 'y', '') end\n      longest = math.max(longest, ms)\n    end\n  end\n  if longest == 0 then return end\n  for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do notify(s, 'n', i * longest) end\nend\n  local overdue = due and due < now\n  local notified = overdue and due % 1 ~= 0 and first_ticket()\n  local first = first_ticket(overdue)\n  if overdue or not due then due = now + left + 1000 end\n  if first == notified and not is_reader(first) then\n    redis.call('ZREM', line, first)\n    first = first_ticket()\n  elseif overdue then\n    due = due + 0.5\n  end\n  redis.call('PSETEX', line .. ':on', life, string.format('%.15g', due))\n  if is_reader(first) then\n    call_readers(ARGV[1])\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\n  end\n  if tonumber(redis.call('ZSCORE', set, string.sub(ARGV[1], 1, 32)) or 0) > now then\n    redis.call('ZREM', line, ARGV[1])\n    return {1, ''}\n  end\n  return {0, string.format('%.0f %d 1', left, redis.call('ZRANK', line, ARGV[1]) or 0)}\nend\nif owner == 'redlock:shared' then return wait_beside_readers() end\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared'\n  and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0)\n  .. ' ' .. foreign}\x00local line = KEYS[2]\nlocal owner = redis.pcall('GET', KEYS[1])\nlocal left = redis.call('PTTL', KEYS[1])\nif type(owner) == 'table' then\n  if not string.find(owner.err, 'WRONGTYPE', 1, true) then return owner end\n  if left == -1 then return {0, '-1 0 1'} end\n  return {0, '-2 0 1'}\nend\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared'\n  and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0)\n  .. ' ' .. foreign}\x00{redlock}\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal owner, kind = owner_of(KEYS[1])\nif type(owner) == 'table' then owner = redis.call('GET', KEYS[1]) end\nlocal line = redis.pcall('ZRANGE', KEYS[2], 0, 999)\nlocal call = redis.pcall('PUBLISH', 'redlock:wake:', '')\nreturn {owner and string.sub(owner, 1, 256), redis.call('PTTL', KEYS[1]),\n  (line.err or type(call) ~= 'number') and -1 or #line, kind}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal text, old = redis.call('GET', KEYS[1]) or '', {}\nold.run_id, old.born, old.epoch, old.since, old.admitted =\n  string.match(text, '^(%S-):(%d+):(%d+) (%d+) ([01])$')\nlocal is_of_this_data = old.run_id == ARGV[1] and old.born == ARGV[2] and tonumber(old.since) <= now\nlocal function is_stale()\n  return is_of_this_data and tonumber(old.epoch) > tonumber(ARGV[3])\n    and tonumber(old.since) >= tonumber(ARGV[5])\nend\nlocal function judge(admits)\n  if not old.since then return shown, admits end\n  if old.run_id ~= ARGV[1] or old.epoch ~= ARGV[3] or tonumber(old.since) < tonumber(ARGV[6]) then\n    return shown, '0'\n  end\n  if not is_of_this_data then return shown, admits end\n  return old.since, admits == '1' and admits or old.admitted\nend\nif is_stale() then return redis.error_reply('CHANGED the master is already in a later epoch') end\nlocal since, admitted = judge(ARGV[4])\nif is_of_this_data and ARGV[7] ~= '0' and tonumber(ARGV[7]) < tonumber(since) then\n  since, admitted = ARGV[7], ARGV[8]\nend\nlocal new = ARGV[1] .. ':' .. ARGV[2] .. ':' .. ARGV[3] .. ' ' .. since .. ' ' .. admitted\nif new ~= text then redis.call('SET', KEYS[1], new) end\nreturn {since, shown, admitted}\x00redis.call('STRLEN', ARGV[2] .. 'redlock:incarnation' .. ARGV[3])\nlocal found = redis.call('SCAN', ARGV[1], 'COUNT', 1000)\nfor _, key in ipairs(found[2]) do\n  local fenced = string.match(key, '^(.*):fence$')\n  local lock = fenced or key\n  local len = redis.pcall('STRLEN', key)\n  if string.sub(lock, 1, #ARGV[2]) == ARGV[2] and\n     string.sub(lock, #lock - #ARGV[3] + 1) == ARGV[3] and\n     (len == 14 or len == 16 or len == 32) then\n    local v = redis.call('GET', key)\n    if fenced and len == 16 and string.match(v, '^%d+$') or\n       len == 32 and string.match(v, '^[g-v]+$') or v == 'redlock:shared' then\n      return {found[1], lock}\n    end\n  end\nend\nreturn {found[1]}\x00{redlock3}\x00{redlock2}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function is_allowed(...)\n  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true\nend\nlocal function find_run_id()\n  local info = is_allowed('INFO') and redis.pcall('INFO', 'server')\n  return type(info) == 'string' and string.match(info, '\\nrun_id:(%w+)')\nend\nlocal function make_up_run_id(identity, stored)\n  local uptime = tonumber(identity)\n  if not uptime then return string.sub(identity, 2) .. '~' end\n  local start = math.max(math.floor(now / 1e6) - uptime, 0)\n  local stored_start = tonumber(string.match(stored, '^(%x+)~$') or '', 16)\n  if stored_start and math.abs(stored_start - start) <= 2 then return stored end\n  return string.format('%08x~', start)\nend\nlocal function identify(stored)\n  if ARGV[1] ~= '' or ARGV[9] == '' then return ARGV[1] end\n  local is_real = string.find(stored, '[^~]$')\n  return find_run_id() or is_real and '' or make_up_run_id(ARGV[9], stored)\nend\nlocal function read_login(old)\n  local login = {run_id = identify(old.run_id or ''), synced = ARGV[2], loaded = ARGV[3],\n    promotion = ARGV[4], database = ARGV[6], evicted = ARGV[7]}\n  login.was_full = string.find(ARGV[8], 'f')\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  if string.find(ARGV[8], 'a') and old.synced == '1' and old.run_id == login.run_id then\n    login.synced, login.unsynced = '1', true\n  end\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function was_swapped(login, lives)\n  local database = string.match(lives.first or '', '@(%d+)$')\n  return database and database ~= login.database\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id or old.run_id == '' and ARGV[1] == ''\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives) or was_swapped(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then\n    lives.first, lives.recent = login.life .. '@' .. login.database, {}\n  end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    if result.err then login.stale_born = old.born end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function read_info(run_id)\n  if not is_allowed('INFO') then return nil end\n  local info = ''\n  for _, section in ipairs({'server', 'stats', 'cpu', 'commandstats'}) do\n    local text = redis.pcall('INFO', section)\n    if type(text) ~= 'string' then return nil end\n    info = info .. text\n  end\n  for _, field in ipairs({'run_id:' .. run_id, 'hz:', 'evicted_keys:'}) do\n    if not string.find(info, '\\n' .. field, 1, true) then return nil end\n  end\n  return info\nend\nlocal function sum_fields(info, prefix, names, suffix)\n  local total = 0\n  for name in string.gmatch(names, '%S+') do\n    total = total + (string.match(info, '\\n' .. prefix .. name .. suffix .. '(%d+%.?%d*)') or 0)\n  end\n  return total\nend\nlocal function gather_history(login, old, rewound)\n  local info = read_info(login.run_id)\n  if not info then return nil end\n  local function sum(names) return sum_fields(info, '', names, ':') end\n  local function calls(names) return sum_fields(info, 'cmdstat_', names, ':calls=') end\n  local cycles = sum('eventloop_cycles')\n  local idle = math.max(cycles - sum('total_reads_processed total_connections_received'), 0)\n  local numbers = {\n    sum('uptime_in_seconds'),\n    cycles > 0 and idle + 1 or 0,\n    sum('configured_hz'),\n    math.max(sum('hz'), sum('clients_hz')),\n    sum('used_cpu_sys used_cpu_user') * 1e6,\n    sum('used_cpu_sys_main_thread used_cpu_user_main_thread') * 1e6,\n    calls('time'),\n    calls('config|resetstat'),\n    calls('replicaof slaveof') + sum('total_net_repl_input_bytes') + #login.promotion,\n    calls('flushall flushdb swapdb debug trimslots cluster|flushslot'),\n    sum('evicted_keys'),\n    rewound and 1 or 0,\n    old.born or 0,\n  }\n  for i, number in ipairs(numbers) do\n    numbers[i] = string.format('%.0f', math.min(number, 9e15))\n  end\n  return table.concat(numbers, ' ')\nend\nlocal function was_rewound(login, old, lives, verdict, stored)\n  local deleted = not old.born and (old.text ~= '' or lives.text or stored)\n  return deleted or verdict.rolled_back or login.seen.life == login.life\nend\nlocal function parse_history(stored, head)\n  if type(stored) ~= 'string' or #stored >= 400 then return nil end\n  if string.sub(stored, 1, #head) ~= head then return nil end\n  return string.sub(stored, #head + 1)\nend\nlocal function note_other_life(login, history)\n  if not login.seen.life or login.seen.life == login.life then return history end\n  return (string.gsub(history, '%d+$', function(other)\n    return string.format('%.0f', math.max(other, now - login.seen.ago))\n  end))\nend\nlocal function store_history(key, text, login)\n  if (tonumber(login.evicted) or 0) > 0 then return not redis.pcall('SET', key, text).err end\n  return not redis.pcall('SET', key, text, 'PX', 86400000).err\nend\nlocal function update_history(login, old, lives, verdict)\n  local key, head = KEYS[1] .. ':ran', login.run_id .. ':' .. verdict.born .. ' '\n  if not lives.usable or login.run_id == '' then return nil end\n  if not is_allowed('SET', key, '') or not is_allowed('GET', key) then return nil end\n  local stored = redis.pcall('GET', key)\n  local history\n  if verdict.kept then\n    history = parse_history(stored, head)\n  else\n    history = gather_history(login, old, was_rewound(login, old, lives, verdict, stored))\n  end\n  if not history then return nil end\n  history = note_other_life(login, history)\n  if head .. history == stored or store_history(key, head .. history, login) then return history end\nend\nlocal function read_evictions(login)\n  local key = KEYS[1] .. ':ran'\n  local text = is_allowed('GET', key) and redis.pcall('GET', key)\n  if type(text) ~= 'string' then text = '' end\n  local process, count, noticed, harmful = string.match(text, '^evicted (%S*) (%d+) (%d+) (%d+)$')\n  if not process then\n    process, count = string.match(text, '^(%S*):%d+' .. string.rep(' %d+', 10) .. ' (%d+)')\n  end\n  local is_counted = process and string.sub(process, 1, 8) == login.process\n  return {count = is_counted and count or '0', noticed = noticed or '0', harmful = harmful or '0'}\nend\nlocal function store_evictions(login, record)\n  local key = KEYS[1] .. ':ran'\n  local text = table.concat(\n    {'evicted', login.process, login.evicted, record.noticed, record.harmful}, ' ')\n  return is_allowed('GET', key) and is_allowed('SET', key, '')\n    and not redis.pcall('SET', key, text).err\nend\nlocal function forget_evictions(login)\n  local record = read_evictions(login)\n  if login.evicted ~= '' and (login.evicted ~= record.count or record.noticed ~= '0') then\n    store_evictions(login, {noticed = '0', harmful = '0'})\n  end\nend\nlocal function update_evictions(login, is_idle)\n  local record = read_evictions(login)\n  local is_new = login.evicted ~= record.count\n  local is_ahead = tonumber(record.noticed) > now\n  if login.evicted == '' or not is_new and not is_ahead then return record, false end\n  if is_ahead or login.evicted ~= '0' or login.was_full then\n    record.noticed = shown\n    if is_ahead or not is_idle then record.harmful = shown end\n  end\n  return record, not store_evictions(login, record)\nend\nlocal function past(time) return time + 0 > now and shown or time end\nlocal function max_ttl_us(settings) return string.match(settings, ' (%d+)') * 1000 end\nlocal function read_records(key, settings)\n  local text, mine, kept, busy_until = redis.pcall('GET', key), nil, {}, 0\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == settings then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n    if used then busy_until = math.max(busy_until, past(seen) + 1.6 * max_ttl_us(used) + 2e6) end\n  end\n  return mine, kept, busy_until\nend\nlocal function write_records(key, lines, evicts)\n  local text = table.concat(lines, '\\n')\n  if evicts then return not redis.pcall('SET', key, text).err end\n  return not redis.pcall('SET', key, text, 'PX', 86400000).err\nend\nlocal function exchange_in(key, settings, client_name, evicts)\n  local mine, kept, busy_until = read_records(key, settings)\n  local came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if settings ~= '' then\n    local ttl = max_ttl_us(settings)\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, settings, client_name}, ' '))\n      if not write_records(key, kept, evicts) then all, busy_until = false, now end\n    end\n  end\n  return came, all and others or others .. '\\n?', busy_until\nend\nlocal function may_use(key)\n  if redis.acl_check_cmd then return redis.acl_check_cmd('SET', key, '') end\n  return not string.find((redis.pcall('GET', key) or {}).err or '', 'access')\nend\nlocal function exchange_settings(settings, client_name, common_key, evicts)\n  local own_key = KEYS[1] .. ':clients'\n  local key = common_key ~= '' and may_use(common_key) and common_key or own_key\n  local came, others, busy_until = exchange_in(key, settings, client_name, evicts == '1')\n  if key ~= own_key then\n    local marked = string.gsub(settings, ' 0?', ' 0', 1)\n    local _, _, own_busy_until = exchange_in(own_key, marked, client_name, evicts == '1')\n    if busy_until > 0 and (own_busy_until == 0 or own_busy_until > busy_until) then\n      busy_until = own_busy_until\n    end\n  end\n  return came, others, busy_until > 0 and busy_until < now\nend\nlocal function update_incarnation(login, old)\n  if old.born and login.run_id == '' then return {old.born, shown, ''} end\n  local lives = read_lives(old)\n  local verdict = judge(login, old, lives)\n  add_life(login, old, lives, verdict)\n  local history = update_history(login, old, lives, verdict)\n  return store(login, old, lives, verdict.born), history, not verdict.kept\nend\nlocal came, others, is_idle = '', '', false\nif ARGV[10] then\n  came, others, is_idle = exchange_settings(ARGV[10], ARGV[11], ARGV[12], ARGV[13])\nend\nlocal old = read_incarnation()\nlocal login = read_login(old)\nlocal reply, history, is_new = update_incarnation(login, old)\nif reply.err then return reply end\nlocal evictions, unrecorded = {noticed = '0', harmful = '0'}, false\nif not is_new then\n  evictions, unrecorded = update_evictions(login, is_idle)\nelseif not history then\n  forget_evictions(login)\nend\nreturn {reply[1], shown, reply[3], came, others, history or '', evictions.noticed,\n  evictions.harmful, unrecorded and '1' or '', login.unsynced and '1' or '', login.stale_born or ''}\x00local left\nfor _, key in ipairs(KEYS) do\n  local ms = redis.call('PTTL', key)\n  if ms ~= -2 and (ARGV[3] == '0' or redis.call('GET', key) ~= ARGV[1]) then\n    left = (ms < 0 or left == -1) and -1 or math.max(left or 0, ms)\n  end\nend\nif left then return {0, string.format('%.0f', left)} end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('SET', key, ARGV[1], 'PX', ARGV[2])\n  end\nend\nreturn {1, ''}\x00local key, set, line, ticket = KEYS[1], KEYS[2], KEYS[1] .. ':line', ARGV[4]\nlocal owner = redis.call('GET', key)\nlocal left = redis.call('PTTL', key)\nlocal turn = ticket and owner == ARGV[1]\nif owner and owner ~= 'redlock:shared' and not turn then return {0, tostring(left)} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal function is_reader(s) return s and string.sub(s, 57, 57) == 'r' end\nlocal function notify(s, letter, ms)\n  return redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n    letter .. string.sub(s, 49) .. ms)\nend\nlocal function first_ticket(verify)\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s or not verify or is_reader(s) then return s end\n    local n = notify(s, 'n', math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return s end\n    redis.call('ZREM', line, s)\n  end\nend\nlocal function call_readers(own)\n  local longest = 0\n  for _, s in ipairs(redis.pcall('ZRANGE', line, 0, 999)) do\n    if is_reader(s) then\n      local token, ms = string.sub(s, 1, 32), string.sub(s, 45, 48) + 0\n      redis.call('ZADD', set, math.max(redis.call('ZSCORE', set, token) or 0, now + ms), token)\n      redis.pcall('ZREM', line, s)\n      if s ~= own then notify(s, 'y', '') end\n      longest = math.max(longest, ms)\n    end\n  end\n  if longest == 0 then return end\n  for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do notify(s, 'n', i * longest) end\nend\nlocal ends = tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0)\nlocal function check_queue()\n  if not ticket then\n    if ends > now then return {0, tostring(ends - now)} end\n    if not owner and first_ticket() then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    return {0, tostring(string.sub(t, 45, 48) + 0)}\n  end\nend\n    end\n  end\n  local first = first_ticket(not ticket)\n  turn = is_reader(first)\n  if first and not turn\n    and (not ticket or owner and type(redis.pcall('ZRANK', line, ticket)) == 'number') then\n    return {0, tostring(left)}\n  end\nend\nlocal refusal = ARGV[3] == '0' and not turn and check_queue()\nif refusal then return refusal end\nredis.call('ZADD', set, math.max(ends, now + ARGV[2]), ARGV[1])\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nif owner ~= 'redlock:shared' then\n  redis.call('SET', key, 'redlock:shared', 'PX', ARGV[2])\nend\nif ticket then redis.pcall('ZREM', line, ticket) end\nif turn then call_readers() end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn {1, ''}\x00local owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif not owner then\n  redis.call('PSETEX', KEYS[1], ARGV[2], ARGV[1])\n  redis.pcall('ZREM', KEYS[2], ARGV[3])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nreturn {1, ''}\x00if ARGV[4] == '0' then return {-3, ''} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nlocal T, delta = tonumber(ARGV[3]), tonumber(ARGV[5])\nlocal repair, advance = ARGV[7] == '1', ARGV[7] == '2'\nif advance and not owner then return {-4, ''} end\nlocal known = tonumber(redis.call('GET', KEYS[2]) or '0')\nlocal floor = math.max(known, tonumber(ARGV[4]) + delta)\nif known == 0 then floor = math.max(floor, now + delta - tonumber(ARGV[6]) * 1000) end\nlocal too_high = T > now + delta and T ~= known + 1\nif not repair then\n  floor = math.max(floor, now - delta)\n  if T <= floor then return {-1, string.format('%.0f', math.max(floor, now))} end\n  if too_high then return {-2, string.format('%.0f', now)} end\nend\nif not owner then\n  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nlocal stored = too_high and floor or math.max(T, floor)\nredis.call('SET', KEYS[2], string.format('%.0f', stored), 'PX', ARGV[6])\nreturn {1, ''}\x00,;|\x00,|\x00 |\x00{\x00abcdefghijklmnopqrstuvwxyz\x00; check whether the server has reached maxclients, or is down behind a proxy\x00query: sentinel_username or sentinel_password is empty\x00its memory is full: raise maxmemory\x00too many unanswered requests, or out of memory\x00Out of memory\x00options: not set up by redlock_options_init(), or for a newer library\x00options: not set up by redlock_lock_options_init(), or for a newer library\x00use a master whose INFO has a run_id, and that clients reach directly\x00, except early\x00connection lost: unexpected reply\x00appendonly\x00expected one URL, not a list: pass each URL separately\x00use Redis or Valkey\x00; if it requires a client certificate, set tls-cert and tls-key\x00set tls-cert and tls-key to a certificate that the server accepts and its key\x00non-local key\x00non local key\x00maxmemory_policy\x00give your user write access to the socket: see the server's unixsocketperm; for a TCP port, check this machine's SELinux or AppArmor policy\x00the lock is already held, or an operation on it is under way\x00missing ']' at the end of the array\x00make all nodes available, or wait for the startup delay\x00may have forgotten locks, because node %u of the list is not new: it will vote after the startup delay\x00in use, as the lock '%s' shows: it will vote after the startup delay\x00day\x00%012llx\x00+psetex\x00ERR syntax\x00ERR Syntax\x00hand_max\x00retryMax\x00reconnectMax\x00handMax\x00%.*s~%08x\x00\\x%02x\x00-+   0X0x\x00-0X+0X 0X-0x+0x 0x\x00renew\x00expected two lists of nodes at most: old | new\x00ghijklmnopqrstuv\x00resource: expected 1 to %d bytes, got %zu\x00%s %llu\x00node %u: the master is %s:%u, in epoch %llu\x00%lu\x00%u.%06u\x00%s:%u\x00[%s]:%u\x00%.56s/%u\x00%.8s#%u\x00permits: expected 1 to %d, got %u\x00the master is confirmed by %u of %u %s, but needs %u\x00; its run_id is not yet known to %u\x00text\x00node-timeout\x00connectTimeout\x00nodeTimeout\x00the lease ran out\x00still held by another owner when the wait timed out\x00granted after a delay in this program: extending first\x00too many nodes: 32 at most\x00too many of them, 32 at most\x00connection lost\x00localhost\x00use one of the certificate's host names in its URL, or reissue it for this host\x00no host\x00node %u: removed, since it is no longer in any list\x00the new list\x00another list\x00too many connections to list\x00same server as node %u of the list\x00same server group as node %u of the list\x00the old list\x00a reply without a request\x00export\x00its master at the announced address: TLS: no answer to the handshake: perhaps no TLS on that port\x00write redis:// instead of rediss://, or give its TLS port\x00tls-cert\x00check whether its keys were deleted, evicted or lost in a restart\x00the term script\x00the handshake script\x00accept\x00hash to the same slot\x00node_rtt_seconds_count\x00request->sent\x00a reply before its request was sent\x00invalid argument\x00credentials_file: each node has its own file, so add the new nodes and their files to the settings file, or create a new client\x00%u new nodes, and this client has room for %u more: create a new client\x00handshake failure; check that the server has a cipher in common with this client\x00handed over to the next lock of this client\x00another client\x00query: not supported: remove the '?' and the parameters after it; timeouts and TLS files are options of the client\x00min_validity_percent\x00minValidityPercent\x00longer than max-ttl, which is a minute by default\x00rlk_cluster_init\x00finish the work sooner, or raise that limit\x00wait\x00quorumWait\x00this process was paused or too busy to renew it\x00check that the host is up and that no firewall blocks it\x00check that the server is not stuck and that no firewall blocks it\x00another owner may have held the lock, but too few nodes could confirm it\x00too few nodes renewed it\x00enable this command on the server: rename-command or your provider may have disabled it\x00another client may have had it\x00max_in_flight\x00node_in_flight\x00maxInFlight\x00no answer yet\x00the Cluster does not agree on this master yet\x00not connected yet\x00no answer from DNS yet\x00second_repl_offset\x00+time, +get or +set\x00+pttl or +set\x00no password is set\x00node_rtt_seconds_bucket\x00path: expected unix:///path/to/socket\x00+config|get\x00+scan, +strlen or +get\x00__redisAsyncDisconnect\x00createArrayObject\x00createIntegerObject\x00createBoolObject\x00createNilObject\x00createStringObject\x00createDoubleObject\x00another list of servers was set before this one took effect\x00key_format\x00key-format\x00%s uses the key format '%s', and this client '%s': their locks do not exclude each other. Next: give all clients the same key format\x00with voters=3, each voter gets its own hash tag: remove the hash tag from the key format\x00keyFormat\x00+pexpireat\x00executing the script can't\x00valkeys\x00evicted_keys\x00always\x00unknown status\x00db: locks in a Cluster use database 0: remove the path after the hosts\x00two lists\x00both lists\x00wait; to prevent this, keep the locks in a database that nothing flushes or replaces, and turn the restart guard off in tests\x00no scripts\x00Sentinel and Cluster need scripts\x00its contents\x00wrong number of arguments\x00cur->idx < prv->elements\x00a reply with too many elements\x00redlock:incarnation:clients\x00max number of clients\x00permits\x00node_debts\x00errorstats\x00rediss\x00aof_rewrite_in_progress\x00the group names a server that has another role: a failover may be in progress\x00node %u: cannot resolve the name: %s; trying its previous address\x00cannot resolve the name, and a different server is at the node's previous address\x00a server with another ID answers at this address\x00host: listed twice: list each server once, by its own address\x00at the announced address\x00URL of node %u: a URL with voters=3 must stand alone in its list, because its shards are not independent servers\x00Cluster servers\x00not supported by this build or by the servers\x00host: too many: the largest supported group has 64 servers\x00accept_unseen_failovers\x00refuse_unseen_failovers\x00unseen-failovers\x00use a master whose INFO has a run_id, and that clients reach directly, or accept unseen failovers\x00restarts and failovers\x00acceptUnseenFailovers\x00refuseUnseenFailovers\x00keep the locks on a smaller group, or on independent masters\x00three voters\x00:readers\x00grant +info to its ACL user, or accept the risk of two holders with 'unseen-failovers = accept' in the settings or options\x00set its maxmemory-policy to noeviction, or accept the risk of two holders with 'unseen-failovers = accept' in the settings or options\x00connect to a server that answers INFO, or accept the risk of two holders with 'unseen-failovers = accept' in the settings or options\x00raise maxclients on the server, or close other connections\x00attempt->pins >= pins\x00%.20sms\x00expected 1 ms to retry_max_ms\x00expected 1 ms to reconnect_max_ms\x00connect_timeout_ms\x00node_timeout_ms\x00retry_min_ms\x00reconnect_min_ms\x00expected 1 ms to max_ttl_ms\x00node %u: may have lost locks, and does not vote for %llu ms\x00held for %llu ms\x00no answer in time: %s TTL of %u ms allows only %u ms\x00node %u: no answer for %u ms\x00ttl_ms: too short: drift and min_validity_percent leave nothing of %u ms\x00; an answer took %u ms, which is too long for a TTL of %u ms\x00max_hold_ms: too short: a lease must last longer than %d ms\x00option tls\x00enable TLS 1.2 or newer in the server's tls-protocols\x00num-other-sentinels\x00Sentinels\x00credentials\x00has evicted keys and may have lost locks\x00has been a replica and may have lost locks\x00redisProcessCallbacks\x00redis\x00it is\x00flags\x00yes\x00:lives\x00connected_slaves\x00no random bytes\x00token: expected 1 to 64 bytes\x00too long: the limit is 1024 bytes\x00, and votes\x00scheme: there is a quote in front of it; write the URL without quotes\x00wait_in_pauses\x00waitInPauses\x00if that server has failed, restart it or wait for the failover; otherwise make the group announce an address that this client can reach and, with TLS, a TLS port whose certificate covers the announced host (at an IP address, a host of the URL is enough); see docs/sentinel-and-cluster.md#announced-addresses\x00remove-dead-witnesses\x00; its key never expires\x00does\x00these nodes share no majority with the current ones, so two clients could hold one lock: give both lists first, 'old | new'; if the old nodes are gone for good, restart this process with only the new ones\x00the change of nodes cannot finish, because too few of the old nodes can vote: if the old nodes are gone for good, restart this process with only the new ones\x00a variable other than %s: a list has only URLs, separated by commas, spaces, plain quotes or newlines\x00expected a URL such as redis://HOST:PORT: a list has only URLs, separated by commas, spaces, plain quotes or newlines\x00unexpected text after a URL: a list has only URLs, separated by commas, spaces, plain quotes or newlines\x00names\x00a JSON object is not a list of nodes: give only the array of URLs, for example with jq .nodes\x00no nodes\x00%s uses %u of the %u nodes of this client: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s has %s in its list in place of %s: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u of them: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u, and not enough of them are the same: two clients may hold one lock. Next: give all clients the same list of nodes\x00ttl_ms: %u ms is above max-ttl, %u ms, of %s: line %u: ask for less, or raise max-ttl for all clients of the nodes\x00ttl_ms: %u is above the client's max_ttl_ms, %u ms: ask for less, or raise max_ttl_ms in all clients of the nodes\x00expected printable characters without spaces\x00node_rtt_seconds\x00uptime_in_seconds\x00URL of node %u: %s is in both lists, but with different URLs\x00unexpected '%c': expected one JSON array with all URLs\x00a URL after the ']': expected one JSON array with all URLs\x00expected 1 to %d node URLs\x00+%.8s\x00%s%.*s\x00/id=%.*s\x00lacks the permission %s: %.*s\x00the client's\x00called from a thread other than the event loop's\x00lacks the permission +%s|%s\x00%s (%u%s), not %u%s\x00node %u: does not vote for %llu ms%s\x00too few of these nodes can vote yet, so the client keeps using the previous ones%s\x00credentials_file: %zu files for %u nodes: give one for all, or one for each, in the order of the nodes%s\x00the key '%s' %s%s and expires, so it is treated as a lock that another library holds%s\x00expected 1 to %d node URLs%s\x00%.*s%s%.*s%s\x00%s%.*s%s%s\x00%s%s%s%s\x00line %u: %s%s%s\x00node %u: up%s%s\x00restart the %zu that the group reports as down or, if %s gone for good and not merely cut off, run %s%s\x00%s: %s%s\x00new %s%s %llu s%s\x00check that this client can connect and log in to the %zu that the group does not report as down%s\x00%s, so it cannot be distinguished from a restarted node%s\x00node %u: was admitted%s\x00REDLOCK_%s\x00localhost%s@%s\x00=%s\x00certificate needs subjectAltName=%s:%s\x00expected NAME = VALUE, such as key-format = lock:%s\x00redlock:wake:%s\x00%s%s%sURL of node %zu (%s):%s\x00%.*s/%s\x00; use %s+cluster://%s\x00; see docs/sentinel-and-cluster.md#%s\x00the slot of the locks is unavailable: slot %u has no owner according to %u of %u %s\x00certificate is for %s, not %s\x00%s: expected the path of a file, not %s\x00cannot ask %s %s\x00unexpected reply to %s\x00%s, because %s\x00%s: in this cluster, the key format '%s' belongs to the shard %s\x00%s: a cluster needs a hash tag, and the key format '%s%%s' belongs to the shard %s\x00%s: %u of %u %s %s not answer, and the group cannot vote with fewer than %u. Next: find them with 'redlock status', and %s\x00URL of node %zu: %s\x00URL of node %u: %s\x00%s: the server at %s belongs to another group, which could grant the same locks. Next: %s\x00attempt %u lost: %s\x00node %u: has no queue for this client: %s\x00 %s%.*s%s: %s\x00line %u: %s: %s\x00credentials_file: %s: %s\x00node %u: down: %s\x00cannot resolve the name: %s\x00the %s begins or ends with whitespace: %s\x00not renewed: %s\x00certificate refused: %s\x00the TLS files cannot be reloaded, so the previous ones are still used: %s\x00login to the Sentinel failed: %s\x00its %s may go unnoticed: %s\x00REDLOCK_NODES: %s\x00%s, votes in %llu s\x00new master, votes in %llu s\x00hour\x00allocator\x00syntax error\x00Protocol error\x00__redisSetError\x00for\x00rlk_node_answer\x00local answer, fault = 1, nil\nfor _, key in ipairs(KEYS) do\n  local owner = redis.pcall('GET', key)\n  if type(owner) == 'table' and not string.find(owner.err, 'WRONGTYPE', 1, true) then\n    fault = owner\n  end\n  local n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\n  if not n and answer ~= 0 then answer = owner and 0 or -1 end\n  if n and n ~= 1 then\n    local line, done = key .. ':line', 0\nif n == 2 then\n  done = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', key, tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\n    if done == 2 and answer == 1 then answer = 2 end\n  end\nend\nreturn fault or answer\x00use a longer TTL, which gives the servers more time to answer\x00no common protocol version: perhaps the server has no TLS 1.2 or newer\x00does not answer as a Cluster server\x00the Sentinels report another run_id for the master: it has just restarted, or its address leads to another server\x00%s, so the master cannot be distinguished from another server\x00correct its URL: redis+sentinel://HOST,HOST,HOST/NAME lists Sentinels, redis+cluster://HOST servers of a Cluster, and redis://HOST any other server\x00host: is only a number: write HOST:PORT for each server\x00stop the running script with SCRIPT KILL, or restart the server\x00correct the host name in its URL, or check that this machine reaches its DNS server\x00cluster\x00its master\x00No such master\x00has a new or restarted master\x00is a replica, not a master\x00one voter\x00counter\x00query: expected ?db=n, and no other parameter\x00path: contains a control character\x00host: contains a space or a control character\x00name: contains a space or a control character\x00a string without a NUL character\x00does not answer as a Sentinel of Redis 6.2 or later\x00put the Sentinels' password at the end of its URL: ?sentinel_password=PASSWORD, and &sentinel_username=USER for an ACL user\x00held by another owner\x00token: \"redlock:shared\" is reserved for readers, choose another\x00token, per_thread: not both, since two threads with the same owner token would not exclude each other\x00one needs the other\x00shared, fence: not both, since a fencing token identifies a single holder\x00a smaller number\x00expected a whole number\x00db: expected a number\x00noaddr\x00correct the URL in all clients, so that it leads only to servers of one group or, if it already does, restart this client; see docs/sentinel-and-cluster.md#a-server-of-another-group\x00list each server once, either by itself or through its group\x00the server at %.120s belongs to another group\x00URL of node %u: a group and its own member are both listed (see node %u), so it would vote twice: keep only the group\x00node_up\x00expected a pointer that receives the client, and a loop\x00needs tls-key, too\x00needs tls-cert, too\x00query: sentinel_username needs sentinel_password, too\x00expected yes or no\x00+info\x00resource: its key may not end in \"%s\", as helper keys of other locks do\x00unknown\x00s_down\x00cluster is down\x00fence: only with one resource, since each has a fencing token of its own\x00reason\x00the lease expires soon\x00option tls: no node has a rediss:// URL, so the password would be sent in clear text: write rediss:// in the URLs, or remove the option\x00a function\x00wait; to prevent this, raise its maxmemory or keep the locks on a server with maxmemory-policy noeviction\x00its statistics were reset, which may hide an eviction\x00fix the source of the credentials, which is read again for each connection\x00not a regular file, so it cannot be read again for each connection\x00Server closed the connection\x00redlock:incarnation\x00replication\x00garnet_version\x00redis_version\x00:line:on\x00unpin\x00min\x00node %u: has changed since the login\x00node %u: answers again\x00retryMin\x00reconnectMin\x00server, votes in\x00node, votes in\x00rlk_subscriber_open\x00rlk_round_open\x00+strlen\x00no random bytes for an owner token\x00refused the fencing token\x00-nan\x00+scan\x00\\n\x00raise this program's limit on open files: ulimit -n\x00URL of node %zu:%n\x00redlock_node_rtt_seconds_sum\x00no_quorum\x00onQuorum\x00host: not ASCII: write an international name in its xn-- form\x00%s:term\x00drift_ppm\x00driftPpm\x00command called from\x00processItem\x00+zrem\x00credentials_file: the URL of node %u names a user or a password, too: keep one of them\x00histogram\x00Permission denied: make it readable by the user that runs this program\x00+pttl\x00longer than max-ttl\x00maxTtl\x00ssl\x00tell\x00 channel\x00sentinel\x00does not answer as a Sentinel\x00+del\x00too few nodes answered its renewal\x00the lease of '%s' expires soon, because max_hold_ms allows no further renewal\x00node_timeouts_total\x00node_requests_total\x00attempts_total\x00grants_total\x00waits_total\x00node_disconnects_total\x00node_connects_total\x00node_errors_total\x00renewals_total\x00refusals_total\x00losses_total\x00releases_total\x00node_late_replies_total\x00node_replies_total\x00handed_on_total\x00called_total\x00id != RLK_SCRIPTS || !command->several\x00normal\x00redlock:trial\x00atRisk\x00moveToNextTask\x00ok\x00+zrank\x00libredlock\x00use another name or key format if the key holds other data, or delete it if it is an abandoned lock\x00__redisGetSubscribeCallback\x00give_back\x00used_memory_peak\x00rlk_cluster_fini\x00auth\x00Bad multi-bulk length\x00Bad bulk string length\x00not read on Windows, where any user can create it: delete it, or move it to a protected folder and set REDLOCK_CONFIG to its path\x00expected an absolute path\x00enough\x00mismatch\x00config-epoch\x00; %u %s another master or epoch\x00announces the master at a loopback address, which other machines cannot reach\x00URL of node %u: same master name as node %u: list all Sentinels of a group in one URL; separate groups need different names, or three addresses each\x00lib/core/round.h\x00it cannot write to its disk: free some space, or see its log\x00unexpected reply: a reply that is too long\x00locks_waiting\x00onWaiting\x00no answer while connecting\x00host: missing\x00cannot send: out of memory, or closing\x00is not a string\x00is busy running\x00too few nodes have a queue: polling\x00+config\x00a cluster needs a hash tag\x00/etc/redlock.conf\x00-inf\x00+Inf\x00myself\x00the master is confirmed by %u of %u %s, but reports a later epoch itself\x00off\x00f8d63fd448258a7eb3616747aa952cc5effae87f\x00must not be negative\x00slave\x00tls=true\x00ssl=true\x00Bad integer value\x00has no value\x00Bad bignum value\x00Bad bool value\x00Bad nil value\x00Bad simple string value\x00Bad double value\x00the key redlock:incarnation has an invalid value\x00expected a REDLOCK_MISMATCH_ value\x00expected a REDLOCK_GUARD_ value\x00its renewal was not yet due\x00Protocol error, got %s as reply type byte\x00minute\x00node_can_vote\x00too few nodes can vote\x00missing closing quote\x00unexpected text after the closing quote\x00no-appendfsync-on-rewrite\x00redisAsyncHandleWrite\x00late\x00the server does not accept the client certificate\x00the server asks for a client certificate\x00renew the server's certificate\x00expected accept or refuse\x00use a TTL that is well above the longest pause\x00some nodes have not answered, and may already be in use\x00purpose\x00redlock_client_close\x00true or false\x00a majority of the nodes no longer has this lease\x00expected tell, refuse or ignore\x00no mismatch any more\x00 and %u more\x00+zadd or +zscore\x00+zremrangebyscore\x00+pttl or +pexpire\x00check that a Redis or Valkey server is there\x00they are\x00name: longer than 127 bytes, or a bad %-escape\x00host: too long, or a bad %-escape\x00path: too long, or a bad %-escape\x00no credentials: the program supplied none\x00%s lacks %s of nodes, and other clients may too. Next: give all clients both lists before any gets the new list alone\x00local key = KEYS[1]\nlocal owner = redis.call('GET', key)\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return 1 end\nif not n and not ARGV[2] then return owner and 0 or -1 end\nlocal line, done = key .. ':line', 0\nif ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\nif n == 2 then\n  done = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn done\x00URL of node %u: this client was created for nodes without TLS: create a new one\x00a second list of nodes begins here: keep one\x00given twice: keep one\x00a whole number, and not a negative one\x00:line\x00check that the host is up and reachable from this machine\x00check the clocks of the server and of this machine\x00ERR Could not find scripting engine\x00outcome\x00+time\x00no answer in time\x00the lock was refused, but no holder was confirmed in time\x00SENTINEL RESET on the others, one at a time\x00client_name\x00get-master-addr-by-name\x00does not answer as a Sentinel for a master of that name\x00user name\x00clientName\x00role\x00tls_cert_file, tls_key_file\x00tls_cert_file\x00credentials_file\x00tls_ca_file\x00expected an absolute path, such as C:\\redlock\\file\x00credentials-file\x00preload-file\x00correct the user or password in its URL or credentials file\x00correct the password in its URL or credentials file\x00%s: set REDLOCK_NODES=URL,URL,..., or REDLOCK_CONFIG to the path of a settings file\x00REDLOCK_CONFIG: is set, but names no file\x00; a Cluster has one file\x00tlsKeyFile\x00tlsCertFile\x00credentialsFile\x00tlsCaFile\x00expected on, off or durable\x00, or once all nodes are available\x00unreachable\x00SET in the handshake\x00the\x00gauge\x00the number is too large\x00Double value is too large\x00+zrange\x00DB index is out of range\x00Multi-bulk length out of range\x00Bulk string length out of range\x00node_may_change\x00node-may-change\x00%s has %s of nodes, and other clients may too. Next: give all clients the same list before the next step of the change\x00nodeMayChange\x00message\x00; voters=3 counts as three\x00rlk_names_free\x00rlk_lock_free\x00redlock_lock_free\x00cluster node\x00names no node\x00new or flushed node\x00redis_mode\x00server_mode\x00not allowed in cluster mode\x00DENIED the server is in protected mode\x00rlk_encode\x00shared: only with one resource\x00run CONFIG SET appendonly yes, or restart it; see docs/operations.md#disable-persistence\x00:fence\x00query: voters is given twice\x00query: sentinel_username or sentinel_password is given twice\x00URL of node %u: same %s as node %u (%s); it would vote twice\x00resources: one of them is listed twice\x00trace\x00unsubscribe\x00/etc/passwd\x00without any password\x00invalid password\x00NOAUTH the server requires a password\x00more than two lines: expected a password, or a user and, on the next line, a password\x00restart guard\x00in this cluster, the key format belongs to another shard\x00second\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nfor _, key in ipairs(KEYS) do\n  local _, kind = owner_of(key)\n  if kind then return {string.sub(key, 1, 256), kind} end\nend\x00Unknown sentinel subcommand\x00ERR unknown command\x00check the Cluster with 'redis-cli --cluster check', and give all clients one redis+cluster:// URL in place of the Cluster's servers; see docs/sentinel-and-cluster.md\x00if a failover is under way, wait for it; otherwise run 'redlock status', which shows what each Sentinel or Cluster server answers, and what to do; see docs/sentinel-and-cluster.md\x00%s: the group counts %u Sentinels, and the URL lists fewer, so a minority that has forgotten the others could confirm a former master. Next: list all of them, or remove those that are gone; see docs/sentinel-and-cluster.md\x00list the Sentinels and the name of their master in one redis+sentinel:// URL; see docs/sentinel-and-cluster.md\x00maxHold\x00withheld\x00permits: for one name, without token, shared and unless_held\x00locks_held\x00the lease ran out, or the lock is not held\x00unlessHeld\x00%ld\x00myid\x00pid\x00runid\x00master_replid\x00certificate is not yet valid\x00run_id\x00!claim->owed\x00it was not renewed\x00%s: no node has a rediss:// URL, so the TLS settings are ignored and connections are not encrypted\x00granted\x00the nodes answered too slowly or this process was paused\x00was restarted or has lost keys since it was first used\x00TLS files have changed: %s; the previous ones are still used\x00total_commands_processed\x00the client is closed\x00a held lock has not been renewed since the last change of nodes: the new list takes effect when it is renewed or released\x00certificate has expired\x00%s, and may have forgotten locks: it will vote once they have expired\x00redlock:shared\x00the client is closed to new locks, because it is draining or drained\x00certificate is self-signed\x00aof_rewrite_scheduled\x00cancelled\x00!subscriber->failed\x00cluster support disabled\x00aof_enabled\x00query: not supported: remove the '?' and the parameters after it; family is not needed, since both IPv4 and IPv6 are tried\x00!lock->freed\x00calloc and free are both needed\x00TLS files have changed: they were reloaded\x00can evict keys, but its INFO has no evicted_keys, so it could lose locks unnoticed\x00no permission for INFO with some sections, so it could lose locks unnoticed\x00%s, so it could lose locks unnoticed\x00persistence was turned off while it ran, so a crash could lose locks unnoticed\x00its data was flushed or replaced\x00+zadd\x00list a master that shares no data with other servers instead\x00ignored, since only REDLOCK_NODES and REDLOCK_CONFIG are read from the environment: use the settings file or an option instead\x00per_thread: only for redlock_mutex_new(), since the locks of a loop belong to its thread\x00redisAsyncHandleRead\x00%s:%llu:%d\x00 %llu %d\x00there are %u %s, and the largest supported group has %d\x00resources: expected 1 to %d\x00appendfsync\x00is Garnet, whose scripts may not be atomic\x005e7e42b03455df43c91284638630e87f69d51bfc\x00aof_last_rewrite_time_sec\x006c61cbe60f71adfcdd14a79528c78cdda60dedec\x002a96d8550c04bdab9bcbf086da6b34def39de8dc\x0025e207d4cfa55dcd6ed163570493aed643ca5e4c\x00a805235868a1554ef339045b3c2233d5b512c14c\x00lib/core/attempt.c\x00hiredis/hiredis.c\x00lib/core/names.c\x00lib/core/cluster.c\x00lib/core/lock.c\x00lib/client/close.c\x00lib/lock/handle.c\x00lib/core/node.c\x00lib/redis/encode.c\x00lib/redis/subscribe.c\x00hiredis/read.c\x00hiredis/async.c\x00rwa\x00wait until the server has loaded its data\x00node %u: has passed to a server with other data\x001e9e6250232712474f00abb19aff84cf17f172fa\x00replica\x00tls-ca\x0072f4ff8545fc92ae5507e95b0a4c4bc11089b99a\x0058bd858d9fe70e8a22787c92cdf96a4d1025851a\x00f40d659e54ced0d250d763c08b52900fe85b020a\x00\"'`\x00?sentinel_\x00redlock_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789+-._\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ+-_\x00query: unknown parameter: expected rediss+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00query: unknown parameter: expected redis+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00\\\\\x00;\\\x00:\\\x00[\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ\x00REDLOCK_EBUSY\x00REDLOCK_EENTROPY\x00READONLY\x00XX\x00PX\x00NX\x00%%%02X\x00REDLOCK_ETIMEDOUT\x00REDLOCK_ELOST\x00query: not supported: remove the '?' and the parameters after it, and write the password as redis://:PASSWORD@HOST\x00put its password into its URL: redis://:PASSWORD@HOST\x00host: contains '@', ':' or '='; write a password as :PASSWORD@HOST\x00LIST\x00names no node: expected URLs such as redis://HOST:PORT\x00'%s' is not a URL: expected redis://HOST:PORT\x00expected rediss:// in front of each node; for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write rediss+cluster://HOST:PORT\x00query: for a Cluster, write rediss+cluster://HOST:PORT\x00scheme: for a Cluster, write rediss+cluster://HOST:PORT\x00expected redis:// in front of each node; for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write redis+cluster://HOST:PORT\x00query: for a Cluster, write redis+cluster://HOST:PORT\x00scheme: for a Cluster, write redis+cluster://HOST:PORT\x00host: separate the hosts with commas only, as in rediss+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in rediss+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected rediss+cluster://HOST:PORT,HOST:PORT\x00host: separate the hosts with commas only, as in redis+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in redis+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected redis+cluster://HOST:PORT,HOST:PORT\x00NOSCRIPT\x00CROSSSLOT\x00CLIENT\x00SET\x00CONFIG GET\x00SELECT\x00PXAT\x00WRONGPASS\x00DNS\x00REDLOCK_TTL_MS\x00TLS\x00%s: set REDLOCK_NODES=URL,URL,..., or write nodes = URL, URL, ... into %s. To try it: eval \"$(redlock cluster start)\"; export REDLOCK_NODES\x00more than one '|': expected OLD NODES | NEW NODES\x00NOREPLICAS\x00ret == REDIS_ERR\x00CLUSTER\x00grant this permission to the user with ACL SETUSER\x00reply->element[2]->type == REDIS_REPLY_INTEGER\x00query: not supported: remove the '?' and the parameters after it, and write the database as redis://HOST/NUMBER\x00IFEQ\x00IP\x00NOPROTO\x00unexpected reply to HELLO\x00type == REDIS_ERR_IO\x00no run_id in its INFO\x00no permission for INFO\x00it has no INFO\x00CLUSTERDOWN\x00MASTERDOWN\x00TRYAGAIN\x00NAN\x00REDLOCK_ENOQUORUM\x00task->type == REDIS_REPLY_ERROR || task->type == REDIS_REPLY_STATUS || task->type == REDIS_REPLY_STRING || task->type == REDIS_REPLY_VERB || task->type == REDIS_REPLY_BIGNUM\x00errorstat_NOPERM\x00OOM\x00REDLOCK_ENOMEM\x00PTTL\x00turn on automatic renewal, extend the lease in time, or use a longer TTL\x00other clients use a different node list, key format or maximum TTL\x00%s uses a maximum TTL of %s, and this client %s: a restarted server may vote too early. Next: give all clients the same maximum TTL\x00%s uses %s in this Cluster, and this client %s: two clients may hold one lock. Next: give all clients the same URL, with or without voters=3, and wait for the maximum TTL\x00set at_risk_ms to less than half of the TTL\x00set a password on the server, and put it into its URL\x00the server does not recognize the host name (SNI); check the host in its URL\x00start the server there, or correct host and port in its URL\x00start the server there, or correct the path in its URL\x00leave the database number out of its URL\x00leave the password out of its URL\x00correct the database number at the end of its URL\x00a URL\x00a URL without a name: expected nodes = URL\x00it is a replica: list its master instead, or use a redis+sentinel:// or redis+cluster:// URL\x00cluster->locks == NULL\x00subscriber->io == NULL\x00cb != NULL\x00settings: NULL\x00%s: NULL\x00lock: NULL\x00resource: NULL\x00ACL\x00REDLOCK_EINVAL\x00EVAL\x00ASK\x00REDLOCK_OK\x00NOAUTH\x00unexpected reply to AUTH\x00prv->type == REDIS_REPLY_ARRAY || prv->type == REDIS_REPLY_MAP || prv->type == REDIS_REPLY_SET || prv->type == REDIS_REPLY_PUSH\x00parent->type == REDIS_REPLY_ARRAY || parent->type == REDIS_REPLY_MAP || parent->type == REDIS_REPLY_SET || parent->type == REDIS_REPLY_PUSH\x00REDLOCK_EMISMATCH\x00reply->element[0]->type == REDIS_REPLY_STRING\x00PING\x00LOADING\x00REDLOCK_CONFIG\x00tTfF\x00MISCONF\x00INF\x00WRONGTYPE\x00TIME\x00SETNAME\x00is a Sentinel, which keeps no locks; use %s+sentinel://%s,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected rediss+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, in one URL without spaces: rediss+sentinel://HOST,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in redis+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in redis+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected redis+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, in one URL without spaces: redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported: remove the '#' and what follows it; for Sentinel, write redis[s]+sentinel://HOST,HOST,HOST/NAME\x00unexpected reply to SUBSCRIBE\x00query: unknown parameter (in a password, write & as %26): expected rediss+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00query: unknown parameter (in a password, write & as %26): expected redis+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00REDLOCK_EHELD\x00MOVED\x00REDLOCK_EUNSUPPORTED\x00REDLOCK_ECLOSED\x00REDLOCK_EEXPIRED\x00REDLOCK_EABANDONED\x00REDLOCK_ECANCELED\x00REDLOCK_EFORKED\x00c->flags & REDIS_SUBSCRIBED\x00REDLOCK_ETHREAD\x00user: give the credentials once, before the first host, and write a comma in them as %2C\x00too long for a settings file: the limit is 64 KiB\x00host: too long: the limit for all hosts and ports together is 4 KiB\x00EVALSHA\x00set tls-ca to the certificate of its CA\x00***@\x00fail?\x00client: NULL, is it closed?\x00/?\x00?family=\x00&family=\x00host=\x00master_set=\x00voters=\x00/%s=\x00for=\x00redis_cluster=\x00master=\x00user=\x00addr=\x00redis_sentinel=\x00sentinel_username=\x00master_name=\x00service_name=\x00masterName=\x00serviceName=\x00sentinelServiceName=\x00node=\x00sentinel_password=\x00?password=\x00&password=\x00pid=\x00sentinelMasterId=\x00?db=\x00&db=\x00@=\x00&=\x00?&,;\x00#;\x00%32[^:]:%*[^:]:%lu:\x00localhost:\x00\nevicted_keys:\x00sentinels:\x00\nuptime_in_seconds:\x00sentinel:\x00role:\x00\nmaster_replid:\x00\nrun_id:\x00\ntotal_commands_processed:\x00[::1]:\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:\x00expected at most 99\x00abcdefABCDEF:.0123456789\x00d64242f79bbd09ca87e154eaf770ab166d812149\x00f2b7ef06d7431fd55107cee9412917f5251811a8\x00not UTF-8 text: save the file as UTF-8\x000464786f8289d994a61d792e1f76c34bd079dec7\x00bc88963bf812d275baf652d64d4bc3a7ee83f6a7\x00ae6564a98250a3a7ddeed27be365467cc5c98037\x00121c24906eb22e57e8036258a0d104ceb7fa8436\x00b97f33138464c78e6a1ce8c16f24e789f40a1b26\x00255\x0017760ad9ccc7a2b376134c23528f25fca0a03225\x007de45c6dd70f1b6cf276720a831b393d5d1289b3\x00password: write / as %2F, ? as %3F and # as %23\x00cluster-3\x00query: voters must be 1 or 3\x00db: expected a number, as in rediss+sentinel://HOST,HOST,HOST/NAME/2\x00db: expected a number, as in redis+sentinel://HOST,HOST,HOST/NAME/2\x00cluster-2\x00::1\x00-1\x00expected at least 1\x00local owner = redis.call('GET', KEYS[1])\nif not owner then return -1 end\nif owner ~= ARGV[1] then return 0 end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nif ARGV[3] then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end\nreturn 1\x00local all = true\nfor _, key in ipairs(KEYS) do\n  local owner = redis.call('GET', key)\n  if owner and owner ~= ARGV[1] then return 0 end\n  all = all and owner\nend\nif not all then return -1 end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('PEXPIRE', key, ARGV[2]) end\nend\nreturn 1\x00local key, set = KEYS[1], KEYS[2]\nlocal owner = redis.call('GET', key)\nif owner and owner ~= 'redlock:shared' then redis.pcall('ZREM', set, ARGV[1]) return 0 end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = owner and tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0) or 0\nif ends <= now then redis.pcall('ZREM', set, ARGV[1]) return -1 end\nif ends < now + ARGV[2] then\n  redis.call('ZREMRANGEBYSCORE', set, 0, now)\n  redis.call('ZADD', set, now + ARGV[2], ARGV[1])\nend\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn 1\x004f43ce7f1d3723ac9a78fa95152129b3fed0ece0\x00password: write / as %2F, ? as %3F and # as %23; after the hosts, write @ as %40\x00expected at most 500000\x00expected 1 to 86400000\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nif ARGV[2] and redis.pcall('ZREM', line, ARGV[2]) == 1 and redis.pcall('PTTL', line) == -2 then\n  redis.pcall('DEL', line .. ':on')\nend\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nlocal was = redis.call('ZREM', set, ARGV[1])\nlocal owner = redis.call('GET', key)\nif owner == 'redlock:shared' then\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\n  if last then return was end\nelseif not ARGV[2] or owner ~= ARGV[1] then\n  return owner and 0 or -1\nend\nlocal n = redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return was end\nlocal done = 0\nif n == 2 then\n  done = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn was == 1 and done or 0\x00must be more than 0\x00a whole number above 0\x00it refuses writes without its replicas: bring them back or, if it never fails over to one, run CONFIG SET min-replicas-to-write 0\x00link->connecting.address > 0\x00cluster->names.count == 0\x00seed != 0\x00lists->nodes[0] != 0\x00,|/\x00:\\/\\/\x00:/\x00%cvoter3/\x00valkey://\x00unix://\x00valkeys://\x00; if that port uses TLS, write rediss://\x00name: contains ',', ';' or '|': list all Sentinels before the name, and begin any other node with redis://\x00expected NAME = VALUE, or else a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00URL of node %u: a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00valkey+cluster://\x00valkeys+cluster://\x00rediss+cluster://\x00scheme: expected redis://, rediss://, valkey://, valkeys:// or unix://, or else redis+sentinel:// or redis+cluster://\x00valkey+sentinel://\x00valkeys+sentinel://\x00rediss+sentinel://\x00redis+sentinel://\x00Acquires under way.\x00Connections that were closed or lost.\x001 if the node is connected and answering, and its votes count.\x00Commands sent.\x00Leases handed over within the client.\x00Commands not answered yet.\x00Lock objects.\x00Answers that were errors.\x001 if the node is believed to be able to grant locks.\x00Time from sending a command to receiving its answer.\x00Attempts that failed, by reason.\x00Answers that came too late.\x00Leases that ended without a release.\x00Attempts to acquire a lease.\x00Lease extensions, by outcome.\x00Commands not answered in time.\x00Connections that became usable.\x00Leases acquired after a notification from a node.\x00Acquires that had to wait, by waiting method.\x00Leases that are valid.\x00Leases released.\x00Leases acquired.\x00Releases that the node has not confirmed.\x00Releases that a node has not confirmed.\x00Answers, errors included.\x00Verbatim string 4 bytes of content type are missing or incorrectly encoded.\x000123456789abcdefABCDEF:.\x00127.\x00is set, but names no node: expected URL,URL,...\x00redlock-\x00--\x00?&;,\x00-_.:@+,\x00*append*\x00&redlock:wake:*\x00%.*s://***\x00 (old list: %zu of %zu, needs %zu; new list: %zu of %zu, needs %zu)\x00password: missing (user:password@host, or :password@host)\x00port: expected a number from 1 to 65535 (an IPv6 address goes in brackets)\x00 (if the old nodes are gone for good, restart this process with only the new ones)\x00certificate is from an unknown CA (%s)\x00%s (%s, process %s of %s)\x00 (a single remote server)\x00 (all nodes are needed until the restart guard is over)\x00 (to see its type, grant +type to the ACL user)\x00expected exactly one %s (and %% for a percent sign)\x00(null)\x00token: not for readers (shared)\x00 (%zu of %zu needed)\x00replaced node, votes in %llu s (its address has passed to a server with other data)\x00!(c->flags & REDIS_IN_CALLBACK)\x00query: sentinel_username or sentinel_password is too long, or has a bad %-escape (write % as %25)\x00user: too long, or a bad %-escape (write % as %25)\x00password: too long, or a bad %-escape (write % as %25)\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function is_allowed(...)\n  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true\nend\nlocal function find_run_id()\n  local info = is_allowed('INFO') and redis.pcall('INFO', 'server')\n  return type(info) == 'string' and string.match(info, '\\nrun_id:(%w+)')\nend\nlocal function make_up_run_id(identity, stored)\n  local uptime = tonumber(identity)\n  if not uptime then return string.sub(identity, 2) .. '~' end\n  local start = math.max(math.floor(now / 1e6) - uptime, 0)\n  local stored_start = tonumber(string.match(stored, '^(%x+)~$') or '', 16)\n  if stored_start and math.abs(stored_start - start) <= 2 then return stored end\n  return string.format('%08x~', start)\nend\nlocal function identify(stored)\n  if ARGV[1] ~= '' or ARGV[9] == '' then return ARGV[1] end\n  local is_real = string.find(stored, '[^~]$')\n  return find_run_id() or is_real and '' or make_up_run_id(ARGV[9], stored)\nend\nlocal function read_login(old)\n  local login = {run_id = identify(old.run_id or ''), synced = ARGV[2], loaded = ARGV[3],\n    promotion = ARGV[4], database = ARGV[6], evicted = ARGV[7]}\n  login.was_full = string.find(ARGV[8], 'f')\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  if string.find(ARGV[8], 'a') and old.synced == '1' and old.run_id == login.run_id then\n    login.synced, login.unsynced = '1', true\n  end\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function was_swapped(login, lives)\n  local database = string.match(lives.first or '', '@(%d+)$')\n  return database and database ~= login.database\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id or old.run_id == '' and ARGV[1] == ''\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives) or was_swapped(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then\n    lives.first, lives.recent = login.life .. '@' .. login.database, {}\n  end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    if result.err then login.stale_born = old.born end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function read_evictions(login)\n  local key = KEYS[1] .. ':ran'\n  local text = is_allowed('GET', key) and redis.pcall('GET', key)\n  if type(text) ~= 'string' then text = '' end\n  local process, count, noticed, harmful = string.match(text, '^evicted (%S*) (%d+) (%d+) (%d+)$')\n  if not process then\n    process, count = string.match(text, '^(%S*):%d+' .. string.rep(' %d+', 10) .. ' (%d+)')\n  end\n  local is_counted = process and string.sub(process, 1, 8) == login.process\n  return {count = is_counted and count or '0', noticed = noticed or '0', harmful = harmful or '0'}\nend\nlocal function store_evictions(login, record)\n  local key = KEYS[1] .. ':ran'\n  local text = table.concat(\n    {'evicted', login.process, login.evicted, record.noticed, record.harmful}, ' ')\n  return is_allowed('GET', key) and is_allowed('SET', key, '')\n    and not redis.pcall('SET', key, text).err\nend\nlocal function forget_evictions(login)\n  local record = read_evictions(login)\n  if login.evicted ~= '' and (login.evicted ~= record.count or record.noticed ~= '0') then\n    store_evictions(login, {noticed = '0', harmful = '0'})\n  end\nend\nlocal function update_evictions(login, is_idle)\n  local record = read_evictions(login)\n  local is_new = login.evicted ~= record.count\n  local is_ahead = tonumber(record.noticed) > now\n  if login.evicted == '' or not is_new and not is_ahead then return record, false end\n  if is_ahead or login.evicted ~= '0' or login.was_full then\n    record.noticed = shown\n    if is_ahead or not is_idle then record.harmful = shown end\n  end\n  return record, not store_evictions(login, record)\nend\nlocal function has_lost_data(login, old, lives, verdict)\n  local evictions = read_evictions(login)\n  local evicted = old.born and (evictions.harmful ~= '0' or evictions.count ~= login.evicted)\n  local reset_now = old.born and not verdict.kept\n  local reset_before = lives.count > #lives.recent\n  local deleted = not old.born and lives.usable and lives.text\n  return reset_now or reset_before or deleted or evicted and login.evicted ~= ''\nend\nlocal longest_lease, backdate_by = ARGV[10], ARGV[11]\nlocal old = read_incarnation()\nlocal login = read_login(old)\nif old.born and login.run_id == '' then return {old.born, shown, ''} end\nlocal lives = read_lives(old)\nlocal verdict = judge(login, old, lives)\nlocal promoted = promotion_differs(login, lives)\nadd_life(login, old, lives, verdict)\nif old.born and verdict.born + longest_lease <= now then return {'votes', shown, ''} end\nif promoted or has_lost_data(login, old, lives, verdict) then return {'used', shown, ''} end\nif backdate_by == '' then return {'new', shown, ''} end\nforget_evictions(login)\nreturn store(login, old, lives, string.format('%.0f', now - backdate_by))\x00%s, %s:%d, %s()\x00created by the parent process: create a client after fork() or daemon()\x00its thread exited without calling redlock_mutex_unlock()\x00; %u not shown (see 'redlock status')\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal out, queue, readers = {}, {}, 0\nlocal function tell(kind, number, ms, token)\n  local ours = #token == 32 and not string.find(token, '[^g-v]')\n  local head = string.sub(token, 1, ours and 16 or math.min(8, math.floor(#token / 2)))\n  out[#out + 1] = string.format('%s %d %.0f %s %s', kind, number, ms,\n    string.sub(redis.sha1hex(token), 1, 8), (string.gsub(head, '[^!-~]', '?')))\nend\nlocal function look(kind, number, key)\n  local owner = owner_of(key)\n  if type(owner) ~= 'string' then return owner end\n  local line = redis.pcall('ZRANGE', key .. ':line', 0, 999, 'WITHSCORES')\n  if not line.err and #line > #queue then queue = line end\n  if owner ~= 'redlock:shared' then tell(kind, number, redis.call('PTTL', key), owner) end\n  return owner\nend\nlocal key = KEYS[1]\nlocal owner = look('h', 0, key)\nif type(owner) == 'table' then return owner end\nif owner == 'redlock:shared' then\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\n  local set = redis.call('ZRANGE', key .. ':readers', 0, 999, 'WITHSCORES')\n  for i = 1, #set, 2 do\n    if set[i + 1] - now > 0 then\n      readers = readers + 1\n      if readers <= 100 then tell('r', 0, set[i + 1] - now, set[i]) end\n    end\n  end\nend\nlocal at = #key - ARGV[1]\nfor i = 0, 63 do look('p', i, string.sub(key, 1, at) .. '#' .. i .. string.sub(key, at + 1)) end\nfor i = 1, math.min(#queue, 200), 2 do tell('w', 0, queue[i + 1], string.sub(queue[i], 1, 32)) end\nout[#out + 1] = string.format('n %d %d', readers, #queue / 2)\nreturn table.concat(out, '\\n')\x00expected nodes on both sides of '|'\x00all locks must be in one slot of the Cluster: remove the braces from the key format, or put a fixed hash tag before the name, as in '{locks}%s'\x00grant its ACL user access to the key, or give all clients a key format with a prefix that the user may access, such as 'app:%s'\x00is not a master: its role is '%s'\x00NOPERM this user has no permissions to run the 'hello'\x00'eval'\x00wait for the failover or the migration to finish; if none is under way, run 'redis-cli --cluster check'\x00'accept' or 'refuse'\x00'tell', 'refuse' or 'ignore'\x00'on', 'off' or 'durable'\x00'evalsha'\x00host: '[' without ']'\x00host: text after ']'\x00user: missing before '@'\x00name: contains '&' or '=': begin the parameters with '?'\x00,|[]\"'\x00 \t\r\n;|&+\\\"'\x00lock '\x00the '\x00-_.:/[]@%\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:%\x00:@/?#\x00:/?#\x00,/?#\x00&#\x00\"\\x%02x\"\x00\"\\t\"\x00!rlk_is_elsewhere(lock->client) && \"from a thread other than the event loop's\"\x00\"\\r\"\x00\"\\n\"\x00!client->closing.gone && \"this client was already closed\"\x00!(lock->is_permit ? rlk_permit_of(lock)->freed : lock->core.freed) && \"this lock was already freed\"\x00\"\\%c\"\x00\"%c\"\x00\"\\b\"\x00\"\\a\"\x00\\\"\x00=\"\x00} \x00,;| \x00%s %u \x00at the announced address \x00 has no \x00 of \x00has the type \x00 and \x00or restarted \x00ERR \x00-----BEGIN \x00MOVED \x00; \x00line %u: \x00. Next: \x00no credentials: \x00CLUSTER FORGET on all the others, for each of these IDs: \x00needs %s: \x00lacks the permission %s: \x00warning: \x00, cannot vote: \x00the slot of the locks is unavailable: \x00...': \x00, \x00%llu.%06llu\n\x00%llu\n\x00# HELP redlock_%s %s\n# TYPE redlock_%s %s\n\x00Support for formatting long double values is currently disabled.\nTo enable it, add -lc-printscan-long-double to the link command.\n\x00,;| \n\x00*3\r\n$4\r\nINFO\r\n$11\r\nreplication\r\n$5\r\nstats\r\n\x00*2\r\n$4\r\nINFO\r\n$5\r\nstats\r\n\x00*2\r\n$4\r\nINFO\r\n$6\r\nserver\r\n\x00*2\r\n$4\r\nINFO\r\n$11\r\nreplication\r\n\x00*5\r\n$6\r\nCONFIG\r\n$3\r\nGET\r\n$10\r\nappendonly\r\n$11\r\nappendfsync\r\n$25\r\nno-appendfsync-on-rewrite\r\n\x00+OK\r\n\x00*1\r\n$4\r\nTIME\r\n\x00*3\r\n$6\r\nCONFIG\r\n$3\r\nGET\r\n$8\r\n*append*\r\n\x00 \t\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x05\x00\x00\x00\t\x00\x00\x00\x11\x00\x00\x00\xff\xff\xff\xff\xfd\xff\xff\xff\xfb\xff\xff\xff\xf7\xff\xff\xff\xef\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x9a\x82\x00\x00\x01\x00\x00\x00\x1e\xbb\x00\x00\xaa\x85\x00\x00\x00\x00\x00\x00چ\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00Ӻ\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\xe6\x85\x00\x00\xc5\xc3\x00\x00\x00\x00\x00\x00\xda\xd9\x00\x00H\xef\x00\x00\x00\x00\x00\x00L\xc2\x00\x00\x03\xf1\x00\x00\x00\x00\x00\x00X\xda\x00\x00\x80\xef\x00\x00\x01\x00\x00\x00\"\x00\x00\x00#\x00\x00\x00\x00\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00/\x00\x00\x000\x00\x00\x001\x00\x00\x00\x00\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00/\x00\x00\x000\x00\x00\x001\x00\x00\x002\x00\x00\x00ghijklmnopqrstuv\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00B\x00\x00\x00\xb9\xde\x00\x00A\x00\x00\x00Z\x94\x00\x004\x00\x00\x00\x83\x94\x00\x00A\x00\x00\x00\xbd\xb6\x00\x00\b\x00\x00\x00χ\x00\x00\t\x00\x00\x00\xa3\xcc\x00\x00\v\x00\x00\x00\x1a\x82\x00\x00\v\x00\x00\x00\xf5\x81\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00X\xbb\x00\x00\xbf\xaf\x00\x00\x02\x14\x01\x00\b\x00\x00\x00#\xbc\x00\x00\xbf\xaf\x00\x00\xab\x16\x01\x00\x10\x00\x00\x00\xbf\xbb\x00\x00\xbf\xaf\x00\x00`\x14\x01\x00\x18\x00\x00\x00D\xbb\x00\x00\xbf\xaf\x00\x00\x81\x15\x01\x00 \x00\x00\x00\v\xbc\x00\x00\xbf\xaf\x00\x00\x05\x15\x01\x00(\x00\x00\x00\xab\xbb\x00\x00\xbf\xaf\x00\x00\xa0\x15\x01\x000\x00\x00\x00\x94\xbb\x00\x00\xbf\xaf\x00\x00\x9d\x13\x01\x008\x00\x00\x00x\x87\x00\x00\xc4\xcf\x00\x007\x14\x01\x00@\x00\x00\x00P\x8c\x00\x00\xc4\xcf\x00\x00Y\x16\x01\x00H\x00\x00\x00no such setting: the settings are \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x006\x00\x00\x007\x00\x00\x00\x01\x00\x00\x00out of memory\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the master has changed since the login\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the server has changed since the login\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00another server has answered on the same connection: a proxy has hidden a restart or a failover, or spreads commands over several servers\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00a server with another ID answers at this address\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00out of memory\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the master has changed since the login\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the group has a new master\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer in time\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00its group has not confirmed this master lately\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x90S\x01\x00.\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer; connecting again\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x01\x00\x00\x00F\x00\x00\x00G\x00\x00\x00WRONGTYPE\x00\x00\x00[\x00\x00\x00\\\x00\x00\x00d\x00\x00\x00e\x00\x00\x00f\x00\x00\x00g\x00\x00\x00h\x00\x00\x00\xfa\xff\xff\xff\xfb\xff\xff\xff\xfa\xff\xff\xffw\x00\x00\x00x\x00\x00\x00y\x00\x00\x00\x00\x00\x00\x00z\x00\x00\x00\x01\x00\x00\x00connection lost: the server answers only on other connections\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too long for a user and a password: each must be shorter than 64 KiB\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00start time unknown: it cannot vote for a fencing token\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00=\xd6\x00\x00\xc8\xed\x00\x00\a~\x00\x00\x12~\x00\x00\x8dB\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd0\xeb\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\t\x00\x00\x00\x14\x00\x00\x00\v\x00\x00\x00\f\x00\x00\x00\x0e\x00\x00\x00\f\x00\x00\x00\x14\x00\x00\x00\x0f\x00\x00\x00\r\x00\x00\x00` \x00\x00{\x00\x00\x00|\x00\x00\x00}\x00\x00\x00~\x00\x00\x00\x7f\x00\x00\x00\x80\x00\x00\x00\x98$\x00\x00//\x00\x00$/\x00\x00Z\xaf\x00\x00>\x02\x01\x00\x8e\x01\x01\x00\x88\x00\x00\x00\x89\x00\x00\x00\x8a\x00\x00\x00\x00\x00\x00\x00\x86\x00\x00\x00\x01\x00\x00\x00cannot send: out of memory, or closing\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00f\xbd\x00\x00\xcdH\x01\x00\x00\x00\x00\x00\xa7\xba\x00\x00\x8c\xd9\x00\x00\x00\x00\x00\x00\xa7\xba\x00\x00\xae\xaf\x00\x00\x01\x00\x00\x00\xa7\xba\x00\x00'\xcd\x00\x00\x01\x00\x00\x00\xa7\xba\x00\x00:\x94\x00\x00\x01\x00\x00\x00Z\xaf\x00\x00\x11\x9d\x00\x00\x00\x00\x00\x00\a\x00\x00\x00cannot resolve the name: no answer from DNS yet\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too many connections to list\x00\x00\x00\x00\n\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00w\x00\x00\x00\xa0\x00\x00\x00\xa1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*1\r\n$4\r\nPING\r\n\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xeb\xeb\x00\x00\x15\x00\x00\x00\xc2\xf3\x00\x00\x17\x00\x00\x00)\xef\x00\x00\x19\x00\x00\x00\x9b\xf3\x00\x00\x19\x00\x00\x00\xdb\xe5\x00\x00\x1f\x00\x00\x00G\xee\x00\x00\x1f\x00\x00\x003\xf5\x00\x00'\x00\x00\x00O\xf5\x00\x00)\x00\x00\x000\xef\x00\x00*\x00\x00\x00\xca\xec\x00\x00+\x00\x00\x00\xbf\xeb\x00\x00/\x00\x00\x00\xd1\xfb\x00\x000\x00\x00\x00\xb3\xf3\x00\x00-\x00\x00\x00R\xee\x00\x00-\x00\x00\x00;\xee\x00\x00-\x00\x00\x00[\xf5\x00\x00,\x00\x00\x00A\xd6\x00\x00\x1c\x00\x00\x00\xa6\xb9\x00\x00\x1c\x00\x00\x00\xcd\xd1\x00\x00\x13\x00\x00\x002\x8c\x00\x00\x14\x00\x00\x00W\xd3\x00\x00\x16\x00\x00\x00-\x88\x00\x00\x18\x00\x00\x00B\xd3\x00\x00\x18\x00\x00\x00E\xc0\x00\x00(\x00\x00\x00\x99\xd1\x00\x00.\x00\x00\x00\x04\xd0\x00\x00\x1d\x00\x00\x00\x03|\x00\x000\x00\x00\x00I\xb5\x00\x00-\x00\x00\x00\xa8\xd1\x00\x00-\x00\x00\x00S\xd1\x00\x00-\x00\x00\x00Ʀ\x00\x00\n\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9c\x88\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00κ\x00\x00\x00\x00\x00\x00\x9c\x88\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xed\xc4\x00\x00\xf6\xc4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9d\xcc\x00\x00\x00\x00\x00\x00\x9c\x88\x00\x00t\xba\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9c\x88\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00(\x88\x00\x00t\xba\x00\x00\xf6\xc4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00(\x88\x00\x00\x00\x00\x00\x00\x9d\xcc\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9c\x88\x00\x00\x00\x00\x00\x00\x9d\xcc\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00t\xba\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9c\x88\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00t\xba\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00t\xba\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00t\xba\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9d\xcc\x00\x00\x00\x00\x00\x00\xfc\xcf\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00t\xba\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00t\xba\x00\x00\xff}\x00\x00\xda\xde\x00\x00\xf6\xc4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ƹ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa8\xbc\x00\x00\x00\x00\x00\x00\x9c\x88\x00\x00t\xba\x00\x00\x00\x00\x00\x00\xff}\x00\x00\x00\x00\x00\x00t\xba\x00\x00\xf6\xc4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00t\xba\x00\x00\x9c\x88\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1f\x88\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9c\x88\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xed\xc4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00κ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9c\x88\x00\x00t\xba\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9d\xcc\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ƹ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xca\xc4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd3\xc4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xda\xde\x00\x00\xdb\xc4\x00\x00\x00\x00\x00\x00(\x88\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfc\xcf\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00_\x8a\x00\x00_\x8a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00t\xba\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00t\xba\x00\x00\xff}\x00\x00\xda\xde\x00\x00\xf6\xc4\x00\x00\x00\x00\x00\x00\x9d\xcc\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ƹ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xca\xc4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ƹ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff}\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfc\xcf\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00_\x8a\x00\x00_\x8a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd3\xc4\x00\x00ƹ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa8\xbc\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ƹ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa8\xbc\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9c\x88\x00\x00\x00\x00\x00\x00\x9d\xcc\x00\x00\x00\x00\x00\x00\xd3\xc4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xdb\xc4\x00\x00\xda\xde\x00\x00\x00\x00\x00\x00\xfc\xcf\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00_\x8a\x00\x00_\x8a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9d\xcc\x00\x00\x00\x00\x00\x00\xdb\xc4\x00\x00ƹ\x00\x00\x9c\x88\x00\x00\x00\x00\x00\x00\xfc\xcf\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00_\x8a\x00\x00_\x8a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00κ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00t\xba\x00\x00\x00\x00\x00\x00\x9d\xcc\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9c\x88\x00\x00\x00\x00\x00\x00\x83\xb8\x00\x00\u0378\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9c\x88\x00\x00\x00\x00\x00\x00\x9d\xcc\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9c\x88\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00(\x88\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00H\xc6\x00\x00>\xe1\x00\x00\xd8[\x01\x00\x1b\x00\x00\x00c\x02\x01\x00;\x00\x01\x00D\\\x01\x00\x06\x00\x00\x00dt\x00\x00\xeb\xff\x00\x00\\\\\x01\x00\x19\x00\x00\x00:/\x00\x00g\xe1\x00\x00\xc0\\\x01\x00'\x00\x00\x00/\x04\x00\x00\xfc\xe2\x00\x00\\]\x01\x00\x02\x00\x00\x00\xa2$\x00\x00\x8d\x00\x01\x00d]\x01\x00\r\x00\x00\x00\xc79\x01\x005\x01\x01\x00\x98]\x01\x00\x1e\x00\x00\x00{\x1e\x00\x00\xb6\x00\x01\x00\x10^\x01\x00%\x00\x00\x00\xfdr\x00\x00\x15\xe1\x00\x00\xa4^\x01\x00\b\x00\x00\x00hd\x00\x00\f\xc1\x00\x00\xc4^\x01\x00\v\x00\x00\x00{\x03\x01\x00\xdf\x00\x01\x00\xf0^\x01\x00\n\x00\x00\x00\xf9\xa6\x00\x00N\xe3\x00\x00\x18_\x01\x00\x1e\x00\x00\x00&f\x00\x00%\xe3\x00\x00\x90_\x01\x00O\x00\x00\x00\x17\x0f\x00\x00\xc2\xff\x00\x00\xcc`\x01\x00`\x00\x00\x00\xc4\x04\x01\x00\f\x01\x01\x00Lb\x01\x00\x11\x00\x00\x00>\b\x01\x00\xc4\xe2\x00\x00\x90b\x01\x00+\x00\x00\x002\xd4\x00\x00\x95\a\x01\x00<c\x01\x00\x05\x00\x00\x00+\x1b\x01\x00\xa9\xe0\x00\x00Pc\x01\x00'\x00\x00\x00\x7f,\x00\x00d\x00\x01\x00\xecc\x01\x00\v\x00\x00\x00v'\x00\x00\xec\xe0\x00\x00\x18d\x01\x00\x1b\x00\x00\x00an error without a message\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00, with args beginning with\x00run the '\x00user_script:\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb7\x00\x00\x00\xb8\x00\x00\x00\xb9\x00\x00\x00\xba\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x87\x12\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\xae\x10\x01\x00\x01\x00\x00\x00\x00\x00\x00\x00r\x10\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x84\x10\x01\x00\x01\x00\x00\x00\x00\x00\x00\x00|\x10\x01\x00\x02\x00\x00\x00\x00\x00\x00\x00w\x13\x01\x00\x00\x00\x00\x00\x01\x00\x00\x00d\x13\x01\x00\x01\x00\x00\x00\x01\x00\x00\x00,\x13\x01\x00\x00\x00\x00\x00\x02\x00\x00\x00\xb5\x12\x01\x00\x01\x00\x00\x00\x02\x00\x00\x00=\x13\x01\x00\x00\x00\x00\x00\x01\x00\x00\x00P\x13\x01\x00\x01\x00\x00\x00\x01\x00\x00\x00\x90\x12\x01\x00\x00\x00\x00\x00\x02\x00\x00\x00\xa2\x12\x01\x00\x01\x00\x00\x00\x02\x00\x00\x00password=\x00\x00\x00\xcdH\x01\x00\x00\x00\x00\x00\x10\x00\x00\x00@\x00\x00\x00 \x00\x00\x00@\x00\x00\x00@\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00expected a duration: 500ms, 10s, 1m30s, 2h, 1d or plain seconds\x00the duration is too long\x00\x00\x00\x00\x00\x00\x00\x00\xec\x93\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\xa8\xa6\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\xe8\xe0\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00+\xd4\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00r\xba\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\xea\xb7\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\x92\xc2\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00c\xbf\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00\xaa\xa6\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00p\xe0\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\xf3}\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00:... (a URL, not a path)\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00password=\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb2\xf1\x00\x00\xee\xf1\x00\x00\"|\x00\x00\x04\xcc\x00\x00ָ\x00\x00\x06\xaf\x00\x00\x16\x86\x00\x00O\x86\x00\x00\xff\xc4\x00\x00W\x82\x00\x00\xfa\x93\x00\x00\xa7{\x00\x00\xb8\x80\x00\x00E\xfd\x00\x00\x8c\xc3\x00\x00>\xcc\x00\x00\xf3\xb6\x00\x00/\xf1\x00\x00\x98\x91\x00\x00)\xce\x00\x00e\xce\x00\x00\x87\xe6\x00\x00N\xf2\x00\x00\xee\xec\x00\x00\xebA\x01\x00\x12\x90\x00\x00\xf3\x86\x00\x00p\xf2\x00\x00\xe4\xf2\x00\x00\xd3\xf2\x00\x00\xe0\xde\x00\x00\x8a\xd8\x00\x00S{\x00\x00[\xb3\x00\x00\x1a\x8f\x00\x00\x9az\x00\x00\x13\x91\x00\x00j\xe2\x00\x00Ʈ\x00\x00e\xbf\x00\x00\xa8y\x00\x00\x83\x0f\x01\x00\x00\x00\x00\x00Q\xd6\x00\x00%\xf2\x00\x00\x89\xd6\x00\x00\x89\xd6\x00\x00\x89\xd6\x00\x00\x89\xd6\x00\x00,}\x00\x00,}\x00\x00,}\x00\x00,}\x00\x00\x0f}\x00\x00\xa1\xac\x00\x00\xf7\xd6\x00\x00\xbf\x8f\x00\x00\xfa\xad\x00\x00ɰ\x00\x00\xcbB\x01\x00,}\x00\x00\xb0\x95\x00\x00\xa5\xb2\x00\x00S\xb6\x00\x00\f\x8b\x00\x00\x8d\x90\x00\x00\x06\xd2\x00\x00REDLOCK_NODES\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00a\x89\x00\x00l\x89\x00\x00\x05\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xcc\xcd\x00\x00\xf5\xe2\x00\x00\x06\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xad\xcd\x00\x00\x91\x82\x00\x00\x06\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa0\xcd\x00\x00\x9f{\x00\x00\x06\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbb\xcd\x00\x00\v\xce\x00\x00\a\x00\x00\x00p\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x83\x92\x00\x00\x86\xba\x00\x00\x01\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00'\b\x01\x00\x01\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x87\x92\x00\x00\x8a\xba\x00\x00\x02\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00r\x92\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00D\x92\x00\x00\xc1\x7f\x00\x00\x02\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1b\xcd\x00\x00\x00\x00\x00\x00\x05\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00,\xc4\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x93\xb9\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\x0f\b\x01\x00\x00\x00\x00\x00 \xa1\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00?\x85\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00\x95\xff\x00\x00\x00\x00\x00\x00c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00T\x92\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00\xf1\x91\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x92\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00a\x92\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00\x0f\x92\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00 \x92\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x001\x92\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00O\x02\x01\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00j\x87\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00O\x02\x01\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1d~\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\\\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xec\xd3\x00\x00\x00\x00\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00,\xc2\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\xe1\xb7\x00\x00\b\xc1\x00\x00u\xcf\x00\x00\x00\x00\x00\x00a\xcf\x00\x00eC\x01\x00\\\xd0\x00\x00l\xd0\x00\x00\x03\x00\x00\x00T\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x94\x95\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00X\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf1\x8e\x00\x00\t\x8f\x00\x00\x03\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x83\x00\x00\xbe\xc3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xab\xc3\x00\x003C\x01\x00َ\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x80\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00;\xbe\x00\x00;\xbe\x00\x00\x04\x00\x00\x00|\x00\x00\x00\x04\x00\x00\x00\t\xc2\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x99\xba\x00\x00\xbe\xc3\x00\x00\xa1\xc4\x00\x00\x00\x00\x00\x00\x88\xc4\x00\x00HC\x01\x00\x00\x00\x00\x00\x10'\x00\x00`\xea\x00\x00\x10'\x00\x00\x00\x00\x00\x00\xd0\a\x00\x00\x14\x00\x00\x00\x05\x00\x00\x00\xfa\x00\x00\x002\x00\x00\x00\x88\x13\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00w\xa6\x00\x00\xaf\xbc\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe9\xb4\x00\x00֔\x00\x00Q\xc4\x00\x00]\xc1\x00\x00\b\xc1\x00\x00\xe1\xb7\x00\x00Y\x10\x01\x00\x93\a\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789ABCDEF\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xcd\xc5\x00\x00P\xda\x00\x00x\xd9\x00\x00\x06\xc0\x00\x00Ϧ\x00\x00%\x80\x00\x00\x9f\xcf\x00\x00\x01\xd9\x00\x00\xee\xf4\x00\x00\r\xfc\x00\x00^\xfc\x00\x002\xfc\x00\x00\xca\xe5\x00\x00\xd7\xfb\x00\x00\xec\xfb\x00\x00 \xfc\x00\x00\x06\xe6\x00\x00\xfc\xfb\x00\x00\xf4\xe5\x00\x00_\xee\x00\x00\xc3\xfb\x00\x00\xbc\xe5\x00\x004\xef\x00\x00\x9f\xf3\x00\x00\xb7\xf3\x00\x00\x91\xef\x00\x00h9\x01\x00r\x9e\x00\x00 9\x01\x00\x8b\xb8\x00\x00p\x8e\x00\x00\x1e\xdb\x00\x00\x90\xdc\x00\x00W\xc4\x00\x00R\xd9\x00\x00\xfb\x7f\x00\x00\xa7\xc2\x00\x00E\xb1\x00\x00\xae|\x00\x00\xedy\x00\x00g\x83\x00\x00\xa5\xbc\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00U\x8a\x00\x00\x03\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00W\xcf\x00\x00\x03\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00;\xcf\x00\x00\x03\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x000\xcf\x00\x00\x03\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00G\xcf\x00\x00\x03\x00\x00\x00p\x00\x00\x00\x04\x00\x00\x00\x8e\xba\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\x8a\xba\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\xdd\x7f\x00\x00\x01\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\x81\xcd\x00\x00\x03\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00,\xc4\x00\x00\x03\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\x9d\xb9\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00T\x85\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00*\xb8\x00\x00\x00\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00&~\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x003\xb8\x00\x00\x00\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00/~\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\xce\x7f\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00\x87\x87\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00<~\x00\x00\x00\x00\x00\x00\\\x00\x00\x00\x04\x00\x00\x00\xec\xd3\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\xf3\xd0\x00\x00\x02\x00\x00\x00T\x00\x00\x00\x04\x00\x00\x00\xa3\x95\x00\x00\x02\x00\x00\x00X\x00\x00\x00\x01\x00\x00\x00\xa9\x8f\x00\x00\x02\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\x93\x8f\x00\x00\x02\x00\x00\x00\x80\x00\x00\x00\x04\x00\x00\x00;\xbe\x00\x00\x04\x00\x00\x00|\x00\x00\x00\x04\x00\x00\x00\xf6\x93\x00\x00\x02\x00\x00\x00\x8f\x00\x00\x00\x01\x00\x00\x00N\x94\x00\x00\x05\x00\x00\x00\x8c\x00\x00\x00\x01\x00\x00\x00$\xd3\x00\x00\x05\x00\x00\x00\x8d\x00\x00\x00\x01\x00\x00\x00D\xb9\x00\x00\x05\x00\x00\x00\x8e\x00\x00\x00\x01\x00\x00\x00օ\x00\x00\x00\x00\x00\x00\xe0\x00\x00\x00\b\x00\x00\x00\x8a\xba\x00\x00\x01\x00\x00\x00\x94\x00\x00\x00\x04\x00\x00\x00\x8f\xbc\x00\x00\x01\x00\x00\x00\x98\x00\x00\x00\x04\x00\x00\x00\xf9\xd8\x00\x00\x01\x00\x00\x00\xa0\x00\x00\x00\b\x00\x00\x00r~\x00\x00\x02\x00\x00\x00\xa8\x00\x00\x00\x01\x00\x00\x00`\xd2\x00\x00\x02\x00\x00\x00\xa9\x00\x00\x00\x01\x00\x00\x00¸\x00\x00\x03\x00\x00\x00\xb0\x00\x00\x00\x04\x00\x00\x00\x13\xdc\x00\x00\x02\x00\x00\x00\xc4\x00\x00\x00\x01\x00\x00\x00}\xd9\x00\x00\x02\x00\x00\x00\xd1\x00\x00\x00\x01\x00\x00\x00ۅ\x00\x00\x01\x00\x00\x00\xd8\x00\x00\x00\b\x00\x00\x00H\x8c\x00\x00\x01\x00\x00\x00\xac\x00\x00\x00\x04\x00\x00\x00ۿ\x00\x00\x05\x00\x00\x00\xe8\x00\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00`\x00\x00\x00 \x00\x00\x00@\x00\x00\x00\x80\x00\x00\x00\xc0\x00\x00\x00\xc0\x00\x00\x00\xa0\x00\x00Success\x00Illegal byte sequence\x00Domain error\x00Result not representable\x00Not a tty\x00Permission denied\x00Operation not permitted\x00No such file or directory\x00No such process\x00File exists\x00Value too large for data type\x00No space left on device\x00Out of memory\x00Resource busy\x00Interrupted system call\x00Resource temporarily unavailable\x00Invalid seek\x00Cross-device link\x00Read-only file system\x00Directory not empty\x00Connection reset by peer\x00Operation timed out\x00Connection refused\x00Host is unreachable\x00Address in use\x00Broken pipe\x00I/O error\x00No such device or address\x00No such device\x00Not a directory\x00Is a directory\x00Text file busy\x00Exec format error\x00Invalid argument\x00Argument list too long\x00Symbolic link loop\x00Filename too long\x00Too many open files in system\x00No file descriptors available\x00Bad file descriptor\x00No child process\x00Bad address\x00File too large\x00Too many links\x00No locks available\x00Resource deadlock would occur\x00State not recoverable\x00Previous owner died\x00Operation canceled\x00Function not implemented\x00No message of desired type\x00Identifier removed\x00Link has been severed\x00Protocol error\x00Bad message\x00Not a socket\x00Destination address required\x00Message too large\x00Protocol wrong type for socket\x00Protocol not available\x00Protocol not supported\x00Not supported\x00Address family not supported by protocol\x00Address not available\x00Network is down\x00Network unreachable\x00Connection reset by network\x00Connection aborted\x00No buffer space available\x00Socket is connected\x00Socket not connected\x00Operation already in progress\x00Operation in progress\x00Stale file handle\x00Quota exceeded\x00Multihop attempted\x00Capabilities insufficient\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\x02N\x00\xd6\x01\xe2\x04\xb9\x04\x18\x01\x8e\x05\xed\x02\x16\x04\xf2\x00\x97\x03\x01\x038\x05\xaf\x01\x82\x01O\x03/\x04\x1e\x00\xd4\x05\xa2\x00\x12\x03\x1e\x03\xc2\x01\xde\x03\b\x00\xac\x05\x00\x01d\x02\xf1\x01e\x054\x02\x8c\x02\xcf\x02-\x03L\x04\xe3\x05\x9f\x02\xf8\x04\x1c\x05\b\x05\xb1\x02K\x05\x15\x02x\x00R\x02<\x03\xf1\x03\xe4\x00\xc3\x03}\x04\xcc\x00\xaa\x03y\x05$\x02n\x01m\x03\"\x04\xab\x04D\x00\xfb\x01\xae\x00\x83\x03`\x00\xe5\x01\a\x04\x94\x04^\x04+\x00X\x019\x01\x92\x00\xc2\x05\x9b\x01C\x02F\x01\xf6\x05\x00\x00\x00\x00\x00\x00\x19\x00\n\x00\x19\x19\x19\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\v\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\x11\n\x19\x19\x19\x03\n\a\x00\x01\x1b\t\v\x18\x00\x00\t\x06\v\x00\x00\v\x00\x06\x19\x00\x00\x00\x19\x19\x19\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\n\r\x19\x19\x19\x00\r\x00\x00\x02\x00\t\x0e\x00\x00\x00\t\x00\x0e\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x13\x00\x00\x00\x00\x13\x00\x00\x00\x00\t\f\x00\x00\x00\x00\x00\f\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0f\x00\x00\x00\x04\x0f\x00\x00\x00\x00\t\x10\x00\x00\x00\x00\x00\x10\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11\x00\x00\x00\x00\x11\x00\x00\x00\x00\t\x12\x00\x00\x00\x00\x00\x12\x00\x00\x12\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\x00\x00\x00\x00\x17\x00\x00\x00\x00\t\x14\x00\x00\x00\x00\x00\x14\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15\x00\x00\x00\x00\x15\x00\x00\x00\x00\t\x16\x00\x00\x00\x00\x00\x16\x00\x00\x16\x00\x000123456789ABCDEF\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x03\x04\x05\x06\a\b\t\xff\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x04\a\x03\x06\x05\x00\x00\x00\x00\x00\x00\x00\n\x00\x00\x00d\x00\x00\x00\xe8\x03\x00\x00\x10'\x00\x00\xa0\x86\x01\x00@B\x0f\x00\x80\x96\x98\x00\x00\xe1\xf5\x05\x02\x00\x00\xc0\x03\x00\x00\xc0\x04\x00\x00\xc0\x05\x00\x00\xc0\x06\x00\x00\xc0\a\x00\x00\xc0\b\x00\x00\xc0\t\x00\x00\xc0\n\x00\x00\xc0\v\x00\x00\xc0\f\x00\x00\xc0\r\x00\x00\xc0\x0e\x00\x00\xc0\x0f\x00\x00\xc0\x10\x00\x00\xc0\x11\x00\x00\xc0\x12\x00\x00\xc0\x13\x00\x00\xc0\x14\x00\x00\xc0\x15\x00\x00\xc0\x16\x00\x00\xc0\x17\x00\x00\xc0\x18\x00\x00\xc0\x19\x00\x00\xc0\x1a\x00\x00\xc0\x1b\x00\x00\xc0\x1c\x00\x00\xc0\x1d\x00\x00\xc0\x1e\x00\x00\xc0\x1f\x00\x00\xc0\x00\x00\x00\xb3\x01\x00\x00\xc3\x02\x00\x00\xc3\x03\x00\x00\xc3\x04\x00\x00\xc3\x05\x00\x00\xc3\x06\x00\x00\xc3\a\x00\x00\xc3\b\x00\x00\xc3\t\x00\x00\xc3\n\x00\x00\xc3\v\x00\x00\xc3\f\x00\x00\xc3\r\x00\x00\xd3\x0e\x00\x00\xc3\x0f\x00\x00\xc3\x00\x00\f\xbb\x01\x00\f\xc3\x02\x00\f\xc3\x03\x00\f\xc3\x04\x00\f\xdb\x00\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x03\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\b\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\x0f\x00\x00\x00\x10\x00\x00\x00\x11\x00\x00\x00\x12\x00\x00\x00\x13\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x15\x00\x00\x00\x16\x00\x00\x00\x17\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xcb\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xcf\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xcd\x00\x00\x00\xcc\x00\x00\x00\xc0\x8b\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe0\x7f\x01\x00"
+const data0 = "\ufeff\x00»\x00\u202f\x00\u00ad\x00«\x00\u2029\x00\u2028\x00\u00a0\x00\u2060\x00\xe2\x80\x00\u3000\x00-_.:/{}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function past(time) return time + 0 > now and shown or time end\nlocal function max_ttl_us(settings) return string.match(settings, ' (%d+)') * 1000 end\nlocal function read_records(key, settings)\n  local text, mine, kept, busy_until = redis.pcall('GET', key), nil, {}, 0\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == settings then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n    if used then busy_until = math.max(busy_until, past(seen) + 1.6 * max_ttl_us(used) + 2e6) end\n  end\n  return mine, kept, busy_until\nend\nlocal function write_records(key, lines, evicts)\n  local text = table.concat(lines, '\\n')\n  if evicts then return not redis.pcall('SET', key, text).err end\n  return not redis.pcall('SET', key, text, 'PX', 86400000).err\nend\nlocal function exchange_in(key, settings, client_name, evicts)\n  local mine, kept, busy_until = read_records(key, settings)\n  local came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if settings ~= '' then\n    local ttl = max_ttl_us(settings)\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, settings, client_name}, ' '))\n      if not write_records(key, kept, evicts) then all, busy_until = false, now end\n    end\n  end\n  return came, all and others or others .. '\\n?', busy_until\nend\nlocal function may_use(key)\n  if redis.acl_check_cmd then return redis.acl_check_cmd('SET', key, '') end\n  return not string.find((redis.pcall('GET', key) or {}).err or '', 'access')\nend\nlocal function exchange_settings(settings, client_name, common_key, evicts)\n  local own_key = KEYS[1] .. ':clients'\n  local key = common_key ~= '' and may_use(common_key) and common_key or own_key\n  local came, others, busy_until = exchange_in(key, settings, client_name, evicts == '1')\n  if key ~= own_key then\n    local marked = string.gsub(settings, ' 0?', ' 0', 1)\n    local _, _, own_busy_until = exchange_in(own_key, marked, client_name, evicts == '1')\n    if busy_until > 0 and (own_busy_until == 0 or own_busy_until > busy_until) then\n      busy_until = own_busy_until\n    end\n  end\n  return came, others, busy_until > 0 and busy_until < now\nend\nlocal came, others = exchange_settings(ARGV[1], ARGV[2], ARGV[3], ARGV[4])\nreturn {shown, came, others}\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nlocal due = tonumber(redis.pcall('GET', line .. ':on'))\nlocal owner = redis.pcall('GET', KEYS[1])\nlocal left = redis.call('PTTL', KEYS[1])\nif type(owner) == 'table' then\n  if not string.find(owner.err, 'WRONGTYPE', 1, true) then return owner end\n  if left == -1 then return {0, '-1 0 1'} end\n  return {0, '-2 0 1'}\nend\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nlocal function wait_beside_readers()\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal function is_reader(s) return s and string.sub(s, 57, 57) == 'r' end\nlocal function notify(s, letter, ms)\n  return redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n    letter .. string.sub(s, 49) .. ms)\nend\nlocal function first_ticket(verify)\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s or not verify or is_reader(s) then return s end\n    local n = notify(s, 'n', math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return s end\n    redis.call('ZREM', line, s)\n  end\nend\nlocal function call_readers(own)\n  local longest = 0\n  for _, s in ipairs(redis.pcall('ZRANGE', line, 0, 999)) do\n    if is_reader(s) then\n      local token, ms = string.sub(s, 1, 32), string.sub(s, 45, 48) + 0\n      redis.call('ZADD', set, math.max(redis.call('ZSCORE', set, token) or 0, now + ms), token)\n      redis.pcall('ZREM', line, s)\n      if s ~= own then notify(s, 'y', '') end\n      longest = math.max(longest, ms)\n    end\n  end\n  if longest == 0 then return end\n  for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do notify(s, 'n', i * longest) end\nend\n  local overdue = due and due < now\n  local notified = overdue and due % 1 ~= 0 and first_ticket()\n  local first = first_ticket(overdue)\n  if overdue or not due then due = now + left + 1000 end\n  if first == notified and not is_reader(first) then\n    redis.call('ZREM', line, first)\n    first = first_ticket()\n  elseif overdue then\n    due = due + 0.5\n  end\n  redis.call('PSETEX', line .. ':on', life, string.format('%.15g', due))\n  if is_reader(first) then\n    call_readers(ARGV[1])\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\n  end\n  if tonumber(redis.call('ZSCORE', set, string.sub(ARGV[1], 1, 32)) or 0) > now then\n    redis.call('ZREM', line, ARGV[1])\n    return {1, ''}\n  end\n  return {0, string.format('%.0f %d 1', left, redis.call('ZRANK', line, ARGV[1]) or 0)}\nend\nif owner == 'redlock:shared' then return wait_beside_readers() end\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared'\n  and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0)\n  .. ' ' .. foreign}\x00local line = KEYS[2]\nlocal owner = redis.pcall('GET', KEYS[1])\nlocal left = redis.call('PTTL', KEYS[1])\nif type(owner) == 'table' then\n  if not string.find(owner.err, 'WRONGTYPE', 1, true) then return owner end\n  if left == -1 then return {0, '-1 0 1'} end\n  return {0, '-2 0 1'}\nend\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared'\n  and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0)\n  .. ' ' .. foreign}\x00{redlock}\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal owner, kind = owner_of(KEYS[1])\nif type(owner) == 'table' then owner = redis.call('GET', KEYS[1]) end\nlocal line = redis.pcall('ZRANGE', KEYS[2], 0, 999)\nlocal call = redis.pcall('PUBLISH', 'redlock:wake:', '')\nreturn {owner and string.sub(owner, 1, 256), redis.call('PTTL', KEYS[1]),\n  (line.err or type(call) ~= 'number') and -1 or #line, kind}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal text, old = redis.call('GET', KEYS[1]) or '', {}\nold.run_id, old.born, old.epoch, old.since, old.admitted =\n  string.match(text, '^(%S-):(%d+):(%d+) (%d+) ([01])$')\nlocal is_of_this_data = old.run_id == ARGV[1] and old.born == ARGV[2] and tonumber(old.since) <= now\nlocal function is_stale()\n  return is_of_this_data and tonumber(old.epoch) > tonumber(ARGV[3])\n    and tonumber(old.since) >= tonumber(ARGV[5])\nend\nlocal function judge(admits)\n  if not old.since then return shown, admits end\n  if old.run_id ~= ARGV[1] or old.epoch ~= ARGV[3] or tonumber(old.since) < tonumber(ARGV[6]) then\n    return shown, '0'\n  end\n  if not is_of_this_data then return shown, admits end\n  return old.since, admits == '1' and admits or old.admitted\nend\nif is_stale() then return redis.error_reply('CHANGED the master is already in a later epoch') end\nlocal since, admitted = judge(ARGV[4])\nif is_of_this_data and ARGV[7] ~= '0' and tonumber(ARGV[7]) < tonumber(since) then\n  since, admitted = ARGV[7], ARGV[8]\nend\nlocal new = ARGV[1] .. ':' .. ARGV[2] .. ':' .. ARGV[3] .. ' ' .. since .. ' ' .. admitted\nif new ~= text then redis.call('SET', KEYS[1], new) end\nreturn {since, shown, admitted}\x00redis.call('STRLEN', ARGV[2] .. 'redlock:incarnation' .. ARGV[3])\nlocal found = redis.call('SCAN', ARGV[1], 'COUNT', 1000)\nfor _, key in ipairs(found[2]) do\n  local fenced = string.match(key, '^(.*):fence$')\n  local lock = fenced or key\n  local len = redis.pcall('STRLEN', key)\n  if string.sub(lock, 1, #ARGV[2]) == ARGV[2] and\n     string.sub(lock, #lock - #ARGV[3] + 1) == ARGV[3] and\n     (len == 14 or len == 16 or len == 32) then\n    local v = redis.call('GET', key)\n    if fenced and len == 16 and string.match(v, '^%d+$') or\n       len == 32 and string.match(v, '^[g-v]+$') or v == 'redlock:shared' then\n      return {found[1], lock}\n    end\n  end\nend\nreturn {found[1]}\x00{redlock3}\x00{redlock2}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function is_allowed(...)\n  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true\nend\nlocal function find_run_id()\n  local info = is_allowed('INFO') and redis.pcall('INFO', 'server')\n  return type(info) == 'string' and string.match(info, '\\nrun_id:(%w+)')\nend\nlocal function make_up_run_id(identity, stored)\n  local uptime = tonumber(identity)\n  if not uptime then return string.sub(identity, 2) .. '~' end\n  local start = math.max(math.floor(now / 1e6) - uptime, 0)\n  local stored_start = tonumber(string.match(stored, '^(%x+)~$') or '', 16)\n  if stored_start and math.abs(stored_start - start) <= 2 then return stored end\n  return string.format('%08x~', start)\nend\nlocal function identify(stored)\n  if ARGV[1] ~= '' or ARGV[9] == '' then return ARGV[1] end\n  local is_real = string.find(stored, '[^~]$')\n  return find_run_id() or is_real and '' or make_up_run_id(ARGV[9], stored)\nend\nlocal function read_login(old)\n  local login = {run_id = identify(old.run_id or ''), synced = ARGV[2], loaded = ARGV[3],\n    promotion = ARGV[4], database = ARGV[6], evicted = ARGV[7]}\n  login.was_full = string.find(ARGV[8], 'f')\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  if string.find(ARGV[8], 'a') and old.synced == '1' and old.run_id == login.run_id then\n    login.synced, login.unsynced = '1', true\n  end\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function was_swapped(login, lives)\n  local database = string.match(lives.first or '', '@(%d+)$')\n  return database and database ~= login.database\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id or old.run_id == '' and ARGV[1] == ''\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives) or was_swapped(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then\n    lives.first, lives.recent = login.life .. '@' .. login.database, {}\n  end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    if result.err then login.stale_born = old.born end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function read_info(run_id)\n  if not is_allowed('INFO') then return nil end\n  local info = ''\n  for _, section in ipairs({'server', 'stats', 'cpu', 'commandstats'}) do\n    local text = redis.pcall('INFO', section)\n    if type(text) ~= 'string' then return nil end\n    info = info .. text\n  end\n  for _, field in ipairs({'run_id:' .. run_id, 'hz:', 'evicted_keys:'}) do\n    if not string.find(info, '\\n' .. field, 1, true) then return nil end\n  end\n  return info\nend\nlocal function sum_fields(info, prefix, names, suffix)\n  local total = 0\n  for name in string.gmatch(names, '%S+') do\n    total = total + (string.match(info, '\\n' .. prefix .. name .. suffix .. '(%d+%.?%d*)') or 0)\n  end\n  return total\nend\nlocal function gather_history(login, old, rewound)\n  local info = read_info(login.run_id)\n  if not info then return nil end\n  local function sum(names) return sum_fields(info, '', names, ':') end\n  local function calls(names) return sum_fields(info, 'cmdstat_', names, ':calls=') end\n  local cycles = sum('eventloop_cycles')\n  local idle = math.max(cycles - sum('total_reads_processed total_connections_received'), 0)\n  local numbers = {\n    sum('uptime_in_seconds'),\n    cycles > 0 and idle + 1 or 0,\n    sum('configured_hz'),\n    math.max(sum('hz'), sum('clients_hz')),\n    sum('used_cpu_sys used_cpu_user') * 1e6,\n    sum('used_cpu_sys_main_thread used_cpu_user_main_thread') * 1e6,\n    calls('time'),\n    calls('config|resetstat'),\n    calls('replicaof slaveof') + sum('total_net_repl_input_bytes') + #login.promotion,\n    calls('flushall flushdb swapdb debug trimslots cluster|flushslot'),\n    sum('evicted_keys'),\n    rewound and 1 or 0,\n    old.born or 0,\n  }\n  for i, number in ipairs(numbers) do\n    numbers[i] = string.format('%.0f', math.min(number, 9e15))\n  end\n  return table.concat(numbers, ' ')\nend\nlocal function was_rewound(login, old, lives, verdict, stored)\n  local deleted = not old.born and (old.text ~= '' or lives.text or stored)\n  return deleted or verdict.rolled_back or login.seen.life == login.life\nend\nlocal function parse_history(stored, head)\n  if type(stored) ~= 'string' or #stored >= 400 then return nil end\n  if string.sub(stored, 1, #head) ~= head then return nil end\n  return string.sub(stored, #head + 1)\nend\nlocal function note_other_life(login, history)\n  if not login.seen.life or login.seen.life == login.life then return history end\n  return (string.gsub(history, '%d+$', function(other)\n    return string.format('%.0f', math.max(other, now - login.seen.ago))\n  end))\nend\nlocal function store_history(key, text, login)\n  if (tonumber(login.evicted) or 0) > 0 then return not redis.pcall('SET', key, text).err end\n  return not redis.pcall('SET', key, text, 'PX', 86400000).err\nend\nlocal function update_history(login, old, lives, verdict)\n  local key, head = KEYS[1] .. ':ran', login.run_id .. ':' .. verdict.born .. ' '\n  if not lives.usable or login.run_id == '' then return nil end\n  if not is_allowed('SET', key, '') or not is_allowed('GET', key) then return nil end\n  local stored = redis.pcall('GET', key)\n  local history\n  if verdict.kept then\n    history = parse_history(stored, head)\n  else\n    history = gather_history(login, old, was_rewound(login, old, lives, verdict, stored))\n  end\n  if not history then return nil end\n  history = note_other_life(login, history)\n  if head .. history == stored or store_history(key, head .. history, login) then return history end\nend\nlocal function read_evictions(login)\n  local key = KEYS[1] .. ':ran'\n  local text = is_allowed('GET', key) and redis.pcall('GET', key)\n  if type(text) ~= 'string' then text = '' end\n  local process, count, noticed, harmful = string.match(text, '^evicted (%S*) (%d+) (%d+) (%d+)$')\n  if not process then\n    process, count = string.match(text, '^(%S*):%d+' .. string.rep(' %d+', 10) .. ' (%d+)')\n  end\n  local is_counted = process and string.sub(process, 1, 8) == login.process\n  return {count = is_counted and count or '0', noticed = noticed or '0', harmful = harmful or '0'}\nend\nlocal function store_evictions(login, record)\n  local key = KEYS[1] .. ':ran'\n  local text = table.concat(\n    {'evicted', login.process, login.evicted, record.noticed, record.harmful}, ' ')\n  return is_allowed('GET', key) and is_allowed('SET', key, '')\n    and not redis.pcall('SET', key, text).err\nend\nlocal function forget_evictions(login)\n  local record = read_evictions(login)\n  if login.evicted ~= '' and (login.evicted ~= record.count or record.noticed ~= '0') then\n    store_evictions(login, {noticed = '0', harmful = '0'})\n  end\nend\nlocal function past(time) return time + 0 > now and shown or time end\nlocal function max_ttl_us(settings) return string.match(settings, ' (%d+)') * 1000 end\nlocal function read_records(key, settings)\n  local text, mine, kept, busy_until = redis.pcall('GET', key), nil, {}, 0\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == settings then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n    if used then busy_until = math.max(busy_until, past(seen) + 1.6 * max_ttl_us(used) + 2e6) end\n  end\n  return mine, kept, busy_until\nend\nlocal function write_records(key, lines, evicts)\n  local text = table.concat(lines, '\\n')\n  if evicts then return not redis.pcall('SET', key, text).err end\n  return not redis.pcall('SET', key, text, 'PX', 86400000).err\nend\nlocal function exchange_in(key, settings, client_name, evicts)\n  local mine, kept, busy_until = read_records(key, settings)\n  local came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if settings ~= '' then\n    local ttl = max_ttl_us(settings)\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, settings, client_name}, ' '))\n      if not write_records(key, kept, evicts) then all, busy_until = false, now end\n    end\n  end\n  return came, all and others or others .. '\\n?', busy_until\nend\nlocal function may_use(key)\n  if redis.acl_check_cmd then return redis.acl_check_cmd('SET', key, '') end\n  return not string.find((redis.pcall('GET', key) or {}).err or '', 'access')\nend\nlocal function exchange_settings(settings, client_name, common_key, evicts)\n  local own_key = KEYS[1] .. ':clients'\n  local key = common_key ~= '' and may_use(common_key) and common_key or own_key\n  local came, others, busy_until = exchange_in(key, settings, client_name, evicts == '1')\n  if key ~= own_key then\n    local marked = string.gsub(settings, ' 0?', ' 0', 1)\n    local _, _, own_busy_until = exchange_in(own_key, marked, client_name, evicts == '1')\n    if busy_until > 0 and (own_busy_until == 0 or own_busy_until > busy_until) then\n      busy_until = own_busy_until\n    end\n  end\n  return came, others, busy_until > 0 and busy_until < now\nend\nlocal function update_incarnation(login, old)\n  if old.born and login.run_id == '' then return {old.born, shown, ''} end\n  local lives = read_lives(old)\n  local verdict = judge(login, old, lives)\n  add_life(login, old, lives, verdict)\n  local history = update_history(login, old, lives, verdict)\n  return store(login, old, lives, verdict.born), history, not verdict.kept\nend\nlocal function update_evictions(login, is_idle)\n  local record = read_evictions(login)\n  local is_new = login.evicted ~= record.count\n  local is_ahead = tonumber(record.noticed) > now\n  if login.evicted == '' or not is_new and not is_ahead then return record, false end\n  if is_ahead or login.evicted ~= '0' or login.was_full then\n    record.noticed = shown\n    if is_ahead or not is_idle then record.harmful = shown end\n  end\n  return record, not store_evictions(login, record)\nend\nlocal function flag(is_set) return is_set and '1' or '' end\nlocal came, others, is_idle = '', '', false\nif ARGV[10] then\n  came, others, is_idle = exchange_settings(ARGV[10], ARGV[11], ARGV[12], ARGV[13])\nend\nlocal old = read_incarnation()\nlocal login = read_login(old)\nlocal reply, history, is_new = update_incarnation(login, old)\nif reply.err then return reply end\nlocal evictions, unrecorded = {noticed = '0', harmful = '0'}, false\nif not is_new then\n  evictions, unrecorded = update_evictions(login, is_idle)\nelseif not history then\n  forget_evictions(login)\nend\nreturn {reply[1], shown, reply[3], came, others, history or '', evictions.noticed,\n  evictions.harmful, flag(unrecorded), flag(login.unsynced), login.stale_born or ''}\x00local left\nfor _, key in ipairs(KEYS) do\n  local ms = redis.call('PTTL', key)\n  if ms ~= -2 and (ARGV[3] == '0' or redis.call('GET', key) ~= ARGV[1]) then\n    left = (ms < 0 or left == -1) and -1 or math.max(left or 0, ms)\n  end\nend\nif left then return {0, string.format('%.0f', left)} end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('SET', key, ARGV[1], 'PX', ARGV[2])\n  end\nend\nreturn {1, ''}\x00local key, set, line, ticket = KEYS[1], KEYS[2], KEYS[1] .. ':line', ARGV[4]\nlocal owner = redis.call('GET', key)\nlocal left = redis.call('PTTL', key)\nlocal turn = ticket and owner == ARGV[1]\nif owner and owner ~= 'redlock:shared' and not turn then return {0, tostring(left)} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal function is_reader(s) return s and string.sub(s, 57, 57) == 'r' end\nlocal function notify(s, letter, ms)\n  return redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n    letter .. string.sub(s, 49) .. ms)\nend\nlocal function first_ticket(verify)\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s or not verify or is_reader(s) then return s end\n    local n = notify(s, 'n', math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return s end\n    redis.call('ZREM', line, s)\n  end\nend\nlocal function call_readers(own)\n  local longest = 0\n  for _, s in ipairs(redis.pcall('ZRANGE', line, 0, 999)) do\n    if is_reader(s) then\n      local token, ms = string.sub(s, 1, 32), string.sub(s, 45, 48) + 0\n      redis.call('ZADD', set, math.max(redis.call('ZSCORE', set, token) or 0, now + ms), token)\n      redis.pcall('ZREM', line, s)\n      if s ~= own then notify(s, 'y', '') end\n      longest = math.max(longest, ms)\n    end\n  end\n  if longest == 0 then return end\n  for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do notify(s, 'n', i * longest) end\nend\nlocal ends = tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0)\nlocal function check_queue()\n  if not ticket then\n    if ends > now then return {0, tostring(ends - now)} end\n    if not owner and first_ticket() then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    return {0, tostring(string.sub(t, 45, 48) + 0)}\n  end\nend\n    end\n  end\n  local first = first_ticket(not ticket)\n  turn = is_reader(first)\n  if first and not turn\n    and (not ticket or owner and type(redis.pcall('ZRANK', line, ticket)) == 'number') then\n    return {0, tostring(left)}\n  end\nend\nlocal refusal = ARGV[3] == '0' and not turn and check_queue()\nif refusal then return refusal end\nredis.call('ZADD', set, math.max(ends, now + ARGV[2]), ARGV[1])\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nif owner ~= 'redlock:shared' then\n  redis.call('SET', key, 'redlock:shared', 'PX', ARGV[2])\nend\nif ticket then redis.pcall('ZREM', line, ticket) end\nif turn then call_readers() end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn {1, ''}\x00local owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif not owner then\n  redis.call('PSETEX', KEYS[1], ARGV[2], ARGV[1])\n  redis.pcall('ZREM', KEYS[2], ARGV[3])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nreturn {1, ''}\x00if ARGV[4] == '0' then return {-3, ''} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nlocal T, delta = tonumber(ARGV[3]), tonumber(ARGV[5])\nlocal repair, advance = ARGV[7] == '1', ARGV[7] == '2'\nif advance and not owner then return {-4, ''} end\nlocal known = tonumber(redis.call('GET', KEYS[2]) or '0')\nlocal floor = math.max(known, tonumber(ARGV[4]) + delta)\nif known == 0 then floor = math.max(floor, now + delta - tonumber(ARGV[6]) * 1000) end\nlocal too_high = T > now + delta and T ~= known + 1\nif not repair then\n  floor = math.max(floor, now - delta)\n  if T <= floor then return {-1, string.format('%.0f', math.max(floor, now))} end\n  if too_high then return {-2, string.format('%.0f', now)} end\nend\nif not owner then\n  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nlocal stored = too_high and floor or math.max(T, floor)\nredis.call('SET', KEYS[2], string.format('%.0f', stored), 'PX', ARGV[6])\nreturn {1, ''}\x00,;|\x00,|\x00 |\x00{\x00abcdefghijklmnopqrstuvwxyz\x00; check whether the server has reached maxclients, or is down behind a proxy\x00query: sentinel_username or sentinel_password is empty\x00its memory is full: raise maxmemory\x00too many unanswered requests, or out of memory\x00Out of memory\x00options: not set up by redlock_options_init(), or for a newer library\x00options: not set up by redlock_lock_options_init(), or for a newer library\x00use a master whose INFO has a run_id, and that clients reach directly\x00, except early\x00connection lost: unexpected reply\x00appendonly\x00expected one URL, not a list: pass each URL separately\x00use Redis or Valkey\x00; if it requires a client certificate, set tls-cert and tls-key\x00set tls-cert and tls-key to a certificate that the server accepts and its key\x00non-local key\x00non local key\x00maxmemory_policy\x00give your user write access to the socket: see the server's unixsocketperm; for a TCP port, check this machine's SELinux or AppArmor policy\x00the lock is already held, or an operation on it is under way\x00missing ']' at the end of the array\x00make all nodes available, or wait for the startup delay\x00may have forgotten locks, because node %u of the list is not new: it will vote after the startup delay\x00in use, as the lock '%s' shows: it will vote after the startup delay\x00day\x00%012llx\x00+psetex\x00ERR syntax\x00ERR Syntax\x00hand_max\x00retryMax\x00reconnectMax\x00handMax\x00%.*s~%08x\x00\\x%02x\x00-+   0X0x\x00-0X+0X 0X-0x+0x 0x\x00renew\x00expected two lists of nodes at most: old | new\x00ghijklmnopqrstuv\x00resource: expected 1 to %d bytes, got %zu\x00%s %llu\x00node %u: the master is %s:%u, in epoch %llu\x00%lu\x00%u.%06u\x00%s:%u\x00[%s]:%u\x00%.56s/%u\x00%.8s#%u\x00permits: expected 1 to %d, got %u\x00the master is confirmed by %u of %u %s, but needs %u\x00; its run_id is not yet known to %u\x00text\x00node-timeout\x00connectTimeout\x00nodeTimeout\x00the lease ran out\x00still held by another owner when the wait timed out\x00granted after a delay in this program: extending first\x00too many nodes: 32 at most\x00too many of them, 32 at most\x00connection lost\x00localhost\x00use one of the certificate's host names in its URL, or reissue it for this host\x00no host\x00node %u: removed, since it is no longer in any list\x00the new list\x00another list\x00too many connections to list\x00same server as node %u of the list\x00same server group as node %u of the list\x00the old list\x00a reply without a request\x00export\x00its master at the announced address: TLS: no answer to the handshake: perhaps no TLS on that port\x00write redis:// instead of rediss://, or give its TLS port\x00tls-cert\x00check whether its keys were deleted, evicted or lost in a restart\x00the term script\x00the handshake script\x00accept\x00hash to the same slot\x00node_rtt_seconds_count\x00request->sent\x00a reply before its request was sent\x00invalid argument\x00credentials_file: each node has its own file, so add the new nodes and their files to the settings file, or create a new client\x00%u new nodes, and this client has room for %u more: create a new client\x00handshake failure; check that the server has a cipher in common with this client\x00handed over to the next lock of this client\x00another client\x00query: not supported: remove the '?' and the parameters after it; timeouts and TLS files are options of the client\x00min_validity_percent\x00minValidityPercent\x00longer than max-ttl, which is a minute by default\x00rlk_cluster_init\x00finish the work sooner, or raise that limit\x00wait\x00quorumWait\x00this process was paused or too busy to renew it\x00check that the host is up and that no firewall blocks it\x00check that the server is not stuck and that no firewall blocks it\x00another owner may have held the lock, but too few nodes could confirm it\x00too few nodes renewed it\x00enable this command on the server: rename-command or your provider may have disabled it\x00another client may have had it\x00max_in_flight\x00node_in_flight\x00maxInFlight\x00no answer yet\x00the Cluster does not agree on this master yet\x00not connected yet\x00no answer from DNS yet\x00second_repl_offset\x00+time, +get or +set\x00+pttl or +set\x00no password is set\x00node_rtt_seconds_bucket\x00path: expected unix:///path/to/socket\x00+config|get\x00+scan, +strlen or +get\x00__redisAsyncDisconnect\x00createArrayObject\x00createIntegerObject\x00createBoolObject\x00createNilObject\x00createStringObject\x00createDoubleObject\x00another list of servers was set before this one took effect\x00key_format\x00key-format\x00%s uses the key format '%s', and this client '%s': their locks do not exclude each other. Next: give all clients the same key format\x00with voters=3, each voter gets its own hash tag: remove the hash tag from the key format\x00keyFormat\x00+pexpireat\x00executing the script can't\x00valkeys\x00evicted_keys\x00always\x00unknown status\x00db: locks in a Cluster use database 0: remove the path after the hosts\x00two lists\x00both lists\x00wait; to prevent this, keep the locks in a database that nothing flushes or replaces, and turn the restart guard off in tests\x00no scripts\x00Sentinel and Cluster need scripts\x00its contents\x00wrong number of arguments\x00cur->idx < prv->elements\x00a reply with too many elements\x00redlock:incarnation:clients\x00max number of clients\x00permits\x00node_debts\x00errorstats\x00rediss\x00aof_rewrite_in_progress\x00the group names a server that has another role: a failover may be in progress\x00node %u: cannot resolve the name: %s; trying its previous address\x00cannot resolve the name, and a different server is at the node's previous address\x00a server with another ID answers at this address\x00host: listed twice: list each server once, by its own address\x00at the announced address\x00URL of node %u: a URL with voters=3 must stand alone in its list, because its shards are not independent servers\x00Cluster servers\x00not supported by this build or by the servers\x00host: too many: the largest supported group has 64 servers\x00accept_unseen_failovers\x00refuse_unseen_failovers\x00unseen-failovers\x00use a master whose INFO has a run_id, and that clients reach directly, or accept unseen failovers\x00restarts and failovers\x00acceptUnseenFailovers\x00refuseUnseenFailovers\x00keep the locks on a smaller group, or on independent masters\x00three voters\x00:readers\x00grant +info to its ACL user, or accept the risk of two holders with 'unseen-failovers = accept' in the settings or options\x00set its maxmemory-policy to noeviction, or accept the risk of two holders with 'unseen-failovers = accept' in the settings or options\x00connect to a server that answers INFO, or accept the risk of two holders with 'unseen-failovers = accept' in the settings or options\x00raise maxclients on the server, or close other connections\x00attempt->pins >= pins\x00%.20sms\x00expected 1 ms to retry_max_ms\x00expected 1 ms to reconnect_max_ms\x00connect_timeout_ms\x00node_timeout_ms\x00retry_min_ms\x00reconnect_min_ms\x00expected 1 ms to max_ttl_ms\x00node %u: may have lost locks, and does not vote for %llu ms\x00held for %llu ms\x00no answer in time: %s TTL of %u ms allows only %u ms\x00node %u: no answer for %u ms\x00ttl_ms: too short: drift and min_validity_percent leave nothing of %u ms\x00; an answer took %u ms, which is too long for a TTL of %u ms\x00max_hold_ms: too short: a lease must last longer than %d ms\x00option tls\x00enable TLS 1.2 or newer in the server's tls-protocols\x00num-other-sentinels\x00Sentinels\x00credentials\x00has evicted keys and may have lost locks\x00has been a replica and may have lost locks\x00redisProcessCallbacks\x00redis\x00it is\x00flags\x00yes\x00:lives\x00connected_slaves\x00no random bytes\x00token: expected 1 to 64 bytes\x00too long: the limit is 1024 bytes\x00, and votes\x00scheme: there is a quote in front of it; write the URL without quotes\x00wait_in_pauses\x00waitInPauses\x00if that server has failed, restart it or wait for the failover; otherwise make the group announce an address that this client can reach and, with TLS, a TLS port whose certificate covers the announced host (at an IP address, a host of the URL is enough); see docs/sentinel-and-cluster.md#announced-addresses\x00remove-dead-witnesses\x00; its key never expires\x00does\x00these nodes share no majority with the current ones, so two clients could hold one lock: give both lists first, 'old | new'; if the old nodes are gone for good, restart this process with only the new ones\x00the change of nodes cannot finish, because too few of the old nodes can vote: if the old nodes are gone for good, restart this process with only the new ones\x00a variable other than %s: a list has only URLs, separated by commas, spaces, plain quotes or newlines\x00expected a URL such as redis://HOST:PORT: a list has only URLs, separated by commas, spaces, plain quotes or newlines\x00unexpected text after a URL: a list has only URLs, separated by commas, spaces, plain quotes or newlines\x00names\x00a JSON object is not a list of nodes: give only the array of URLs, for example with jq .nodes\x00no nodes\x00%s uses %u of the %u nodes of this client: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s has %s in its list in place of %s: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u of them: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u, and not enough of them are the same: two clients may hold one lock. Next: give all clients the same list of nodes\x00ttl_ms: %u ms is above max-ttl, %u ms, of %s: line %u: ask for less, or raise max-ttl for all clients of the nodes\x00ttl_ms: %u is above the client's max_ttl_ms, %u ms: ask for less, or raise max_ttl_ms in all clients of the nodes\x00expected printable characters without spaces\x00node_rtt_seconds\x00uptime_in_seconds\x00URL of node %u: %s is in both lists, but with different URLs\x00unexpected '%c': expected one JSON array with all URLs\x00a URL after the ']': expected one JSON array with all URLs\x00expected 1 to %d node URLs\x00+%.8s\x00%s%.*s\x00/id=%.*s\x00lacks the permission %s: %.*s\x00the client's\x00called from a thread other than the event loop's\x00lacks the permission +%s|%s\x00%s (%u%s), not %u%s\x00node %u: does not vote for %llu ms%s\x00too few of these nodes can vote yet, so the client keeps using the previous ones%s\x00credentials_file: %zu files for %u nodes: give one for all, or one for each, in the order of the nodes%s\x00the key '%s' %s%s and expires, so it is treated as a lock that another library holds%s\x00expected 1 to %d node URLs%s\x00%.*s%s%.*s%s\x00%s%.*s%s%s\x00%s%s%s%s\x00line %u: %s%s%s\x00node %u: up%s%s\x00restart the %zu that the group reports as down or, if %s gone for good and not merely cut off, run %s%s\x00%s: %s%s\x00new %s%s %llu s%s\x00check that this client can connect and log in to the %zu that the group does not report as down%s\x00%s, so it cannot be distinguished from a restarted node%s\x00node %u: was admitted%s\x00REDLOCK_%s\x00localhost%s@%s\x00=%s\x00certificate needs subjectAltName=%s:%s\x00expected NAME = VALUE, such as key-format = lock:%s\x00redlock:wake:%s\x00%s%s%sURL of node %zu (%s):%s\x00%.*s/%s\x00; use %s+cluster://%s\x00; see docs/sentinel-and-cluster.md#%s\x00the slot of the locks is unavailable: slot %u has no owner according to %u of %u %s\x00certificate is for %s, not %s\x00%s: expected the path of a file, not %s\x00cannot ask %s %s\x00unexpected reply to %s\x00%s, because %s\x00%s: in this cluster, the key format '%s' belongs to the shard %s\x00%s: a cluster needs a hash tag, and the key format '%s%%s' belongs to the shard %s\x00%s: %u of %u %s %s not answer, and the group cannot vote with fewer than %u. Next: find them with 'redlock status', and %s\x00URL of node %zu: %s\x00URL of node %u: %s\x00%s: the server at %s belongs to another group, which could grant the same locks. Next: %s\x00attempt %u lost: %s\x00node %u: has no queue for this client: %s\x00 %s%.*s%s: %s\x00line %u: %s: %s\x00credentials_file: %s: %s\x00node %u: down: %s\x00cannot resolve the name: %s\x00the %s begins or ends with whitespace: %s\x00not renewed: %s\x00certificate refused: %s\x00the TLS files cannot be reloaded, so the previous ones are still used: %s\x00login to the Sentinel failed: %s\x00its %s may go unnoticed: %s\x00REDLOCK_NODES: %s\x00%s, votes in %llu s\x00new master, votes in %llu s\x00hour\x00allocator\x00syntax error\x00Protocol error\x00__redisSetError\x00for\x00rlk_node_answer\x00local answer, fault = 1, nil\nfor _, key in ipairs(KEYS) do\n  local owner = redis.pcall('GET', key)\n  if type(owner) == 'table' and not string.find(owner.err, 'WRONGTYPE', 1, true) then\n    fault = owner\n  end\n  local n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\n  if not n and answer ~= 0 then answer = owner and 0 or -1 end\n  if n and n ~= 1 then\n    local line, done = key .. ':line', 0\nif n == 2 then\n  done = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', key, tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\n    if done == 2 and answer == 1 then answer = 2 end\n  end\nend\nreturn fault or answer\x00use a longer TTL, which gives the servers more time to answer\x00no common protocol version: perhaps the server has no TLS 1.2 or newer\x00does not answer as a Cluster server\x00the Sentinels report another run_id for the master: it has just restarted, or its address leads to another server\x00%s, so the master cannot be distinguished from another server\x00correct its URL: redis+sentinel://HOST,HOST,HOST/NAME lists Sentinels, redis+cluster://HOST servers of a Cluster, and redis://HOST any other server\x00host: is only a number: write HOST:PORT for each server\x00stop the running script with SCRIPT KILL, or restart the server\x00correct the host name in its URL, or check that this machine reaches its DNS server\x00cluster\x00its master\x00No such master\x00has a new or restarted master\x00is a replica, not a master\x00one voter\x00counter\x00query: expected ?db=n, and no other parameter\x00path: contains a control character\x00host: contains a space or a control character\x00name: contains a space or a control character\x00a string without a NUL character\x00does not answer as a Sentinel of Redis 6.2 or later\x00put the Sentinels' password at the end of its URL: ?sentinel_password=PASSWORD, and &sentinel_username=USER for an ACL user\x00held by another owner\x00token: \"redlock:shared\" is reserved for readers, choose another\x00token, per_thread: not both, since two threads with the same owner token would not exclude each other\x00one needs the other\x00shared, fence: not both, since a fencing token identifies a single holder\x00a smaller number\x00expected a whole number\x00db: expected a number\x00noaddr\x00correct the URL in all clients, so that it leads only to servers of one group or, if it already does, restart this client; see docs/sentinel-and-cluster.md#a-server-of-another-group\x00list each server once, either by itself or through its group\x00the server at %.120s belongs to another group\x00URL of node %u: a group and its own member are both listed (see node %u), so it would vote twice: keep only the group\x00node_up\x00expected a pointer that receives the client, and a loop\x00needs tls-key, too\x00needs tls-cert, too\x00query: sentinel_username needs sentinel_password, too\x00expected yes or no\x00+info\x00resource: its key may not end in \"%s\", as helper keys of other locks do\x00unknown\x00s_down\x00cluster is down\x00fence: only with one resource, since each has a fencing token of its own\x00reason\x00the lease expires soon\x00option tls: no node has a rediss:// URL, so the password would be sent in clear text: write rediss:// in the URLs, or remove the option\x00a function\x00wait; to prevent this, raise its maxmemory or keep the locks on a server with maxmemory-policy noeviction\x00its statistics were reset, which may hide an eviction\x00fix the source of the credentials, which is read again for each connection\x00not a regular file, so it cannot be read again for each connection\x00Server closed the connection\x00redlock:incarnation\x00replication\x00garnet_version\x00redis_version\x00:line:on\x00unpin\x00min\x00node %u: has changed since the login\x00node %u: answers again\x00retryMin\x00reconnectMin\x00server, votes in\x00node, votes in\x00rlk_subscriber_open\x00rlk_round_open\x00+strlen\x00no random bytes for an owner token\x00refused the fencing token\x00-nan\x00+scan\x00\\n\x00raise this program's limit on open files: ulimit -n\x00URL of node %zu:%n\x00redlock_node_rtt_seconds_sum\x00no_quorum\x00onQuorum\x00host: not ASCII: write an international name in its xn-- form\x00%s:term\x00drift_ppm\x00driftPpm\x00command called from\x00processItem\x00+zrem\x00credentials_file: the URL of node %u names a user or a password, too: keep one of them\x00histogram\x00Permission denied: make it readable by the user that runs this program\x00+pttl\x00longer than max-ttl\x00maxTtl\x00ssl\x00tell\x00 channel\x00sentinel\x00does not answer as a Sentinel\x00+del\x00too few nodes answered its renewal\x00the lease of '%s' expires soon, because max_hold_ms allows no further renewal\x00node_timeouts_total\x00node_requests_total\x00attempts_total\x00grants_total\x00waits_total\x00node_disconnects_total\x00node_connects_total\x00node_errors_total\x00renewals_total\x00refusals_total\x00losses_total\x00releases_total\x00node_late_replies_total\x00node_replies_total\x00handed_on_total\x00called_total\x00id != RLK_SCRIPTS || !command->several\x00normal\x00redlock:trial\x00atRisk\x00moveToNextTask\x00ok\x00+zrank\x00libredlock\x00use another name or key format if the key holds other data, or delete it if it is an abandoned lock\x00__redisGetSubscribeCallback\x00give_back\x00used_memory_peak\x00rlk_cluster_fini\x00auth\x00Bad multi-bulk length\x00Bad bulk string length\x00not read on Windows, where any user can create it: delete it, or move it to a protected folder and set REDLOCK_CONFIG to its path\x00expected an absolute path\x00enough\x00mismatch\x00config-epoch\x00; %u %s another master or epoch\x00announces the master at a loopback address, which other machines cannot reach\x00URL of node %u: same master name as node %u: list all Sentinels of a group in one URL; separate groups need different names, or three addresses each\x00lib/core/round.h\x00it cannot write to its disk: free some space, or see its log\x00unexpected reply: a reply that is too long\x00locks_waiting\x00onWaiting\x00no answer while connecting\x00host: missing\x00cannot send: out of memory, or closing\x00is not a string\x00is busy running\x00too few nodes have a queue: polling\x00+config\x00a cluster needs a hash tag\x00/etc/redlock.conf\x00-inf\x00+Inf\x00myself\x00the master is confirmed by %u of %u %s, but reports a later epoch itself\x00off\x00f8d63fd448258a7eb3616747aa952cc5effae87f\x00must not be negative\x00slave\x00tls=true\x00ssl=true\x00Bad integer value\x00has no value\x00Bad bignum value\x00Bad bool value\x00Bad nil value\x00Bad simple string value\x00Bad double value\x00the key redlock:incarnation has an invalid value\x00expected a REDLOCK_MISMATCH_ value\x00expected a REDLOCK_GUARD_ value\x00its renewal was not yet due\x00Protocol error, got %s as reply type byte\x00minute\x00node_can_vote\x00too few nodes can vote\x00missing closing quote\x00unexpected text after the closing quote\x00no-appendfsync-on-rewrite\x00redisAsyncHandleWrite\x00late\x00the server does not accept the client certificate\x00the server asks for a client certificate\x00renew the server's certificate\x00expected accept or refuse\x00use a TTL that is well above the longest pause\x00some nodes have not answered, and may already be in use\x00purpose\x00redlock_client_close\x00true or false\x00a majority of the nodes no longer has this lease\x00expected tell, refuse or ignore\x00no mismatch any more\x00 and %u more\x00+zadd or +zscore\x00+zremrangebyscore\x00+pttl or +pexpire\x00check that a Redis or Valkey server is there\x00they are\x00name: longer than 127 bytes, or a bad %-escape\x00host: too long, or a bad %-escape\x00path: too long, or a bad %-escape\x00no credentials: the program supplied none\x00%s lacks %s of nodes, and other clients may too. Next: give all clients both lists before any gets the new list alone\x00local key = KEYS[1]\nlocal owner = redis.call('GET', key)\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return 1 end\nif not n and not ARGV[2] then return owner and 0 or -1 end\nlocal line, done = key .. ':line', 0\nif ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\nif n == 2 then\n  done = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn done\x00URL of node %u: this client was created for nodes without TLS: create a new one\x00a second list of nodes begins here: keep one\x00given twice: keep one\x00a whole number, and not a negative one\x00:line\x00check that the host is up and reachable from this machine\x00check the clocks of the server and of this machine\x00ERR Could not find scripting engine\x00outcome\x00+time\x00no answer in time\x00the lock was refused, but no holder was confirmed in time\x00SENTINEL RESET on the others, one at a time\x00client_name\x00get-master-addr-by-name\x00does not answer as a Sentinel for a master of that name\x00user name\x00clientName\x00role\x00tls_cert_file, tls_key_file\x00tls_cert_file\x00credentials_file\x00tls_ca_file\x00expected an absolute path, such as C:\\redlock\\file\x00credentials-file\x00preload-file\x00correct the user or password in its URL or credentials file\x00correct the password in its URL or credentials file\x00%s: set REDLOCK_NODES=URL,URL,..., or REDLOCK_CONFIG to the path of a settings file\x00REDLOCK_CONFIG: is set, but names no file\x00; a Cluster has one file\x00tlsKeyFile\x00tlsCertFile\x00credentialsFile\x00tlsCaFile\x00expected on, off or durable\x00, or once all nodes are available\x00unreachable\x00SET in the handshake\x00the\x00gauge\x00the number is too large\x00Double value is too large\x00+zrange\x00DB index is out of range\x00Multi-bulk length out of range\x00Bulk string length out of range\x00node_may_change\x00node-may-change\x00%s has %s of nodes, and other clients may too. Next: give all clients the same list before the next step of the change\x00nodeMayChange\x00message\x00; voters=3 counts as three\x00rlk_names_free\x00rlk_lock_free\x00redlock_lock_free\x00cluster node\x00names no node\x00new or flushed node\x00redis_mode\x00server_mode\x00not allowed in cluster mode\x00DENIED the server is in protected mode\x00rlk_encode\x00shared: only with one resource\x00run CONFIG SET appendonly yes, or restart it; see docs/operations.md#disable-persistence\x00:fence\x00query: voters is given twice\x00query: sentinel_username or sentinel_password is given twice\x00URL of node %u: same %s as node %u (%s); it would vote twice\x00resources: one of them is listed twice\x00trace\x00unsubscribe\x00/etc/passwd\x00without any password\x00invalid password\x00NOAUTH the server requires a password\x00more than two lines: expected a password, or a user and, on the next line, a password\x00restart guard\x00in this cluster, the key format belongs to another shard\x00second\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nfor _, key in ipairs(KEYS) do\n  local _, kind = owner_of(key)\n  if kind then return {string.sub(key, 1, 256), kind} end\nend\x00Unknown sentinel subcommand\x00ERR unknown command\x00check the Cluster with 'redis-cli --cluster check', and give all clients one redis+cluster:// URL in place of the Cluster's servers; see docs/sentinel-and-cluster.md\x00if a failover is under way, wait for it; otherwise run 'redlock status', which shows what each Sentinel or Cluster server answers, and what to do; see docs/sentinel-and-cluster.md\x00%s: the group counts %u Sentinels, and the URL lists fewer, so a minority that has forgotten the others could confirm a former master. Next: list all of them, or remove those that are gone; see docs/sentinel-and-cluster.md\x00list the Sentinels and the name of their master in one redis+sentinel:// URL; see docs/sentinel-and-cluster.md\x00maxHold\x00withheld\x00permits: for one name, without token, shared and unless_held\x00locks_held\x00the lease ran out, or the lock is not held\x00unlessHeld\x00%ld\x00myid\x00pid\x00runid\x00master_replid\x00certificate is not yet valid\x00run_id\x00!claim->owed\x00it was not renewed\x00%s: no node has a rediss:// URL, so the TLS settings are ignored and connections are not encrypted\x00granted\x00the nodes answered too slowly or this process was paused\x00was restarted or has lost keys since it was first used\x00TLS files have changed: %s; the previous ones are still used\x00total_commands_processed\x00the client is closed\x00a held lock has not been renewed since the last change of nodes: the new list takes effect when it is renewed or released\x00certificate has expired\x00%s, and may have forgotten locks: it will vote once they have expired\x00redlock:shared\x00the client is closed to new locks, because it is draining or drained\x00certificate is self-signed\x00aof_rewrite_scheduled\x00cancelled\x00!subscriber->failed\x00cluster support disabled\x00aof_enabled\x00query: not supported: remove the '?' and the parameters after it; family is not needed, since both IPv4 and IPv6 are tried\x00!lock->freed\x00calloc and free are both needed\x00TLS files have changed: they were reloaded\x00can evict keys, but its INFO has no evicted_keys, so it could lose locks unnoticed\x00no permission for INFO with some sections, so it could lose locks unnoticed\x00%s, so it could lose locks unnoticed\x00persistence was turned off while it ran, so a crash could lose locks unnoticed\x00its data was flushed or replaced\x00+zadd\x00list a master that shares no data with other servers instead\x00ignored, since only REDLOCK_NODES and REDLOCK_CONFIG are read from the environment: use the settings file or an option instead\x00per_thread: only for redlock_mutex_new(), since the locks of a loop belong to its thread\x00redisAsyncHandleRead\x00%s:%llu:%d\x00 %llu %d\x00there are %u %s, and the largest supported group has %d\x00resources: expected 1 to %d\x00appendfsync\x00is Garnet, whose scripts may not be atomic\x00aof_last_rewrite_time_sec\x006c61cbe60f71adfcdd14a79528c78cdda60dedec\x002a96d8550c04bdab9bcbf086da6b34def39de8dc\x0025e207d4cfa55dcd6ed163570493aed643ca5e4c\x00lib/core/attempt.c\x00hiredis/hiredis.c\x00lib/core/names.c\x00lib/core/cluster.c\x00lib/core/lock.c\x00lib/client/close.c\x00lib/lock/handle.c\x00lib/core/node.c\x00lib/redis/encode.c\x00lib/redis/subscribe.c\x00hiredis/read.c\x00hiredis/async.c\x00rwa\x00wait until the server has loaded its data\x00node %u: has passed to a server with other data\x001e9e6250232712474f00abb19aff84cf17f172fa\x00replica\x00tls-ca\x0072f4ff8545fc92ae5507e95b0a4c4bc11089b99a\x0058bd858d9fe70e8a22787c92cdf96a4d1025851a\x00f40d659e54ced0d250d763c08b52900fe85b020a\x00\"'`\x00?sentinel_\x00redlock_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789+-._\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ+-_\x00query: unknown parameter: expected rediss+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00query: unknown parameter: expected redis+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00\\\\\x00;\\\x00:\\\x00[\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ\x00REDLOCK_EBUSY\x00REDLOCK_EENTROPY\x00READONLY\x00XX\x00PX\x00NX\x00%%%02X\x00REDLOCK_ETIMEDOUT\x00REDLOCK_ELOST\x00query: not supported: remove the '?' and the parameters after it, and write the password as redis://:PASSWORD@HOST\x00put its password into its URL: redis://:PASSWORD@HOST\x00host: contains '@', ':' or '='; write a password as :PASSWORD@HOST\x00LIST\x00names no node: expected URLs such as redis://HOST:PORT\x00'%s' is not a URL: expected redis://HOST:PORT\x00expected rediss:// in front of each node; for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write rediss+cluster://HOST:PORT\x00query: for a Cluster, write rediss+cluster://HOST:PORT\x00scheme: for a Cluster, write rediss+cluster://HOST:PORT\x00expected redis:// in front of each node; for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write redis+cluster://HOST:PORT\x00query: for a Cluster, write redis+cluster://HOST:PORT\x00scheme: for a Cluster, write redis+cluster://HOST:PORT\x00host: separate the hosts with commas only, as in rediss+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in rediss+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected rediss+cluster://HOST:PORT,HOST:PORT\x00host: separate the hosts with commas only, as in redis+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in redis+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected redis+cluster://HOST:PORT,HOST:PORT\x00NOSCRIPT\x00CROSSSLOT\x00CLIENT\x00SET\x00CONFIG GET\x00SELECT\x00PXAT\x00WRONGPASS\x00DNS\x00REDLOCK_TTL_MS\x00TLS\x00%s: set REDLOCK_NODES=URL,URL,..., or write nodes = URL, URL, ... into %s. To try it: eval \"$(redlock cluster start)\"; export REDLOCK_NODES\x00more than one '|': expected OLD NODES | NEW NODES\x00NOREPLICAS\x00ret == REDIS_ERR\x00CLUSTER\x00grant this permission to the user with ACL SETUSER\x00reply->element[2]->type == REDIS_REPLY_INTEGER\x00query: not supported: remove the '?' and the parameters after it, and write the database as redis://HOST/NUMBER\x00IFEQ\x00IP\x00NOPROTO\x00unexpected reply to HELLO\x00type == REDIS_ERR_IO\x00no run_id in its INFO\x00no permission for INFO\x00it has no INFO\x00CLUSTERDOWN\x00MASTERDOWN\x00TRYAGAIN\x00NAN\x00REDLOCK_ENOQUORUM\x00task->type == REDIS_REPLY_ERROR || task->type == REDIS_REPLY_STATUS || task->type == REDIS_REPLY_STRING || task->type == REDIS_REPLY_VERB || task->type == REDIS_REPLY_BIGNUM\x00errorstat_NOPERM\x00OOM\x00REDLOCK_ENOMEM\x00PTTL\x00turn on automatic renewal, extend the lease in time, or use a longer TTL\x00other clients use a different node list, key format or maximum TTL\x00%s uses a maximum TTL of %s, and this client %s: a restarted server may vote too early. Next: give all clients the same maximum TTL\x00%s uses %s in this Cluster, and this client %s: two clients may hold one lock. Next: give all clients the same URL, with or without voters=3, and wait for the maximum TTL\x00set at_risk_ms to less than half of the TTL\x00set a password on the server, and put it into its URL\x00the server does not recognize the host name (SNI); check the host in its URL\x00start the server there, or correct host and port in its URL\x00start the server there, or correct the path in its URL\x00leave the database number out of its URL\x00leave the password out of its URL\x00correct the database number at the end of its URL\x00a URL\x00a URL without a name: expected nodes = URL\x00it is a replica: list its master instead, or use a redis+sentinel:// or redis+cluster:// URL\x00cluster->locks == NULL\x00subscriber->io == NULL\x00cb != NULL\x00settings: NULL\x00%s: NULL\x00lock: NULL\x00resource: NULL\x00ACL\x00REDLOCK_EINVAL\x00EVAL\x00ASK\x00REDLOCK_OK\x00NOAUTH\x00unexpected reply to AUTH\x00prv->type == REDIS_REPLY_ARRAY || prv->type == REDIS_REPLY_MAP || prv->type == REDIS_REPLY_SET || prv->type == REDIS_REPLY_PUSH\x00parent->type == REDIS_REPLY_ARRAY || parent->type == REDIS_REPLY_MAP || parent->type == REDIS_REPLY_SET || parent->type == REDIS_REPLY_PUSH\x00REDLOCK_EMISMATCH\x00reply->element[0]->type == REDIS_REPLY_STRING\x00PING\x00LOADING\x00REDLOCK_CONFIG\x00tTfF\x00MISCONF\x00INF\x00WRONGTYPE\x00TIME\x00SETNAME\x00is a Sentinel, which keeps no locks; use %s+sentinel://%s,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected rediss+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, in one URL without spaces: rediss+sentinel://HOST,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in redis+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in redis+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected redis+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, in one URL without spaces: redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported: remove the '#' and what follows it; for Sentinel, write redis[s]+sentinel://HOST,HOST,HOST/NAME\x00unexpected reply to SUBSCRIBE\x00query: unknown parameter (in a password, write & as %26): expected rediss+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00query: unknown parameter (in a password, write & as %26): expected redis+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00REDLOCK_EHELD\x00MOVED\x00REDLOCK_EUNSUPPORTED\x00REDLOCK_ECLOSED\x00REDLOCK_EEXPIRED\x00REDLOCK_EABANDONED\x00REDLOCK_ECANCELED\x00REDLOCK_EFORKED\x00c->flags & REDIS_SUBSCRIBED\x00REDLOCK_ETHREAD\x00user: give the credentials once, before the first host, and write a comma in them as %2C\x00too long for a settings file: the limit is 64 KiB\x00host: too long: the limit for all hosts and ports together is 4 KiB\x00EVALSHA\x00set tls-ca to the certificate of its CA\x00***@\x00fail?\x00client: NULL, is it closed?\x00/?\x00?family=\x00&family=\x00host=\x00master_set=\x00voters=\x00/%s=\x00for=\x00redis_cluster=\x00master=\x00user=\x00addr=\x00redis_sentinel=\x00sentinel_username=\x00master_name=\x00service_name=\x00masterName=\x00serviceName=\x00sentinelServiceName=\x00node=\x00sentinel_password=\x00?password=\x00&password=\x00pid=\x00sentinelMasterId=\x00?db=\x00&db=\x00@=\x00&=\x00?&,;\x00#;\x00%32[^:]:%*[^:]:%lu:\x00localhost:\x00\nevicted_keys:\x00sentinels:\x00\nuptime_in_seconds:\x00sentinel:\x00role:\x00\nmaster_replid:\x00\nrun_id:\x00\ntotal_commands_processed:\x00[::1]:\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:\x00expected at most 99\x00abcdefABCDEF:.0123456789\x00d64242f79bbd09ca87e154eaf770ab166d812149\x00f2b7ef06d7431fd55107cee9412917f5251811a8\x00not UTF-8 text: save the file as UTF-8\x000464786f8289d994a61d792e1f76c34bd079dec7\x00bc88963bf812d275baf652d64d4bc3a7ee83f6a7\x00ae6564a98250a3a7ddeed27be365467cc5c98037\x00121c24906eb22e57e8036258a0d104ceb7fa8436\x00b97f33138464c78e6a1ce8c16f24e789f40a1b26\x00255\x0017760ad9ccc7a2b376134c23528f25fca0a03225\x007de45c6dd70f1b6cf276720a831b393d5d1289b3\x00ca3cbdeb6eef27461896c746a6d924b6a3991533\x00password: write / as %2F, ? as %3F and # as %23\x00cluster-3\x00query: voters must be 1 or 3\x00db: expected a number, as in rediss+sentinel://HOST,HOST,HOST/NAME/2\x00db: expected a number, as in redis+sentinel://HOST,HOST,HOST/NAME/2\x00cluster-2\x00::1\x00-1\x00expected at least 1\x00local owner = redis.call('GET', KEYS[1])\nif not owner then return -1 end\nif owner ~= ARGV[1] then return 0 end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nif ARGV[3] then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end\nreturn 1\x00local all = true\nfor _, key in ipairs(KEYS) do\n  local owner = redis.call('GET', key)\n  if owner and owner ~= ARGV[1] then return 0 end\n  all = all and owner\nend\nif not all then return -1 end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('PEXPIRE', key, ARGV[2]) end\nend\nreturn 1\x00local key, set = KEYS[1], KEYS[2]\nlocal owner = redis.call('GET', key)\nif owner and owner ~= 'redlock:shared' then redis.pcall('ZREM', set, ARGV[1]) return 0 end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = owner and tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0) or 0\nif ends <= now then redis.pcall('ZREM', set, ARGV[1]) return -1 end\nif ends < now + ARGV[2] then\n  redis.call('ZREMRANGEBYSCORE', set, 0, now)\n  redis.call('ZADD', set, now + ARGV[2], ARGV[1])\nend\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn 1\x004f43ce7f1d3723ac9a78fa95152129b3fed0ece0\x00988ca300d06fee72acd64aee29c1ab1dfbccd3d0\x00password: write / as %2F, ? as %3F and # as %23; after the hosts, write @ as %40\x00expected at most 500000\x00expected 1 to 86400000\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nif ARGV[2] and redis.pcall('ZREM', line, ARGV[2]) == 1 and redis.pcall('PTTL', line) == -2 then\n  redis.pcall('DEL', line .. ':on')\nend\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nlocal was = redis.call('ZREM', set, ARGV[1])\nlocal owner = redis.call('GET', key)\nif owner == 'redlock:shared' then\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\n  if last then return was end\nelseif not ARGV[2] or owner ~= ARGV[1] then\n  return owner and 0 or -1\nend\nlocal n = redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return was end\nlocal done = 0\nif n == 2 then\n  done = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn was == 1 and done or 0\x00must be more than 0\x00a whole number above 0\x00it refuses writes without its replicas: bring them back or, if it never fails over to one, run CONFIG SET min-replicas-to-write 0\x00link->connecting.address > 0\x00cluster->names.count == 0\x00seed != 0\x00lists->nodes[0] != 0\x00,|/\x00:\\/\\/\x00:/\x00%cvoter3/\x00valkey://\x00unix://\x00valkeys://\x00; if that port uses TLS, write rediss://\x00name: contains ',', ';' or '|': list all Sentinels before the name, and begin any other node with redis://\x00expected NAME = VALUE, or else a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00URL of node %u: a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00valkey+cluster://\x00valkeys+cluster://\x00rediss+cluster://\x00scheme: expected redis://, rediss://, valkey://, valkeys:// or unix://, or else redis+sentinel:// or redis+cluster://\x00valkey+sentinel://\x00valkeys+sentinel://\x00rediss+sentinel://\x00redis+sentinel://\x00Acquires under way.\x00Connections that were closed or lost.\x001 if the node is connected and answering, and its votes count.\x00Commands sent.\x00Leases handed over within the client.\x00Commands not answered yet.\x00Lock objects.\x00Answers that were errors.\x001 if the node is believed to be able to grant locks.\x00Time from sending a command to receiving its answer.\x00Attempts that failed, by reason.\x00Answers that came too late.\x00Leases that ended without a release.\x00Attempts to acquire a lease.\x00Lease extensions, by outcome.\x00Commands not answered in time.\x00Connections that became usable.\x00Leases acquired after a notification from a node.\x00Acquires that had to wait, by waiting method.\x00Leases that are valid.\x00Leases released.\x00Leases acquired.\x00Releases that the node has not confirmed.\x00Releases that a node has not confirmed.\x00Answers, errors included.\x00Verbatim string 4 bytes of content type are missing or incorrectly encoded.\x000123456789abcdefABCDEF:.\x00127.\x00is set, but names no node: expected URL,URL,...\x00redlock-\x00--\x00?&;,\x00-_.:@+,\x00*append*\x00&redlock:wake:*\x00%.*s://***\x00 (old list: %zu of %zu, needs %zu; new list: %zu of %zu, needs %zu)\x00password: missing (user:password@host, or :password@host)\x00port: expected a number from 1 to 65535 (an IPv6 address goes in brackets)\x00 (if the old nodes are gone for good, restart this process with only the new ones)\x00certificate is from an unknown CA (%s)\x00%s (%s, process %s of %s)\x00 (a single remote server)\x00 (all nodes are needed until the restart guard is over)\x00 (to see its type, grant +type to the ACL user)\x00expected exactly one %s (and %% for a percent sign)\x00(null)\x00token: not for readers (shared)\x00 (%zu of %zu needed)\x00replaced node, votes in %llu s (its address has passed to a server with other data)\x00!(c->flags & REDIS_IN_CALLBACK)\x00query: sentinel_username or sentinel_password is too long, or has a bad %-escape (write % as %25)\x00user: too long, or a bad %-escape (write % as %25)\x00password: too long, or a bad %-escape (write % as %25)\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function is_allowed(...)\n  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true\nend\nlocal function find_run_id()\n  local info = is_allowed('INFO') and redis.pcall('INFO', 'server')\n  return type(info) == 'string' and string.match(info, '\\nrun_id:(%w+)')\nend\nlocal function make_up_run_id(identity, stored)\n  local uptime = tonumber(identity)\n  if not uptime then return string.sub(identity, 2) .. '~' end\n  local start = math.max(math.floor(now / 1e6) - uptime, 0)\n  local stored_start = tonumber(string.match(stored, '^(%x+)~$') or '', 16)\n  if stored_start and math.abs(stored_start - start) <= 2 then return stored end\n  return string.format('%08x~', start)\nend\nlocal function identify(stored)\n  if ARGV[1] ~= '' or ARGV[9] == '' then return ARGV[1] end\n  local is_real = string.find(stored, '[^~]$')\n  return find_run_id() or is_real and '' or make_up_run_id(ARGV[9], stored)\nend\nlocal function read_login(old)\n  local login = {run_id = identify(old.run_id or ''), synced = ARGV[2], loaded = ARGV[3],\n    promotion = ARGV[4], database = ARGV[6], evicted = ARGV[7]}\n  login.was_full = string.find(ARGV[8], 'f')\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  if string.find(ARGV[8], 'a') and old.synced == '1' and old.run_id == login.run_id then\n    login.synced, login.unsynced = '1', true\n  end\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function was_swapped(login, lives)\n  local database = string.match(lives.first or '', '@(%d+)$')\n  return database and database ~= login.database\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id or old.run_id == '' and ARGV[1] == ''\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives) or was_swapped(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then\n    lives.first, lives.recent = login.life .. '@' .. login.database, {}\n  end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    if result.err then login.stale_born = old.born end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function read_evictions(login)\n  local key = KEYS[1] .. ':ran'\n  local text = is_allowed('GET', key) and redis.pcall('GET', key)\n  if type(text) ~= 'string' then text = '' end\n  local process, count, noticed, harmful = string.match(text, '^evicted (%S*) (%d+) (%d+) (%d+)$')\n  if not process then\n    process, count = string.match(text, '^(%S*):%d+' .. string.rep(' %d+', 10) .. ' (%d+)')\n  end\n  local is_counted = process and string.sub(process, 1, 8) == login.process\n  return {count = is_counted and count or '0', noticed = noticed or '0', harmful = harmful or '0'}\nend\nlocal function store_evictions(login, record)\n  local key = KEYS[1] .. ':ran'\n  local text = table.concat(\n    {'evicted', login.process, login.evicted, record.noticed, record.harmful}, ' ')\n  return is_allowed('GET', key) and is_allowed('SET', key, '')\n    and not redis.pcall('SET', key, text).err\nend\nlocal function forget_evictions(login)\n  local record = read_evictions(login)\n  if login.evicted ~= '' and (login.evicted ~= record.count or record.noticed ~= '0') then\n    store_evictions(login, {noticed = '0', harmful = '0'})\n  end\nend\nlocal function has_lost_data(login, old, lives, verdict)\n  local evictions = read_evictions(login)\n  local evicted = old.born and (evictions.harmful ~= '0' or evictions.count ~= login.evicted)\n  local reset_now = old.born and not verdict.kept\n  local reset_before = lives.count > #lives.recent\n  local deleted = not old.born and lives.usable and lives.text\n  return reset_now or reset_before or deleted or evicted and login.evicted ~= ''\nend\nlocal longest_lease, backdate_by = ARGV[10], ARGV[11]\nlocal old = read_incarnation()\nlocal login = read_login(old)\nif old.born and login.run_id == '' then return {old.born, shown, ''} end\nlocal lives = read_lives(old)\nlocal verdict = judge(login, old, lives)\nlocal promoted = promotion_differs(login, lives)\nadd_life(login, old, lives, verdict)\nif old.born and verdict.born + longest_lease <= now then return {'votes', shown, ''} end\nif promoted or has_lost_data(login, old, lives, verdict) then return {'used', shown, ''} end\nif backdate_by == '' then return {'new', shown, ''} end\nforget_evictions(login)\nreturn store(login, old, lives, string.format('%.0f', now - backdate_by))\x00%s, %s:%d, %s()\x00created by the parent process: create a client after fork() or daemon()\x00its thread exited without calling redlock_mutex_unlock()\x00; %u not shown (see 'redlock status')\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal out, queue, readers = {}, {}, 0\nlocal function tell(kind, number, ms, token)\n  local ours = #token == 32 and not string.find(token, '[^g-v]')\n  local head = string.sub(token, 1, ours and 16 or math.min(8, math.floor(#token / 2)))\n  out[#out + 1] = string.format('%s %d %.0f %s %s', kind, number, ms,\n    string.sub(redis.sha1hex(token), 1, 8), (string.gsub(head, '[^!-~]', '?')))\nend\nlocal function look(kind, number, key)\n  local owner = owner_of(key)\n  if type(owner) ~= 'string' then return owner end\n  local line = redis.pcall('ZRANGE', key .. ':line', 0, 999, 'WITHSCORES')\n  if not line.err and #line > #queue then queue = line end\n  if owner ~= 'redlock:shared' then tell(kind, number, redis.call('PTTL', key), owner) end\n  return owner\nend\nlocal key = KEYS[1]\nlocal owner = look('h', 0, key)\nif type(owner) == 'table' then return owner end\nif owner == 'redlock:shared' then\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\n  local set = redis.call('ZRANGE', key .. ':readers', 0, 999, 'WITHSCORES')\n  for i = 1, #set, 2 do\n    if set[i + 1] - now > 0 then\n      readers = readers + 1\n      if readers <= 100 then tell('r', 0, set[i + 1] - now, set[i]) end\n    end\n  end\nend\nlocal at = #key - ARGV[1]\nfor i = 0, 63 do look('p', i, string.sub(key, 1, at) .. '#' .. i .. string.sub(key, at + 1)) end\nfor i = 1, math.min(#queue, 200), 2 do tell('w', 0, queue[i + 1], string.sub(queue[i], 1, 32)) end\nout[#out + 1] = string.format('n %d %d', readers, #queue / 2)\nreturn table.concat(out, '\\n')\x00expected nodes on both sides of '|'\x00all locks must be in one slot of the Cluster: remove the braces from the key format, or put a fixed hash tag before the name, as in '{locks}%s'\x00grant its ACL user access to the key, or give all clients a key format with a prefix that the user may access, such as 'app:%s'\x00is not a master: its role is '%s'\x00NOPERM this user has no permissions to run the 'hello'\x00'eval'\x00wait for the failover or the migration to finish; if none is under way, run 'redis-cli --cluster check'\x00'accept' or 'refuse'\x00'tell', 'refuse' or 'ignore'\x00'on', 'off' or 'durable'\x00'evalsha'\x00host: '[' without ']'\x00host: text after ']'\x00user: missing before '@'\x00name: contains '&' or '=': begin the parameters with '?'\x00,|[]\"'\x00 \t\r\n;|&+\\\"'\x00lock '\x00the '\x00-_.:/[]@%\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:%\x00:@/?#\x00:/?#\x00,/?#\x00&#\x00\"\\x%02x\"\x00\"\\t\"\x00!rlk_is_elsewhere(lock->client) && \"from a thread other than the event loop's\"\x00\"\\r\"\x00\"\\n\"\x00!client->closing.gone && \"this client was already closed\"\x00!(lock->is_permit ? rlk_permit_of(lock)->freed : lock->core.freed) && \"this lock was already freed\"\x00\"\\%c\"\x00\"%c\"\x00\"\\b\"\x00\"\\a\"\x00\\\"\x00=\"\x00} \x00,;| \x00%s %u \x00at the announced address \x00 has no \x00 of \x00has the type \x00 and \x00or restarted \x00ERR \x00-----BEGIN \x00MOVED \x00; \x00line %u: \x00. Next: \x00no credentials: \x00CLUSTER FORGET on all the others, for each of these IDs: \x00needs %s: \x00lacks the permission %s: \x00warning: \x00, cannot vote: \x00the slot of the locks is unavailable: \x00...': \x00, \x00%llu.%06llu\n\x00%llu\n\x00# HELP redlock_%s %s\n# TYPE redlock_%s %s\n\x00Support for formatting long double values is currently disabled.\nTo enable it, add -lc-printscan-long-double to the link command.\n\x00,;| \n\x00*3\r\n$4\r\nINFO\r\n$11\r\nreplication\r\n$5\r\nstats\r\n\x00*2\r\n$4\r\nINFO\r\n$5\r\nstats\r\n\x00*2\r\n$4\r\nINFO\r\n$6\r\nserver\r\n\x00*2\r\n$4\r\nINFO\r\n$11\r\nreplication\r\n\x00*5\r\n$6\r\nCONFIG\r\n$3\r\nGET\r\n$10\r\nappendonly\r\n$11\r\nappendfsync\r\n$25\r\nno-appendfsync-on-rewrite\r\n\x00+OK\r\n\x00*1\r\n$4\r\nTIME\r\n\x00*3\r\n$6\r\nCONFIG\r\n$3\r\nGET\r\n$8\r\n*append*\r\n\x00 \t\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x05\x00\x00\x00\t\x00\x00\x00\x11\x00\x00\x00\xff\xff\xff\xff\xfd\xff\xff\xff\xfb\xff\xff\xff\xf7\xff\xff\xff\xef\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00Ƃ\x00\x00\x01\x00\x00\x00J\xbb\x00\x00օ\x00\x00\x00\x00\x00\x00\x06\x87\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\xff\xba\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x12\x86\x00\x00\xf1\xc3\x00\x00\x00\x00\x00\x00\x06\xda\x00\x00\"\xef\x00\x00\x00\x00\x00\x00x\xc2\x00\x00\xdd\xf0\x00\x00\x00\x00\x00\x00\x84\xda\x00\x00Z\xef\x00\x00\x01\x00\x00\x00\"\x00\x00\x00#\x00\x00\x00\x00\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00/\x00\x00\x000\x00\x00\x001\x00\x00\x00\x00\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00/\x00\x00\x000\x00\x00\x001\x00\x00\x002\x00\x00\x00ghijklmnopqrstuv\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00B\x00\x00\x00\xe5\xde\x00\x00A\x00\x00\x00\x86\x94\x00\x004\x00\x00\x00\xaf\x94\x00\x00A\x00\x00\x00\xe9\xb6\x00\x00\b\x00\x00\x00\xfb\x87\x00\x00\t\x00\x00\x00\xcf\xcc\x00\x00\v\x00\x00\x00F\x82\x00\x00\v\x00\x00\x00!\x82\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00\x84\xbb\x00\x00\xeb\xaf\x00\x00.\x14\x01\x00\b\x00\x00\x00O\xbc\x00\x00\xeb\xaf\x00\x00\xd7\x16\x01\x00\x10\x00\x00\x00\xeb\xbb\x00\x00\xeb\xaf\x00\x00\x8c\x14\x01\x00\x18\x00\x00\x00p\xbb\x00\x00\xeb\xaf\x00\x00\xad\x15\x01\x00 \x00\x00\x007\xbc\x00\x00\xeb\xaf\x00\x001\x15\x01\x00(\x00\x00\x00\u05fb\x00\x00\xeb\xaf\x00\x00\xcc\x15\x01\x000\x00\x00\x00\xc0\xbb\x00\x00\xeb\xaf\x00\x00\xc9\x13\x01\x008\x00\x00\x00\xa4\x87\x00\x00\xf0\xcf\x00\x00c\x14\x01\x00@\x00\x00\x00|\x8c\x00\x00\xf0\xcf\x00\x00\x85\x16\x01\x00H\x00\x00\x00no such setting: the settings are \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x006\x00\x00\x007\x00\x00\x00\x01\x00\x00\x00out of memory\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the master has changed since the login\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the server has changed since the login\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00another server has answered on the same connection: a proxy has hidden a restart or a failover, or spreads commands over several servers\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00a server with another ID answers at this address\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00out of memory\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the master has changed since the login\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the group has a new master\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer in time\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00its group has not confirmed this master lately\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\xd0Q\x01\x00.\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer; connecting again\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x01\x00\x00\x00F\x00\x00\x00G\x00\x00\x00WRONGTYPE\x00\x00\x00[\x00\x00\x00\\\x00\x00\x00d\x00\x00\x00e\x00\x00\x00f\x00\x00\x00g\x00\x00\x00h\x00\x00\x00\xfa\xff\xff\xff\xfb\xff\xff\xff\xfa\xff\xff\xffw\x00\x00\x00x\x00\x00\x00y\x00\x00\x00\x00\x00\x00\x00z\x00\x00\x00\x01\x00\x00\x00connection lost: the server answers only on other connections\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too long for a user and a password: each must be shorter than 64 KiB\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00start time unknown: it cannot vote for a fencing token\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00i\xd6\x00\x00\xa2\xed\x00\x003~\x00\x00>~\x00\x00\xd6@\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xaa\xeb\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\t\x00\x00\x00\x14\x00\x00\x00\v\x00\x00\x00\f\x00\x00\x00\x0e\x00\x00\x00\f\x00\x00\x00\x14\x00\x00\x00\x0f\x00\x00\x00\r\x00\x00\x00` \x00\x00{\x00\x00\x00|\x00\x00\x00}\x00\x00\x00~\x00\x00\x00\x7f\x00\x00\x00\x80\x00\x00\x00\x98$\x00\x00//\x00\x00$/\x00\x00\x86\xaf\x00\x00A\x02\x01\x00\x91\x01\x01\x00\x88\x00\x00\x00\x89\x00\x00\x00\x8a\x00\x00\x00\x00\x00\x00\x00\x86\x00\x00\x00\x01\x00\x00\x00cannot send: out of memory, or closing\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x92\xbd\x00\x00\x16G\x01\x00\x00\x00\x00\x00Ӻ\x00\x00\xb8\xd9\x00\x00\x00\x00\x00\x00Ӻ\x00\x00گ\x00\x00\x01\x00\x00\x00Ӻ\x00\x00S\xcd\x00\x00\x01\x00\x00\x00Ӻ\x00\x00f\x94\x00\x00\x01\x00\x00\x00\x86\xaf\x00\x00=\x9d\x00\x00\x00\x00\x00\x00\a\x00\x00\x00cannot resolve the name: no answer from DNS yet\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too many connections to list\x00\x00\x00\x00\n\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00w\x00\x00\x00\xa0\x00\x00\x00\xa1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*1\r\n$4\r\nPING\r\n\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc5\xeb\x00\x00\x15\x00\x00\x00\x9c\xf3\x00\x00\x17\x00\x00\x00\x03\xef\x00\x00\x19\x00\x00\x00u\xf3\x00\x00\x19\x00\x00\x00\xb5\xe5\x00\x00\x1f\x00\x00\x00!\xee\x00\x00\x1f\x00\x00\x00\r\xf5\x00\x00'\x00\x00\x00)\xf5\x00\x00)\x00\x00\x00\n\xef\x00\x00*\x00\x00\x00\xa4\xec\x00\x00+\x00\x00\x00\x99\xeb\x00\x00/\x00\x00\x00\xab\xfb\x00\x000\x00\x00\x00\x8d\xf3\x00\x00-\x00\x00\x00,\xee\x00\x00-\x00\x00\x00\x15\xee\x00\x00-\x00\x00\x005\xf5\x00\x00,\x00\x00\x00m\xd6\x00\x00\x1c\x00\x00\x00ҹ\x00\x00\x1c\x00\x00\x00\xf9\xd1\x00\x00\x13\x00\x00\x00^\x8c\x00\x00\x14\x00\x00\x00\x83\xd3\x00\x00\x16\x00\x00\x00Y\x88\x00\x00\x18\x00\x00\x00n\xd3\x00\x00\x18\x00\x00\x00q\xc0\x00\x00(\x00\x00\x00\xc5\xd1\x00\x00.\x00\x00\x000\xd0\x00\x00\x1d\x00\x00\x00/|\x00\x000\x00\x00\x00u\xb5\x00\x00-\x00\x00\x00\xd4\xd1\x00\x00-\x00\x00\x00\x7f\xd1\x00\x00-\x00\x00\x00\xf2\xa6\x00\x00\n\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Ȉ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfa\xba\x00\x00\x00\x00\x00\x00Ȉ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x19\xc5\x00\x00\"\xc5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xcc\x00\x00\x00\x00\x00\x00Ȉ\x00\x00\xa0\xba\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Ȉ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00T\x88\x00\x00\xa0\xba\x00\x00\"\xc5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00T\x88\x00\x00\x00\x00\x00\x00\xc9\xcc\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Ȉ\x00\x00\x00\x00\x00\x00\xc9\xcc\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa0\xba\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Ȉ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa0\xba\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa0\xba\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa0\xba\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xcc\x00\x00\x00\x00\x00\x00(\xd0\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa0\xba\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa0\xba\x00\x00+~\x00\x00\x06\xdf\x00\x00\"\xc5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf2\xb9\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Լ\x00\x00\x00\x00\x00\x00Ȉ\x00\x00\xa0\xba\x00\x00\x00\x00\x00\x00+~\x00\x00\x00\x00\x00\x00\xa0\xba\x00\x00\"\xc5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa0\xba\x00\x00Ȉ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00K\x88\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Ȉ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x19\xc5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfa\xba\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Ȉ\x00\x00\xa0\xba\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xcc\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf2\xb9\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf6\xc4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xc4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x06\xdf\x00\x00\a\xc5\x00\x00\x00\x00\x00\x00T\x88\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00(\xd0\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8b\x8a\x00\x00\x8b\x8a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa0\xba\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa0\xba\x00\x00+~\x00\x00\x06\xdf\x00\x00\"\xc5\x00\x00\x00\x00\x00\x00\xc9\xcc\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf2\xb9\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf6\xc4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf2\xb9\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00+~\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00(\xd0\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8b\x8a\x00\x00\x8b\x8a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xc4\x00\x00\xf2\xb9\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Լ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf2\xb9\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Լ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Ȉ\x00\x00\x00\x00\x00\x00\xc9\xcc\x00\x00\x00\x00\x00\x00\xff\xc4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\a\xc5\x00\x00\x06\xdf\x00\x00\x00\x00\x00\x00(\xd0\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8b\x8a\x00\x00\x8b\x8a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xcc\x00\x00\x00\x00\x00\x00\a\xc5\x00\x00\xf2\xb9\x00\x00Ȉ\x00\x00\x00\x00\x00\x00(\xd0\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8b\x8a\x00\x00\x8b\x8a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfa\xba\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa0\xba\x00\x00\x00\x00\x00\x00\xc9\xcc\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Ȉ\x00\x00\x00\x00\x00\x00\xaf\xb8\x00\x00\xf9\xb8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Ȉ\x00\x00\x00\x00\x00\x00\xc9\xcc\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Ȉ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00T\x88\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00t\xc6\x00\x00A\xe1\x00\x00\x18Z\x01\x00\x1b\x00\x00\x00f\x02\x01\x00\x15\x00\x01\x00\x84Z\x01\x00\x06\x00\x00\x00\x90t\x00\x00\xc5\xff\x00\x00\x9cZ\x01\x00\x19\x00\x00\x00:/\x00\x00\xc1\a\x01\x00\x00[\x01\x00'\x00\x00\x00/\x04\x00\x00\xd6\xe2\x00\x00\x9c[\x01\x00\x02\x00\x00\x00\xa2$\x00\x00g\x00\x01\x00\xa4[\x01\x00\r\x00\x00\x00\x108\x01\x00\x0f\x01\x01\x00\xd8[\x01\x00\x1e\x00\x00\x00{\x1e\x00\x00\x90\x00\x01\x00P\\\x01\x00%\x00\x00\x00)s\x00\x00\x18\xe1\x00\x00\xe4\\\x01\x00\b\x00\x00\x00\x94d\x00\x008\xc1\x00\x00\x04]\x01\x00\v\x00\x00\x00~\x03\x01\x00\xb9\x00\x01\x000]\x01\x00\n\x00\x00\x00%\xa7\x00\x00(\xe3\x00\x00X]\x01\x00\x1e\x00\x00\x00Rf\x00\x00\xff\xe2\x00\x00\xd0]\x01\x00O\x00\x00\x00\x17\x0f\x00\x00\x9c\xff\x00\x00\f_\x01\x00`\x00\x00\x00\xc7\x04\x01\x00\xe6\x00\x01\x00\x8c`\x01\x00\x11\x00\x00\x00j\b\x01\x00\x9e\xe2\x00\x00\xd0`\x01\x00+\x00\x00\x00^\xd4\x00\x00\x98\a\x01\x00|a\x01\x00\x05\x00\x00\x00W\x1b\x01\x008\x01\x01\x00\x90a\x01\x00'\x00\x00\x00\x7f,\x00\x00>\x00\x01\x00,b\x01\x00\v\x00\x00\x00v'\x00\x00\xef\xe0\x00\x00Xb\x01\x00\x1b\x00\x00\x00an error without a message\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00, with args beginning with\x00run the '\x00user_script:\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb7\x00\x00\x00\xb8\x00\x00\x00\xb9\x00\x00\x00\xba\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb3\x12\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\xda\x10\x01\x00\x01\x00\x00\x00\x00\x00\x00\x00\x9e\x10\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb0\x10\x01\x00\x01\x00\x00\x00\x00\x00\x00\x00\xa8\x10\x01\x00\x02\x00\x00\x00\x00\x00\x00\x00\xa3\x13\x01\x00\x00\x00\x00\x00\x01\x00\x00\x00\x90\x13\x01\x00\x01\x00\x00\x00\x01\x00\x00\x00X\x13\x01\x00\x00\x00\x00\x00\x02\x00\x00\x00\xe1\x12\x01\x00\x01\x00\x00\x00\x02\x00\x00\x00i\x13\x01\x00\x00\x00\x00\x00\x01\x00\x00\x00|\x13\x01\x00\x01\x00\x00\x00\x01\x00\x00\x00\xbc\x12\x01\x00\x00\x00\x00\x00\x02\x00\x00\x00\xce\x12\x01\x00\x01\x00\x00\x00\x02\x00\x00\x00password=\x00\x00\x00\x16G\x01\x00\x00\x00\x00\x00\x10\x00\x00\x00@\x00\x00\x00 \x00\x00\x00@\x00\x00\x00@\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00expected a duration: 500ms, 10s, 1m30s, 2h, 1d or plain seconds\x00the duration is too long\x00\x00\x00\x00\x00\x00\x00\x00\x18\x94\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00Ԧ\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\xeb\xe0\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00W\xd4\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\x9e\xba\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\x16\xb8\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\xbe\xc2\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\x8f\xbf\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00֦\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00\x9c\xe0\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\x1f~\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00:... (a URL, not a path)\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00password=\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8c\xf1\x00\x00\xc8\xf1\x00\x00N|\x00\x000\xcc\x00\x00\x02\xb9\x00\x002\xaf\x00\x00B\x86\x00\x00{\x86\x00\x00+\xc5\x00\x00\x83\x82\x00\x00&\x94\x00\x00\xd3{\x00\x00\xe4\x80\x00\x00\x1f\xfd\x00\x00\xb8\xc3\x00\x00j\xcc\x00\x00\x1f\xb7\x00\x00\t\xf1\x00\x00đ\x00\x00U\xce\x00\x00\x91\xce\x00\x00a\xe6\x00\x00(\xf2\x00\x00\xc8\xec\x00\x004@\x01\x00>\x90\x00\x00\x1f\x87\x00\x00J\xf2\x00\x00\xbe\xf2\x00\x00\xad\xf2\x00\x00\f\xdf\x00\x00\xb6\xd8\x00\x00\x7f{\x00\x00\x87\xb3\x00\x00F\x8f\x00\x00\xc6z\x00\x00?\x91\x00\x00D\xe2\x00\x00\xf2\xae\x00\x00\x91\xbf\x00\x00\xd4y\x00\x00\xaf\x0f\x01\x00\x00\x00\x00\x00}\xd6\x00\x00\xff\xf1\x00\x00\xb5\xd6\x00\x00\xb5\xd6\x00\x00\xb5\xd6\x00\x00\xb5\xd6\x00\x00X}\x00\x00X}\x00\x00X}\x00\x00X}\x00\x00;}\x00\x00ͬ\x00\x00#\xd7\x00\x00\xeb\x8f\x00\x00&\xae\x00\x00\xf5\xb0\x00\x00\x14A\x01\x00X}\x00\x00ܕ\x00\x00Ѳ\x00\x00\x7f\xb6\x00\x008\x8b\x00\x00\xb9\x90\x00\x002\xd2\x00\x00REDLOCK_NODES\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8d\x89\x00\x00\x98\x89\x00\x00\x05\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf8\xcd\x00\x00\xcf\xe2\x00\x00\x06\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9\xcd\x00\x00\xbd\x82\x00\x00\x06\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xcc\xcd\x00\x00\xcb{\x00\x00\x06\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe7\xcd\x00\x007\xce\x00\x00\a\x00\x00\x00p\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xaf\x92\x00\x00\xb2\xba\x00\x00\x01\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00S\b\x01\x00\x01\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb3\x92\x00\x00\xb6\xba\x00\x00\x02\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\x9e\x92\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00p\x92\x00\x00\xed\x7f\x00\x00\x02\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00G\xcd\x00\x00\x00\x00\x00\x00\x05\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00X\xc4\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbf\xb9\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00;\b\x01\x00\x00\x00\x00\x00 \xa1\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00k\x85\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00o\xff\x00\x00\x00\x00\x00\x00c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x92\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00\x1d\x92\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00.\x92\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8d\x92\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00;\x92\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00L\x92\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00]\x92\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00R\x02\x01\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x96\x87\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00R\x02\x01\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00I~\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\\\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x18\xd4\x00\x00\x00\x00\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00X\xc2\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\r\xb8\x00\x004\xc1\x00\x00\xa1\xcf\x00\x00\x00\x00\x00\x00\x8d\xcf\x00\x00\xaeA\x01\x00\x88\xd0\x00\x00\x98\xd0\x00\x00\x03\x00\x00\x00T\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc0\x95\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00X\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1d\x8f\x00\x005\x8f\x00\x00\x03\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00-\x83\x00\x00\xea\xc3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd7\xc3\x00\x00|A\x01\x00\x05\x8f\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x80\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00g\xbe\x00\x00g\xbe\x00\x00\x04\x00\x00\x00|\x00\x00\x00\x04\x00\x00\x005\xc2\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00ź\x00\x00\xea\xc3\x00\x00\xcd\xc4\x00\x00\x00\x00\x00\x00\xb4\xc4\x00\x00\x91A\x01\x00\x00\x00\x00\x00\x10'\x00\x00`\xea\x00\x00\x10'\x00\x00\x00\x00\x00\x00\xd0\a\x00\x00\x14\x00\x00\x00\x05\x00\x00\x00\xfa\x00\x00\x002\x00\x00\x00\x88\x13\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\xa3\xa6\x00\x00ۼ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15\xb5\x00\x00\x02\x95\x00\x00}\xc4\x00\x00\x89\xc1\x00\x004\xc1\x00\x00\r\xb8\x00\x00\x85\x10\x01\x00\x96\a\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789ABCDEF\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf9\xc5\x00\x00|\xda\x00\x00\xa4\xd9\x00\x002\xc0\x00\x00\xfb\xa6\x00\x00Q\x80\x00\x00\xcb\xcf\x00\x00-\xd9\x00\x00\xc8\xf4\x00\x00\xe7\xfb\x00\x008\xfc\x00\x00\f\xfc\x00\x00\xa4\xe5\x00\x00\xb1\xfb\x00\x00\xc6\xfb\x00\x00\xfa\xfb\x00\x00\xe0\xe5\x00\x00\xd6\xfb\x00\x00\xce\xe5\x00\x009\xee\x00\x00\x9d\xfb\x00\x00\x96\xe5\x00\x00\x0e\xef\x00\x00y\xf3\x00\x00\x91\xf3\x00\x00k\xef\x00\x00\xb17\x01\x00\x9e\x9e\x00\x00i7\x01\x00\xb7\xb8\x00\x00\x9c\x8e\x00\x00J\xdb\x00\x00\xbc\xdc\x00\x00\x83\xc4\x00\x00~\xd9\x00\x00'\x80\x00\x00\xd3\xc2\x00\x00q\xb1\x00\x00\xda|\x00\x00\x19z\x00\x00\x93\x83\x00\x00Ѽ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x81\x8a\x00\x00\x03\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x83\xcf\x00\x00\x03\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00g\xcf\x00\x00\x03\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\\\xcf\x00\x00\x03\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00s\xcf\x00\x00\x03\x00\x00\x00p\x00\x00\x00\x04\x00\x00\x00\xba\xba\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\xb6\xba\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\t\x80\x00\x00\x01\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\xad\xcd\x00\x00\x03\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00X\xc4\x00\x00\x03\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00ɹ\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\x80\x85\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00V\xb8\x00\x00\x00\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00R~\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00_\xb8\x00\x00\x00\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00[~\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\xfa\x7f\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00\xb3\x87\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00h~\x00\x00\x00\x00\x00\x00\\\x00\x00\x00\x04\x00\x00\x00\x18\xd4\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\x1f\xd1\x00\x00\x02\x00\x00\x00T\x00\x00\x00\x04\x00\x00\x00ϕ\x00\x00\x02\x00\x00\x00X\x00\x00\x00\x01\x00\x00\x00Տ\x00\x00\x02\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\xbf\x8f\x00\x00\x02\x00\x00\x00\x80\x00\x00\x00\x04\x00\x00\x00g\xbe\x00\x00\x04\x00\x00\x00|\x00\x00\x00\x04\x00\x00\x00\"\x94\x00\x00\x02\x00\x00\x00\x8f\x00\x00\x00\x01\x00\x00\x00z\x94\x00\x00\x05\x00\x00\x00\x8c\x00\x00\x00\x01\x00\x00\x00P\xd3\x00\x00\x05\x00\x00\x00\x8d\x00\x00\x00\x01\x00\x00\x00p\xb9\x00\x00\x05\x00\x00\x00\x8e\x00\x00\x00\x01\x00\x00\x00\x02\x86\x00\x00\x00\x00\x00\x00\xe0\x00\x00\x00\b\x00\x00\x00\xb6\xba\x00\x00\x01\x00\x00\x00\x94\x00\x00\x00\x04\x00\x00\x00\xbb\xbc\x00\x00\x01\x00\x00\x00\x98\x00\x00\x00\x04\x00\x00\x00%\xd9\x00\x00\x01\x00\x00\x00\xa0\x00\x00\x00\b\x00\x00\x00\x9e~\x00\x00\x02\x00\x00\x00\xa8\x00\x00\x00\x01\x00\x00\x00\x8c\xd2\x00\x00\x02\x00\x00\x00\xa9\x00\x00\x00\x01\x00\x00\x00\xee\xb8\x00\x00\x03\x00\x00\x00\xb0\x00\x00\x00\x04\x00\x00\x00?\xdc\x00\x00\x02\x00\x00\x00\xc4\x00\x00\x00\x01\x00\x00\x00\xa9\xd9\x00\x00\x02\x00\x00\x00\xd1\x00\x00\x00\x01\x00\x00\x00\a\x86\x00\x00\x01\x00\x00\x00\xd8\x00\x00\x00\b\x00\x00\x00t\x8c\x00\x00\x01\x00\x00\x00\xac\x00\x00\x00\x04\x00\x00\x00\a\xc0\x00\x00\x05\x00\x00\x00\xe8\x00\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00`\x00\x00\x00 \x00\x00\x00@\x00\x00\x00\x80\x00\x00\x00\xc0\x00\x00\x00\xc0\x00\x00\x00\xa0\x00\x00Success\x00Illegal byte sequence\x00Domain error\x00Result not representable\x00Not a tty\x00Permission denied\x00Operation not permitted\x00No such file or directory\x00No such process\x00File exists\x00Value too large for data type\x00No space left on device\x00Out of memory\x00Resource busy\x00Interrupted system call\x00Resource temporarily unavailable\x00Invalid seek\x00Cross-device link\x00Read-only file system\x00Directory not empty\x00Connection reset by peer\x00Operation timed out\x00Connection refused\x00Host is unreachable\x00Address in use\x00Broken pipe\x00I/O error\x00No such device or address\x00No such device\x00Not a directory\x00Is a directory\x00Text file busy\x00Exec format error\x00Invalid argument\x00Argument list too long\x00Symbolic link loop\x00Filename too long\x00Too many open files in system\x00No file descriptors available\x00Bad file descriptor\x00No child process\x00Bad address\x00File too large\x00Too many links\x00No locks available\x00Resource deadlock would occur\x00State not recoverable\x00Previous owner died\x00Operation canceled\x00Function not implemented\x00No message of desired type\x00Identifier removed\x00Link has been severed\x00Protocol error\x00Bad message\x00Not a socket\x00Destination address required\x00Message too large\x00Protocol wrong type for socket\x00Protocol not available\x00Protocol not supported\x00Not supported\x00Address family not supported by protocol\x00Address not available\x00Network is down\x00Network unreachable\x00Connection reset by network\x00Connection aborted\x00No buffer space available\x00Socket is connected\x00Socket not connected\x00Operation already in progress\x00Operation in progress\x00Stale file handle\x00Quota exceeded\x00Multihop attempted\x00Capabilities insufficient\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\x02N\x00\xd6\x01\xe2\x04\xb9\x04\x18\x01\x8e\x05\xed\x02\x16\x04\xf2\x00\x97\x03\x01\x038\x05\xaf\x01\x82\x01O\x03/\x04\x1e\x00\xd4\x05\xa2\x00\x12\x03\x1e\x03\xc2\x01\xde\x03\b\x00\xac\x05\x00\x01d\x02\xf1\x01e\x054\x02\x8c\x02\xcf\x02-\x03L\x04\xe3\x05\x9f\x02\xf8\x04\x1c\x05\b\x05\xb1\x02K\x05\x15\x02x\x00R\x02<\x03\xf1\x03\xe4\x00\xc3\x03}\x04\xcc\x00\xaa\x03y\x05$\x02n\x01m\x03\"\x04\xab\x04D\x00\xfb\x01\xae\x00\x83\x03`\x00\xe5\x01\a\x04\x94\x04^\x04+\x00X\x019\x01\x92\x00\xc2\x05\x9b\x01C\x02F\x01\xf6\x05\x00\x00\x00\x00\x00\x00\x19\x00\n\x00\x19\x19\x19\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\v\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\x11\n\x19\x19\x19\x03\n\a\x00\x01\x1b\t\v\x18\x00\x00\t\x06\v\x00\x00\v\x00\x06\x19\x00\x00\x00\x19\x19\x19\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\n\r\x19\x19\x19\x00\r\x00\x00\x02\x00\t\x0e\x00\x00\x00\t\x00\x0e\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x13\x00\x00\x00\x00\x13\x00\x00\x00\x00\t\f\x00\x00\x00\x00\x00\f\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0f\x00\x00\x00\x04\x0f\x00\x00\x00\x00\t\x10\x00\x00\x00\x00\x00\x10\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11\x00\x00\x00\x00\x11\x00\x00\x00\x00\t\x12\x00\x00\x00\x00\x00\x12\x00\x00\x12\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\x00\x00\x00\x00\x17\x00\x00\x00\x00\t\x14\x00\x00\x00\x00\x00\x14\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15\x00\x00\x00\x00\x15\x00\x00\x00\x00\t\x16\x00\x00\x00\x00\x00\x16\x00\x00\x16\x00\x000123456789ABCDEF\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x03\x04\x05\x06\a\b\t\xff\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x04\a\x03\x06\x05\x00\x00\x00\x00\x00\x00\x00\n\x00\x00\x00d\x00\x00\x00\xe8\x03\x00\x00\x10'\x00\x00\xa0\x86\x01\x00@B\x0f\x00\x80\x96\x98\x00\x00\xe1\xf5\x05\x02\x00\x00\xc0\x03\x00\x00\xc0\x04\x00\x00\xc0\x05\x00\x00\xc0\x06\x00\x00\xc0\a\x00\x00\xc0\b\x00\x00\xc0\t\x00\x00\xc0\n\x00\x00\xc0\v\x00\x00\xc0\f\x00\x00\xc0\r\x00\x00\xc0\x0e\x00\x00\xc0\x0f\x00\x00\xc0\x10\x00\x00\xc0\x11\x00\x00\xc0\x12\x00\x00\xc0\x13\x00\x00\xc0\x14\x00\x00\xc0\x15\x00\x00\xc0\x16\x00\x00\xc0\x17\x00\x00\xc0\x18\x00\x00\xc0\x19\x00\x00\xc0\x1a\x00\x00\xc0\x1b\x00\x00\xc0\x1c\x00\x00\xc0\x1d\x00\x00\xc0\x1e\x00\x00\xc0\x1f\x00\x00\xc0\x00\x00\x00\xb3\x01\x00\x00\xc3\x02\x00\x00\xc3\x03\x00\x00\xc3\x04\x00\x00\xc3\x05\x00\x00\xc3\x06\x00\x00\xc3\a\x00\x00\xc3\b\x00\x00\xc3\t\x00\x00\xc3\n\x00\x00\xc3\v\x00\x00\xc3\f\x00\x00\xc3\r\x00\x00\xd3\x0e\x00\x00\xc3\x0f\x00\x00\xc3\x00\x00\f\xbb\x01\x00\f\xc3\x02\x00\f\xc3\x03\x00\f\xc3\x04\x00\f\xdb\x00\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x03\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\b\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\x0f\x00\x00\x00\x10\x00\x00\x00\x11\x00\x00\x00\x12\x00\x00\x00\x13\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x15\x00\x00\x00\x16\x00\x00\x00\x17\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xcb\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xcf\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xcd\x00\x00\x00\xcc\x00\x00\x00\x00\x8a\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00 ~\x01\x00"

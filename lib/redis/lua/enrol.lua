@@ -45,6 +45,25 @@ local function update_incarnation(login, old)
   return store(login, old, lives, verdict.born), history, not verdict.kept
 end
 
+-- Returns the record of evictions, brought up to date, and whether that could not be stored.
+-- is_idle says that no lease can be valid.
+local function update_evictions(login, is_idle)
+  local record = read_evictions(login)
+  local is_new = login.evicted ~= record.count
+  -- A time in the future was written while the clock was ahead, and counts as now.
+  local is_ahead = tonumber(record.noticed) > now
+  if login.evicted == '' or not is_new and not is_ahead then return record, false end
+
+  -- If the count has fallen to 0, it was reset. That can hide evictions only if memory was full.
+  if is_ahead or login.evicted ~= '0' or login.was_full then
+    record.noticed = shown
+    if is_ahead or not is_idle then record.harmful = shown end
+  end
+  return record, not store_evictions(login, record)
+end
+
+local function flag(is_set) return is_set and '1' or '' end
+
 local came, others, is_idle = '', '', false
 if ARGV[10] then
   came, others, is_idle = exchange_settings(ARGV[10], ARGV[11], ARGV[12], ARGV[13])
@@ -62,4 +81,4 @@ elseif not history then
   forget_evictions(login)
 end
 return {reply[1], shown, reply[3], came, others, history or '', evictions.noticed,
-  evictions.harmful, unrecorded and '1' or '', login.unsynced and '1' or '', login.stale_born or ''}
+  evictions.harmful, flag(unrecorded), flag(login.unsynced), login.stale_born or ''}

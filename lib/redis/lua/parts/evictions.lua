@@ -40,20 +40,3 @@ local function forget_evictions(login)
     store_evictions(login, {noticed = '0', harmful = '0'})
   end
 end
-
--- Returns the record, brought up to date, and whether that could not be stored. is_idle says that
--- no lease can be valid.
-local function update_evictions(login, is_idle)
-  local record = read_evictions(login)
-  local is_new = login.evicted ~= record.count
-  -- A time in the future was written while the clock was ahead, and counts as now.
-  local is_ahead = tonumber(record.noticed) > now
-  if login.evicted == '' or not is_new and not is_ahead then return record, false end
-
-  -- If the count has fallen to 0, it was reset. That can hide evictions only if memory was full.
-  if is_ahead or login.evicted ~= '0' or login.was_full then
-    record.noticed = shown
-    if is_ahead or not is_idle then record.harmful = shown end
-  end
-  return record, not store_evictions(login, record)
-end
