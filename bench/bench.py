@@ -485,7 +485,8 @@ def run(args: argparse.Namespace) -> None:
         output.document["servers"] = []
         GROUP_MODES[args.mode](args)
         return
-    with open_testbed(args) as testbed:
+    # Only the benchmark's own servers can be prepared for the guard, so only they turn it on.
+    with restart_guard("off"), open_testbed(args) as testbed:
         machine = describe(testbed, f"{len(testbed.nodes)} {testbed.what}")
         if args.mode == "report":
             report(args, testbed, machine)
