@@ -91,7 +91,8 @@ class Testbed:
         self.urls, self.servers, self.what, self.env = urls, servers, what, env
         self.proxy: Any = None
         self.usable: dict[str, bool] = {}
-        found = converse([BENCH, "probe", *urls], {}, env=env)
+        with restart_guard("off"):
+            found = converse([BENCH, "probe", *urls], {}, env=env)
         if found["warning"]:
             note(found["warning"])
         self.nodes: list[dict[str, Any]] = found["nodes"]
