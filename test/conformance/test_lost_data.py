@@ -4,8 +4,10 @@ import pytest
 
 import losses
 from connections import refusal
+from processes import until
 from program import fails
 from rewriting_proxy import HidingProxy
+from servers import count
 
 PATIENT = {"node_timeout": 5000, "wait_in_pauses": True}
 # Each has its own name, because a grant that does not count stays on the server for a moment.
@@ -106,6 +108,7 @@ def test_a_failover_behind_a_proxy(program, new_servers, hidden):
 def test_the_other_servers_still_form_a_quorum(client, rival, servers):
     rival.acquire("first").release()
     lock = client.acquire("job", ttl=60000)
+    until(lambda: count(servers, "job") == 3)  # The acquire has returned at the second grant.
     losses.flush(servers[0])
     with fails("EHELD"):
         rival.acquire("job", wait=0)
