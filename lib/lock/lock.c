@@ -59,7 +59,13 @@ static int status_now(struct redlock_lock *lock, enum rlk_event event, int statu
 	if (refusal != REDLOCK_EFORKED && (!begins_lease || report->validity_ms > 0)) {
 		return status;
 	}
-	return refusal != 0 ? refusal : REDLOCK_EEXPIRED;
+	if (refusal != 0) {
+		return refusal;
+	}
+	/* An answer that came after the quorum may have shown that the renewed lease is lost. */
+	return event == RLK_EXTENDED && rlk_event_is_due(&lock->core, RLK_LOST)
+		       ? lock->core.status[RLK_LOST]
+		       : REDLOCK_EEXPIRED;
 }
 
 /* Returns why the lease is at risk, has expired or was lost, if @event with @status reports

@@ -1,10 +1,11 @@
 """How a lease is extended, how it ends, and what the program is told."""
 
+import os
 import signal
 
 import pytest
 
-from processes import until
+from processes import stat, until
 from program import fails
 from servers import count
 
@@ -122,6 +123,35 @@ def test_a_lease_is_lost_as_soon_as_extend_finds_its_keys_deleted(client, server
     assert "no longer has this lease" in caught.value.text
     assert_over(lock, "ELOST")
     alarm(lock, "ELOST")
+
+
+@pytest.mark.not_in(**dict.fromkeys(
+    ["nodejs", "go"], "the extension may be reported before the next reply is read"))
+def test_a_loss_found_just_after_the_quorum_is_not_called_an_expiry(program, connect, servers):
+    client = connect(guard="off")  # Otherwise a missing key costs another round trip.
+    deleted, intact, repaired = servers
+    repaired.ask("SET", "job", "loser")
+    # With a supplied token, only an extension restores a missing key.
+    lock = client.acquire("job", ttl=60000, token="mine")
+    client.acquire("later")
+    until(lambda: count(servers, "later") == 3)
+    for server in deleted, repaired:
+        server.ask("DEL", "job")
+    for server in deleted, intact:
+        server.freeze()
+    extension = lock.start("extend")
+    until(lambda: repaired.ask("EXISTS", "job"))
+
+    # The client reads the reply that completes the quorum together with the one after it.
+    program.process.send_signal(signal.SIGSTOP)
+    threads = os.listdir(f"/proc/{program.process.pid}/task")
+    until(lambda: all(stat(thread)[0] in "TX" for thread in threads))
+    for server in intact, deleted:
+        server.thaw()
+        server.ask("PING")
+    program.process.send_signal(signal.SIGCONT)
+    with fails("ELOST"):
+        extension.result()
 
 
 def test_a_lease_is_lost_as_soon_as_a_renewal_finds_another_owner(client, servers):

@@ -65490,7 +65490,7 @@ l2:
 func (m *Module) _on_event(v0, v1, v2 int32) {
 	var v3, v4, v5, v6, v7 int32
 	var v8 int64
-	var v9 int32
+	var v9, v10 int32
 	t0 := m.___stack_pointer
 	v3 = t0 - i32(112)
 	m.___stack_pointer = v3
@@ -65603,6 +65603,7 @@ l1:
 			v9 = p19
 		}
 	l7:
+		v10 = v4 + i32(80)
 		v7 = i32(-9)
 		{
 			t20 := int32(mem[uint64(uint32(v4))+96])
@@ -65627,45 +65628,51 @@ l1:
 				}
 			}
 		l9:
-			{
-				if v9 == i32(-13) {
-					goto l10
-				}
-				v7 = v2
-				var p23 int32
-				if uint32(v1) < uint32(i32(2)) {
-					p23 = 1
-				}
-				var p24 int32
-				if v2 == 0 {
-					p24 = 1
-				}
-				if p23&p24 == 0 {
-					goto l8
-				}
-				v7 = i32(0)
-				t25 := int64(load64(mem, uint64(uint32(v3))+32))
-				if t25 != i64(0) {
-					goto l8
-				}
+			p23 := v2
+			if v9 == i32(-13) {
+				p23 = i32(-13)
 			}
-		l10:
-			p26 := i32(-7)
+			v7 = p23
+			if uint32(v1) > uint32(i32(1)) {
+				goto l8
+			}
+			if v2 != 0 {
+				goto l8
+			}
+			if v9 == i32(-13) {
+				goto l8
+			}
+			v7 = i32(0)
+			t24 := int64(load64(mem, uint64(uint32(v3))+32))
+			if t24 != i64(0) {
+				goto l8
+			}
+			v7 = v9
 			if v9 != 0 {
-				p26 = v9
+				goto l8
 			}
-			v7 = p26
+			v7 = i32(-7)
+			if v1 != i32(1) {
+				goto l8
+			}
+			t25 := m._rlk_event_is_due(v10, i32(3))
+			mem = m.memory
+			if t25 == 0 {
+				goto l8
+			}
+			t26 := int32(int8(mem[uint32(v4+i32(93))]))
+			v7 = t26
 		}
 	l8:
 		if v2 != 0 {
-			goto l11
+			goto l10
 		}
 		m._rlk_lock_told(v0, v1, v7)
 		mem = m.memory
-	l11:
+	l10:
 		{
 			if v1 != i32(2) {
-				goto l12
+				goto l11
 			}
 			t27 := int32(int8(mem[uint64(uint32(v0))+188]))
 			v1 = t27
@@ -65680,44 +65687,44 @@ l1:
 			store32(mem, uint32(v2), uint32(i32(0)))
 			goto l2
 		}
-	l12:
+	l11:
 		{
 			if v1 != 0 {
-				goto l13
+				goto l12
 			}
 			{
 				{
 					if v7 != i32(-6) {
-						goto l14
+						goto l13
 					}
 					v2 = i32(-4)
 					t31 := int32(load32(mem, uint64(uint32(v4))+8))
 					if t31 != 0 {
-						goto l15
+						goto l14
 					}
 				}
-			l14:
+			l13:
 				t32 := int32(int8(mem[uint64(uint32(v0))+188]))
 				v2 = t32
 			}
-		l15:
+		l14:
 			store32(mem, uint64(uint32(v3))+88, uint32(v2))
-			goto l16
-		l13:
+			goto l15
+		l12:
 			v0 = i32(2)
 			if v1 == i32(3) {
-				goto l17
+				goto l16
 			}
-		l16:
+		l15:
 			store32(mem, uint32(v5), uint32(i32(0)))
 			t33 := int32(mem[uint64(uint32(v4))+72])
 			mem[uint64(uint32(v4))+72] = byte(t33 & i32_rotl(i32(-2), v1))
 			v0 = v1
 		}
-	l17:
+	l16:
 		{
 			if v7 == 0 {
-				goto l18
+				goto l17
 			}
 			t34 := int32(load32(mem, uint32(v4)))
 			v2 = t34
@@ -65725,32 +65732,32 @@ l1:
 				{
 					{
 						if v1&i32(-2) == i32(2) {
-							goto l19
+							goto l18
 						}
-						t35 := m._rlk_event_is_due(v4+i32(80), i32(3))
+						t35 := m._rlk_event_is_due(v10, i32(3))
 						mem = m.memory
 						if t35 == 0 {
-							goto l20
+							goto l19
 						}
 					}
-				l19:
+				l18:
 					t36 := int32(mem[uint32(v4+i32(269))])
 					v5 = t36
-					goto l21
+					goto l20
 				}
-			l20:
+			l19:
 				{
 					if v7 != i32(-8) {
-						goto l22
+						goto l21
 					}
 					t37 := int32(mem[uint32(v4+i32(180))])
 					if t37 != 0 {
-						goto l22
+						goto l21
 					}
 					v5 = i32(1)
-					goto l21
+					goto l20
 				}
-			l22:
+			l21:
 				;
 				var p38 int32
 				if v7 == i32(-7) {
@@ -65758,7 +65765,7 @@ l1:
 				}
 				v5 = p38 << 3
 			}
-		l21:
+		l20:
 			v2 = v2 + i32(86560)
 			store32(mem, uint32(v2), uint32(v5))
 			t40 := v4
@@ -65775,7 +65782,7 @@ l1:
 			store32(mem, uint32(v2), uint32(i32(0)))
 			goto l2
 		}
-	l18:
+	l17:
 		t46 := v4
 		t47 := v3
 		t48 := v4
