@@ -18,16 +18,6 @@
 #include "hash.h"
 #include "validity.h"
 
-static uint64_t earlier(uint64_t a_us, uint64_t b_us)
-{
-	return a_us < b_us ? a_us : b_us;
-}
-
-static uint64_t later(uint64_t a_us, uint64_t b_us)
-{
-	return a_us > b_us ? a_us : b_us;
-}
-
 static void remember(struct rlk_erasure *erasure, const struct rlk_enrolment *enrolment)
 {
 	uint64_t process = rlk_digest(enrolment->run_id, strlen(enrolment->run_id));
@@ -36,13 +26,15 @@ static void remember(struct rlk_erasure *erasure, const struct rlk_enrolment *en
 		process == erasure->process && enrolment->reading.evictions == erasure->count;
 
 	if (evictions.unrecorded && is_same_count) {
-		evictions.noticed_us = earlier(evictions.noticed_us, erasure->evictions.noticed_us);
-		evictions.harmful_us = earlier(evictions.harmful_us, erasure->evictions.harmful_us);
+		evictions.noticed_us =
+			rlk_min_us(evictions.noticed_us, erasure->evictions.noticed_us);
+		evictions.harmful_us =
+			rlk_min_us(evictions.harmful_us, erasure->evictions.harmful_us);
 	}
 	if (process != erasure->process && enrolment->reading.born_us != erasure->born_us) {
 		erasure->seen_us = 0; /* It was about another server, or is covered by born. */
 	}
-	erasure->seen_us = earlier(erasure->seen_us, enrolment->node_now_us);
+	erasure->seen_us = rlk_min_us(erasure->seen_us, enrolment->node_now_us);
 	erasure->process = process;
 	erasure->born_us = enrolment->reading.born_us;
 	erasure->count = enrolment->reading.evictions;
@@ -52,14 +44,14 @@ static void remember(struct rlk_erasure *erasure, const struct rlk_enrolment *en
 static void apply(struct rlk_node *node, const struct rlk_enrolment *enrolment, uint64_t now_us)
 {
 	struct rlk_erasure *erasure = &node->erasure;
-	uint64_t floor_us = later(erasure->seen_us, erasure->evictions.noticed_us);
+	uint64_t floor_us = rlk_max_us(erasure->seen_us, erasure->evictions.noticed_us);
 
-	node->floor_from_us = later(node->floor_from_us, floor_us);
-	if (erasure->evictions.harmful_us > later(erasure->seen_us, enrolment->born_us)) {
+	rlk_raise_to(&node->floor_from_us, floor_us);
+	if (erasure->evictions.harmful_us > rlk_max_us(erasure->seen_us, enrolment->born_us)) {
 		erasure->cause = RLK_ERASED_BY_EVICTION;
 	}
-	rlk_guard_erased(node, enrolment, later(erasure->seen_us, erasure->evictions.harmful_us),
-			 now_us);
+	rlk_guard_erased(node, enrolment,
+			 rlk_max_us(erasure->seen_us, erasure->evictions.harmful_us), now_us);
 }
 
 void rlk_erasure_logged_in(struct rlk_node *node, const struct rlk_enrolment *enrolment,
@@ -82,7 +74,7 @@ static bool is_born_since(const struct rlk_node *node, const struct rlk_enrolmen
 	uint64_t passed_us = rlk_until(now_us, since_us);
 
 	age_us -= age_us >= RLK_ADMITTED_AGE_US ? RLK_ADMITTED_AGE_US : 0;
-	return age_us <= passed_us + passed_us / 1000 * node->cluster->config.drift_ppm / 1000;
+	return age_us <= rlk_on_fast_clock_us(passed_us, node->cluster->config.drift_ppm);
 }
 
 void rlk_erasure_reviewed(struct rlk_node *node, const struct rlk_enrolment *enrolment,
@@ -106,7 +98,7 @@ void rlk_erasure_reviewed(struct rlk_node *node, const struct rlk_enrolment *enr
 	}
 	if (is_replaced && node->term.group == NULL) {
 		rlk_guard_set_again(node, enrolment, now_us);
-		node->floor_from_us = later(node->floor_from_us, enrolment->born_us);
+		rlk_raise_to(&node->floor_from_us, enrolment->born_us);
 		rlk_guard_erased(node, enrolment, enrolment->born_us, now_us);
 	}
 	apply(node, enrolment, now_us);

@@ -127,22 +127,16 @@ static bool looks_restarted(const struct rlk_node *node, const struct rlk_enrolm
 {
 	uint64_t away_us = rlk_until(enrolment->asked_us, node->lost_us);
 
-	return age_us(enrolment) <=
-	       away_us + away_us / 1000 * node->cluster->config.drift_ppm / 1000;
-}
-
-static void raise_to(uint64_t *value, uint64_t least)
-{
-	*value = *value > least ? *value : least;
+	return age_us(enrolment) <= rlk_on_fast_clock_us(away_us, node->cluster->config.drift_ppm);
 }
 
 static void hold_back(struct rlk_node *node, const struct rlk_occupant *occupant, uint64_t now_us)
 {
-	raise_to(&node->floor_from_us, occupant->switched_us);
+	rlk_raise_to(&node->floor_from_us, occupant->switched_us);
 	if (now_us < occupant->until_us) {
-		raise_to(&node->switch_until_us, occupant->until_us);
-		raise_to(&node->guard_until_us, occupant->until_us);
-		raise_to(&node->young_until_us, occupant->until_us);
+		rlk_raise_to(&node->switch_until_us, occupant->until_us);
+		rlk_raise_to(&node->guard_until_us, occupant->until_us);
+		rlk_raise_to(&node->young_until_us, occupant->until_us);
 	}
 }
 

@@ -27,6 +27,27 @@ static inline uint64_t rlk_until(uint64_t at_us, uint64_t now_us)
 	return at_us > now_us ? at_us - now_us : 0;
 }
 
+static inline uint64_t rlk_min_us(uint64_t a_us, uint64_t b_us)
+{
+	return a_us < b_us ? a_us : b_us;
+}
+
+static inline uint64_t rlk_max_us(uint64_t a_us, uint64_t b_us)
+{
+	return a_us > b_us ? a_us : b_us;
+}
+
+static inline void rlk_raise_to(uint64_t *value_us, uint64_t least_us)
+{
+	*value_us = rlk_max_us(*value_us, least_us);
+}
+
+/* The longest that a duration on our clock can be on a node's. */
+static inline uint64_t rlk_on_fast_clock_us(uint64_t us, uint32_t drift_ppm)
+{
+	return us + us / 1000 * drift_ppm / 1000;
+}
+
 static inline uint64_t rlk_drift_us(uint32_t ttl_ms, uint32_t drift_ppm)
 {
 	uint64_t scaled = (uint64_t)ttl_ms * drift_ppm; /* ms * ppm = ns. */

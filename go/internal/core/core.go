@@ -27234,62 +27234,63 @@ l0:
 		mem = m.memory
 		t22 := int64(load64(mem, uint64(uint32(v0))+1592))
 		t23 := v0
-		v8 = t22
+		v7 = t22
 		t24 := int64(load64(mem, uint64(uint32(v1))+24))
-		t25 := v8
-		v7 = t24
-		p26 := v7
-		if uint64(v8) > uint64(v7) {
+		t25 := v7
+		v8 = t24
+		p26 := v8
+		if uint64(v7) > uint64(v8) {
 			p26 = t25
 		}
 		store64(mem, uint64(uint32(t23))+1592, uint64(p26))
-		m._rlk_guard_erased(v0, v1, v7, v3)
+		t27 := int64(load64(mem, uint64(uint32(v1))+24))
+		m._rlk_guard_erased(v0, v1, t27, v3)
 		mem = m.memory
 	}
 l4:
-	t27 := int64(load64(mem, uint64(uint32(v0))+1592))
-	t28 := v0
-	v8 = t27
-	t29 := int64(load64(mem, uint32(v0+i32(1808))))
-	t30 := v8
-	v7 = t29
-	t31 := int64(load64(mem, uint32(v0+i32(1784))))
-	t32 := v7
-	v9 = t31
-	p33 := v9
-	if uint64(v7) > uint64(v9) {
-		p33 = t32
-	}
-	v9 = p33
+	t28 := int64(load64(mem, uint64(uint32(v0))+1592))
+	t29 := v0
+	v8 = t28
+	t30 := int64(load64(mem, uint32(v0+i32(1808))))
+	t31 := v8
+	v7 = t30
+	t32 := int64(load64(mem, uint32(v0+i32(1784))))
+	t33 := v7
+	v9 = t32
 	p34 := v9
-	if uint64(v8) > uint64(v9) {
-		p34 = t30
+	if uint64(v7) > uint64(v9) {
+		p34 = t33
 	}
-	store64(mem, uint64(uint32(t28))+1592, uint64(p34))
+	v9 = p34
+	p35 := v9
+	if uint64(v8) > uint64(v9) {
+		p35 = t31
+	}
+	store64(mem, uint64(uint32(t29))+1592, uint64(p35))
 	{
-		t35 := int64(load64(mem, uint32(v0+i32(1792))))
-		v8 = t35
-		t36 := int64(load64(mem, uint64(uint32(v1))+24))
-		t37 := v8
-		t38 := v7
-		v9 = t36
-		p39 := v9
+		t36 := int64(load64(mem, uint32(v0+i32(1792))))
+		v8 = t36
+		t37 := int64(load64(mem, uint64(uint32(v1))+24))
+		t38 := v8
+		t39 := v7
+		v9 = t37
+		p40 := v9
 		if uint64(v7) > uint64(v9) {
-			p39 = t38
+			p40 = t39
 		}
-		if uint64(t37) <= uint64(p39) {
+		if uint64(t38) <= uint64(p40) {
 			goto l8
 		}
 		store32(mem, uint32(v0+i32(1832)), uint32(i32(1)))
 	}
 l8:
-	t41 := v0
-	t42 := v1
-	p40 := v8
+	t42 := v0
+	t43 := v1
+	p41 := v8
 	if uint64(v7) > uint64(v8) {
-		p40 = v7
+		p41 = v7
 	}
-	m._rlk_guard_erased(t41, t42, p40, v3)
+	m._rlk_guard_erased(t42, t43, p41, v3)
 }
 func (m *Module) _rlk_event_add(v0, v1, v2 int32) {
 	var v3 int32
@@ -35389,43 +35390,43 @@ func (m *Module) _rlk_guard_rechecked(v0, v1 int32) int32 {
 		store32(mem, uint64(uint32(t19))+4, uint32(p18))
 		m._rlk_trace(v4, i32(41396), v2)
 		mem = m.memory
-		store64(mem, uint64(uint32(v0))+184, uint64(i64(-1)))
 		t20 := int64(load64(mem, uint64(uint32(v1))+8))
-		t21 := v0 + i32(1632)
 		v7 = t20
-		store64(mem, uint32(t21), uint64(v7))
-		t22 := int64(load64(mem, uint64(uint32(v0))+64))
-		t23 := v0
-		t24 := v5
-		v6 = t22
-		p25 := v6
+		t21 := int64(load64(mem, uint64(uint32(v0))+72))
+		t22 := v0
+		t23 := v5
+		v6 = t21
+		p24 := v6
 		if uint64(v6) > uint64(v5) {
-			p25 = t24
+			p24 = t23
 		}
-		v8 = p25
-		t26 := int64(load64(mem, uint32(v0+i32(1816))))
-		t27 := v8
-		v6 = t26
-		p28 := v6
+		v8 = p24
+		t25 := int64(load64(mem, uint32(v0+i32(1816))))
+		t26 := v8
+		v6 = t25
+		p27 := v6
 		if uint64(v8) > uint64(v6) {
-			p28 = t27
+			p27 = t26
 		}
-		store64(mem, uint64(uint32(t23))+64, uint64(p28))
-		t29 := int64(load64(mem, uint64(uint32(v0))+72))
-		t30 := v0
-		t31 := v5
-		v8 = t29
-		p32 := v8
+		store64(mem, uint64(uint32(t22))+72, uint64(p27))
+		t28 := int64(load64(mem, uint64(uint32(v0))+64))
+		t29 := v0
+		t30 := v5
+		v8 = t28
+		p31 := v8
 		if uint64(v8) > uint64(v5) {
-			p32 = t31
+			p31 = t30
 		}
-		v8 = p32
-		p33 := v6
+		v8 = p31
+		p32 := v6
 		if uint64(v8) > uint64(v6) {
-			p33 = v8
+			p32 = v8
 		}
-		store64(mem, uint64(uint32(t30))+72, uint64(p33))
-		m._rlk_switch_admitted(v0, v7, v5)
+		store64(mem, uint64(uint32(t29))+64, uint64(p32))
+		store64(mem, uint64(uint32(v0))+184, uint64(i64(-1)))
+		store64(mem, uint32(v0+i32(1632)), uint64(v7))
+		t33 := int64(load64(mem, uint64(uint32(v1))+8))
+		m._rlk_switch_admitted(v0, t33, v5)
 		mem = m.memory
 		t34 := int32(load32(mem, uint32(v0)))
 		m._rlk_stand_ins_update(t34, v5)

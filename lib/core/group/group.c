@@ -40,11 +40,6 @@
 
 static const struct rlk_node_error silent = {REDLOCK_NODE_ERROR_NO_ANSWER, "no answer in time"};
 
-static uint64_t earlier(uint64_t a_us, uint64_t b_us)
-{
-	return a_us < b_us ? a_us : b_us;
-}
-
 static uint64_t connect_deadline_us(const struct rlk_group *group, uint64_t now_us)
 {
 	return rlk_later(now_us, rlk_us(group->cluster->config.connect_timeout_ms));
@@ -380,7 +375,7 @@ static void end_step(struct rlk_group *group, uint64_t now_us)
 {
 	struct rlk_cluster *cluster = group->cluster;
 	uint64_t latest_us = connect_deadline_us(group, now_us);
-	uint64_t begin_us = earlier(group->ticked_us, group->tick.at_us);
+	uint64_t begin_us = rlk_min_us(group->ticked_us, group->tick.at_us);
 	uint64_t by_us =
 		rlk_timers_excuse(&cluster->timers, begin_us, rlk_connect_step_us(cluster), now_us);
 	unsigned i;
@@ -393,7 +388,7 @@ static void end_step(struct rlk_group *group, uint64_t now_us)
 
 		if (node != NULL && node->term.confirm_by_us != 0) {
 			node->term.confirm_by_us =
-				earlier(node->term.confirm_by_us + by_us, latest_us);
+				rlk_min_us(node->term.confirm_by_us + by_us, latest_us);
 		}
 	}
 }
@@ -404,7 +399,7 @@ static uint64_t end_waits(struct rlk_group *group, const struct census *census, 
 	bool is_hopeless =
 		census->busy == 0 && (group->witnesses.disputed ||
 				      census->answering < rlk_witnesses_needed(&group->witnesses));
-	uint64_t soon_us = now_us + earlier(FAST_POLL_US, rlk_connect_step_us(group->cluster));
+	uint64_t soon_us = now_us + rlk_min_us(FAST_POLL_US, rlk_connect_step_us(group->cluster));
 	uint64_t at_us = census->busy > 0 ? soon_us : RLK_NEVER;
 	unsigned i;
 
@@ -418,7 +413,7 @@ static uint64_t end_waits(struct rlk_group *group, const struct census *census, 
 		    now_us >= node->term.confirm_by_us) {
 			give_up(node, now_us);
 		} else {
-			at_us = earlier(earlier(at_us, soon_us), node->term.confirm_by_us);
+			at_us = rlk_min_us(rlk_min_us(at_us, soon_us), node->term.confirm_by_us);
 		}
 	}
 	return at_us;
@@ -474,7 +469,7 @@ static void on_tick(struct rlk_timer *timer, uint64_t now_us)
 	group->ticked_us = at_us != RLK_NEVER ? now_us : RLK_NEVER;
 	if (!timer->armed) { /* If it is armed, something has woken the group again. */
 		rlk_timer_set(&group->cluster->timers, timer,
-			      earlier(at_us, next_poll_us(group, now_us)));
+			      rlk_min_us(at_us, next_poll_us(group, now_us)));
 	}
 }
 

@@ -10,6 +10,7 @@
 #include "stand_in.h"
 
 #include "../cluster.h"
+#include "../validity.h"
 
 static const struct rlk_node *find_principal(const struct rlk_node *node)
 {
@@ -29,16 +30,11 @@ static const struct rlk_node *find_principal(const struct rlk_node *node)
 	return NULL;
 }
 
-static void raise_to(uint64_t *value, uint64_t least)
-{
-	*value = *value > least ? *value : least;
-}
-
 static void adopt_term(struct rlk_node *node, const struct rlk_node *voter)
 {
-	raise_to(&node->guard_until_us, voter->guard_until_us);
-	raise_to(&node->young_until_us, voter->young_until_us);
-	raise_to(&node->cluster->last_fence, voter->term.fence_floor);
+	rlk_raise_to(&node->guard_until_us, voter->guard_until_us);
+	rlk_raise_to(&node->young_until_us, voter->young_until_us);
+	rlk_raise_to(&node->cluster->last_fence, voter->term.fence_floor);
 	node->term.alone_from_us = voter->term.alone_from_us;
 }
 

@@ -53,7 +53,7 @@ static uint64_t asked_us(const struct rlk_node *node, const struct rlk_enrolment
 	uint64_t ago_us = rlk_until(rlk_now(node->cluster) + rlk_us(RLK_TRUST_MS), until_us);
 
 	return rlk_until(found->node_now_us,
-			 ago_us + ago_us / 1000 * node->cluster->config.drift_ppm / 1000);
+			 rlk_on_fast_clock_us(ago_us, node->cluster->config.drift_ppm));
 }
 
 bool rlk_succession_claim(struct rlk_node *node, const struct rlk_enrolment *found,
