@@ -1,6 +1,7 @@
 """What the scenarios about addresses, passwords, TLS and options have in common."""
 
 import contextlib
+import itertools
 import os
 import pathlib
 import re
@@ -14,6 +15,7 @@ from program import Failure, fails
 
 # A busy machine does not look like a server that hangs, and a refused client soon tries again.
 PERSISTENT = {"node_timeout": 5000, "connect_timeout": 20000, "reconnect_max": 100}
+REFUSALS = itertools.count()
 
 
 def assert_works(client):
@@ -26,10 +28,12 @@ def assert_works(client):
 def refusal(client, pattern):
     """Wait until an attempt fails for want of a quorum, with this reason. Returns the Failure."""
     seen = set()
+    # Another client's grant that did not count may still be on the server, so use a new name.
+    name = f"refused{next(REFUSALS)}"
 
     def attempt():
         with fails("ENOQUORUM") as caught:
-            client.acquire("refused", wait=0)
+            client.acquire(name, wait=0)
         if caught.value.text not in seen:
             seen.add(caught.value.text)
             print(caught.value.text)
