@@ -139,8 +139,8 @@ func (client Client) GoString() string { return client.String() }
 //
 // If urls is empty, the client uses the servers in the REDLOCK_NODES environment variable, or else those in the
 // settings file. It then also applies the other settings in that file (see redlock.conf(5)), except where options
-// overrides them. If urls is not empty, the file is not read. The element "|" separates an old and a new list of
-// servers; see [Client.SetNodes].
+// overrides them. If urls is not empty, the file supplies nothing, and you must set KeyFormat if the file has one for
+// the same servers. The element "|" separates an old and a new list of servers; see [Client.SetNodes].
 //
 // Windows has no default settings file. To use one there, set the REDLOCK_CONFIG environment variable to its path.
 func Open(urls []string, options *Options) (*Client, error) {

@@ -94,7 +94,7 @@ class Client {
   #error() {
     if (this.#machine.fault) return this.#machine.fault;
     const { exports } = this.#machine;
-    const code = this.#code(exports.errorStatus()), text = this.#machine.text(exports.errorText()) + this.#machine.takeHint();
+    const code = this.#code(exports.errorStatus()), text = this.#machine.withHint(this.#machine.text(exports.errorText()));
     const isOfArgument = code === 'EINVAL' || code === 'EUNSUPPORTED';
     return { code, text: isOfArgument ? respell(text, isOption, this.#files) : respellOptions(text, isOption), servers: [] };
   }

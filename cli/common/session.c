@@ -55,6 +55,11 @@ static void choose_options(struct redlock_options *options, const struct args *a
 {
 	*options = args->client;
 	options->client_name = "redlock";
+	/* The library must know if nobody has chosen a key format. */
+	if ((args->verb->options & OPTIONS_NODES) && args->settings == NULL &&
+	    !args->given[RLK_OPTION_key_format]) {
+		options->key_format = NULL;
+	}
 	/* Verbs without a TTL acquire no lease, and so are no danger to other clients. Even
 	 * "ignore" would leave a record, which could stop those clients. */
 	if (!(args->verb->options & OPTIONS_TTL)) {

@@ -6,7 +6,7 @@ redlock.conf - settings for all programs on a machine that use libredlock
 
 # DESCRIPTION
 
-The *redlock*(1) command and programs in every language read this file, unless they specify their
+The *redlock*(1) command and programs in every language use this file, unless they specify their
 own servers (_nodes_). This ensures that they all use the same servers and the same keys. Copy the
 file to every machine, because two programs can hold the same lock at the same time if their
 *nodes*, *key-format* or *max-ttl* differ.
@@ -95,12 +95,23 @@ seconds, not milliseconds.
 ; END generated
 # PRECEDENCE
 
-A program that specifies its own servers, for example with *--node* or *--nodes-file*, reads neither
-this file nor *REDLOCK_NODES*. It must therefore provide all other settings as well.
+A program that specifies its own servers, for example with *--node* or *--nodes-file*, takes no
+setting from this file or *REDLOCK_NODES*. It must therefore provide all other settings as well.
 
 Otherwise, *REDLOCK_NODES* overrides the servers in this file, and each option that the program sets
 overrides the corresponding setting, even if its value is the default. All other settings still
 apply. In Go, a field with its zero value is not set, so *false* does not override this file.
+
+A program that specifies its own servers but no key format fails if this file has a *key-format*
+other than *%s* for one of them. So does a later change of its servers. The check has these rules:
+
+- The format applies to the servers in this file and to those in *REDLOCK_NODES*. If neither names
+  any, it applies to all servers.
+- Two URLs match if they have the same database and a host and port in common, or the same socket.
+  Sentinel URLs must also have the same master name.
+- All loopback addresses match each other, and a short host name such as _lock1_ matches
+  _lock1.example.com_. Names are not resolved.
+- The check is skipped if the program cannot read the file, or if it is not a regular file.
 
 # ENVIRONMENT
 
@@ -116,8 +127,8 @@ Programs that run with another user's privileges, such as set-user-ID programs, 
 variables.
 
 No other setting is read from the environment. A variable that is named after a setting, such as
-*REDLOCK_KEY_FORMAT* or *REDLOCK_MAX_TTL*, is ignored, and programs get a warning if it differs from
-the value in effect.
+*REDLOCK_MAX_TTL*, is ignored, and programs get a warning if it differs from the value in effect. If
+*REDLOCK_KEY_FORMAT* differs, programs fail unless they set a key format themselves.
 
 # FILES
 

@@ -61,7 +61,9 @@ struct redlock_settings {
 	const char *const *urls;
 	/* The default options, overridden by those in the settings file, so none is "not set". You
 	 * may change the members. Pass this pointer itself to redlock_client_new(), because a copy
-	 * of the structure may be too short. */
+	 * of the structure may be too short. If the environment variable REDLOCK_KEY_FORMAT differs
+	 * from the key format of the settings, key_format is empty, and you must replace it before
+	 * you can create a client. */
 	struct redlock_options *options;
 	/* The path of the settings file, or NULL if there is none. */
 	const char *file;
@@ -75,7 +77,7 @@ struct redlock_settings {
 	/* True if the file contains a password and is readable by all users of the machine. */
 	bool exposed;
 	/* A one-line warning for the program's log, or NULL. It lists the environment variables,
-	 * such as REDLOCK_KEY_FORMAT, that are named like a setting and have a different value. The
+	 * such as REDLOCK_MAX_TTL, that are named like a setting and have a different value. The
 	 * library ignores such variables. */
 	const char *warning;
 };

@@ -25,6 +25,7 @@ struct redlock_client {
 	struct redlock_allocator allocator;
 	struct redlock_options options;
 	char *key_format, *client_name, *incarnation_key;
+	bool has_key_format; /* The program or its settings have chosen one. */
 
 	struct rlk_cluster cluster;
 	struct rlk_node nodes[REDLOCK_NODES_MAX];

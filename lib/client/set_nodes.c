@@ -8,6 +8,7 @@
 
 #include <string.h>
 
+#include "../config/key_format.h"
 #include "../config/settings.h"
 #include "../core/node_change.h"
 #include "../redis/connect.h"
@@ -208,6 +209,9 @@ static int begin(struct redlock_client *client, const struct rlk_parsed_nodes *g
 
 	if (status != 0 && settings != NULL && error != NULL) {
 		rlk_error(error, status, "%s: %s", settings->nodes_from, error->text);
+	}
+	if (status == 0 && !client->has_key_format) {
+		status = rlk_key_format_check(given->urls, given->count, error);
 	}
 	if (status == 0) {
 		status = rlk_tls_check_change(client, given, files, error);

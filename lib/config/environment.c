@@ -1,8 +1,8 @@
 /* environment.c - reads environment variables, and warns of those that look like settings.
  *
- * The settings file accepts REDLOCK_KEY_FORMAT=lock:%s, so people expect the same line to work in
- * the environment. It must never do so: clients of 1.0.1 on the same machine would ignore it, and
- * lock other keys. Values are not shown, since a variable may hold a secret. */
+ * The settings file accepts REDLOCK_MAX_TTL=30s, so people expect the same line to work in the
+ * environment. It must never do so: clients of 1.0.1 on the same machine would ignore it, and have
+ * different settings. Values are not shown, since a variable may hold a secret. */
 #include "environment.h"
 
 #include <ctype.h>

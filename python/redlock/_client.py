@@ -53,7 +53,8 @@ class BaseClient(Unpicklable, Generic[Kind]):
     urls: the servers, as a list of URLs or a comma-separated string. "|" separates an old list from
         a new one; see set_nodes(). By default, the client uses the servers in REDLOCK_NODES or in
         this machine's settings file; see redlock.conf(5). In that case, the file also supplies each
-        option that you omit. If you pass urls, the file is not read.
+        option that you omit. If you pass urls, the file supplies nothing, and you must pass
+        key_format if the file has one for the same servers.
     ttl: length of a lease; default 10
     max_ttl: longest TTL that any client of these servers uses. It must be the same in all clients;
         default 60

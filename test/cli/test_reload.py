@@ -107,3 +107,13 @@ def test_a_file_that_is_being_written_is_left_alone_until_it_is_whole(new_nodes,
     (place / "next").rename(place / "data")
     until(lambda: "job: goes on with 4 nodes: nodes has changed\n" in tool.err)
     assert tool.end().code == 128 + 15
+
+
+def test_nodes_that_have_another_key_format_in_the_settings_are_refused(new_nodes, settings, place):
+    old, new = new_nodes(2, old=True)
+    settings(f"nodes = {new.url}", "key-format = lock:%s")
+    (place / "list").write_text(old.url, encoding="utf-8")
+    tool = hold("--nodes-file list job")
+    (place / "list").write_text(f"{old.url} | {new.url}", encoding="utf-8")
+    until(lambda: "goes on with the nodes that it has" in tool.err)
+    assert "line 2: key-format" in tool.err and count([old, new], "job") == 1

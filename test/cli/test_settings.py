@@ -42,13 +42,36 @@ def test_the_variable_and_each_option_override_their_own_setting(nodes, settings
     assert redlock(f"{LOCK} --ttl 30s --max-ttl 40s there").code == 0
 
 
-def test_with_nodes_on_the_command_line_the_file_is_not_read(nodes, settings, monkeypatch):
+def test_with_nodes_on_the_command_line_the_file_is_not_needed(nodes, settings, monkeypatch):
     settings("nonsense")
     monkeypatch.setenv("REDLOCK_NODES", "nonsense")
     assert redlock(f"lock -n --node {nodes[0].url} here").code == 0
     assert keys(nodes[0]) == ["here"]
     pathlib.Path("list").write_text(nodes[1].url, encoding="utf-8")
     assert redlock("lock -n --nodes-file list here").code == 0
+
+
+@pytest.mark.parametrize("verb", ["run -n {} here echo ran", "lock -n {} here", "status {} here"])
+@pytest.mark.parametrize("option", ["--node {}", "--nodes-file list"])
+def test_own_nodes_need_a_key_format_if_the_file_has_one_for_them(nodes, settings, verb, option):
+    path = settings(f"nodes = {nodes[0].url}", "key-format = lock:%s")
+    pathlib.Path("list").write_text(nodes[0].url, encoding="utf-8")
+    option = option.format(nodes[0].url)
+    result = redlock(verb.format(option))
+    assert (result.code, result.out) == (64, "") and not keys(nodes[0])
+    assert "--key-format: not set" in result.err and f"{path}: line 2" in result.err
+    assert redlock(verb.format(f"{option} --key-format %s")).code == 0
+
+
+@pytest.mark.parametrize("lines", [[], ["key-format = file:%s"]])
+def test_a_key_format_in_the_environment_stops_the_command(nodes, settings, monkeypatch, lines):
+    settings(f"nodes = {nodes[0].url}", *lines)
+    monkeypatch.setenv("REDLOCK_KEY_FORMAT", "other:%s")
+    for option in "", f"--node {nodes[1].url}":
+        result = redlock(f"run -n {option} here echo ran")
+        assert (result.code, result.out) == (64, "")
+        assert "REDLOCK_KEY_FORMAT: the key format is not read from the environment" in result.err
+    assert redlock(f"{LOCK} --key-format %s here").code == 0 and keys(nodes[0]) == ["here"]
 
 
 def test_a_json_object_is_refused_before_any_of_its_servers_is_asked(nodes):
@@ -147,7 +170,7 @@ def test_of_two_lists_the_new_one_is_whole(settings):
 
 def test_a_variable_named_like_a_setting_is_ignored_with_one_warning(nodes, monkeypatch):
     monkeypatch.setenv("REDLOCK_KEY_FORMAT", "other:%s")
-    result = redlock(f"{LOCK} --node {nodes[0].url} --tls-ca /dev/null here")
+    result = redlock(f"{LOCK} --node {nodes[0].url} --key-format %s --tls-ca /dev/null here")
     assert result.code == 0 and keys(nodes[0]) == ["here"]
     assert result.err.count("REDLOCK_KEY_FORMAT: ignored") == 1 and "other:" not in result.err
     assert "TLS settings are ignored" in result.err

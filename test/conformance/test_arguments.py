@@ -168,11 +168,10 @@ def test_a_url_with_a_query_is_refused_for_that_reason(program, urls):
     assert "query" in caught.value.text
 
 
-def test_a_variable_named_like_a_setting_causes_a_warning_and_has_no_effect(start, servers, urls):
-    program = start(REDLOCK_NODES=",".join(urls), REDLOCK_KEY_FORMAT="lock:%s")
-    program.open(node_timeout=5000).acquire("job")
-    assert count(servers, "job") >= 2 and count(servers, "lock:job") == 0
-    assert len(until(lambda: program.warnings("REDLOCK_KEY_FORMAT"))) == 1
+def test_a_variable_named_like_a_setting_causes_a_warning_and_has_no_effect(start, urls):
+    program = start(REDLOCK_NODES=",".join(urls), REDLOCK_TTL="30s")
+    assert program.open(node_timeout=5000).acquire("job").validity < 10000
+    assert len(until(lambda: program.warnings("REDLOCK_TTL"))) == 1
 
 
 @pytest.mark.parametrize("password, content", [

@@ -143,6 +143,9 @@ def test_a_missing_permission_is_named(start, urls, language):
     if language == "nodejs-worker":
         with pytest.raises(Failure, match="--allow-worker"):
             start(NODE_OPTIONS=allowed).open(urls)
+    # A client with its own URLs does without the file.
+    with pytest.raises(Failure, match="credentialsFile: .*keep one of them$"):
+        start(NODE_OPTIONS=allowed).open(["redis://:a@127.0.0.1:1"], credentials_file="/password")
 
 
 def text_of_a_wait(client, name, **options):
