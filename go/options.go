@@ -42,8 +42,7 @@ type Options struct {
 	// different credentials, give one path per URL, separated by "\n".
 	CredentialsFile string
 	// PEM file of the certificate authorities to trust for rediss:// URLs, instead of those in the TLS field. The
-	// three TLS files are reloaded when they change, and each can be up to 16 MiB. If no server has a rediss://
-	// URL, Open ignores them and logs a warning.
+	// three TLS files are reloaded when they change, and each can be up to 16 MiB.
 	TLSCAFile string
 	// PEM file with the client's certificate, for rediss:// URLs.
 	TLSCertFile string
@@ -108,9 +107,9 @@ type Options struct {
 	// TLS configures connections to rediss:// servers, for example with certificates held in memory. By default, the
 	// client trusts the system's certificate authorities. Unlike in other Redis clients, this option does not turn TLS
 	// on; only the URL does. If no server has a rediss:// URL, Open and SetNodes return ErrInvalid rather than send a
-	// password in clear text. If there is no password, Open logs a warning. At an IP address that a Sentinel group or
-	// Cluster announces, a certificate for a host in its URL is accepted too, unless you set ServerName,
-	// VerifyPeerCertificate or VerifyConnection.
+	// password to another machine in clear text. At an IP address that a Sentinel group or Cluster announces, a
+	// certificate for a host in its URL is accepted too, unless you set ServerName, VerifyPeerCertificate or
+	// VerifyConnection.
 	TLS *tls.Config
 	// Trace receives one line for each decision of the client. The last lines may arrive after Close has returned. If
 	// the function cannot keep up, lines are dropped.

@@ -89,9 +89,8 @@
 //     TLSKeyFile, or pass a *tls.Config as Options.TLS. An image built FROM scratch trusts no certificate authority, so
 //     copy /etc/ssl/certs/ca-certificates.crt into it.
 //
-// Only the URL turns TLS on. If no server has a rediss:// URL, the client logs one warning about its unused TLS
-// settings. However, if Options.TLS is set and a password would be sent in clear text, Open and SetNodes return
-// [ErrInvalid].
+// Only the URL turns TLS on. Open and SetNodes return [ErrInvalid] rather than send a password to another machine in
+// clear text, if the client has TLS settings that no server uses, or if a rediss:// server has the same password.
 //
 // # Shutting down
 //

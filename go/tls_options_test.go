@@ -30,11 +30,14 @@ func openError(urls []string, options *Options) error {
 	return err
 }
 
+// remote returns a URL that still leads to this machine, but has no loopback address.
+func remote(url string) string { return strings.Replace(url, "127.0.0.1", "0.0.0.0", 1) }
+
 func withPassword(url string) string { return strings.Replace(url, "//", "//:first@", 1) }
 
 func TestTheOptionTLSRefusesToSendAPasswordInClearText(t *testing.T) {
 	withoutNodes(t)
-	only, config := newServer(t, first), &tls.Config{}
+	only, config := remote(newServer(t, first).url()), &tls.Config{}
 	file := filepath.Join(t.TempDir(), "password")
 	replace(t, file, []byte("first\n"))
 	ask := func(context.Context, string) (string, string, error) { return "", "first", nil }
@@ -46,10 +49,10 @@ func TestTheOptionTLSRefusesToSendAPasswordInClearText(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	refuses([]string{withPassword(only.url())}, Options{})
-	refuses([]string{only.url()}, Options{Credentials: ask})
-	refuses([]string{only.url()}, Options{CredentialsFile: file})
-	for _, text := range []string{withPassword(only.url()), only.url() + "\ncredentials-file = " + file} {
+	refuses([]string{withPassword(only)}, Options{})
+	refuses([]string{only}, Options{Credentials: ask})
+	refuses([]string{only}, Options{CredentialsFile: file})
+	for _, text := range []string{withPassword(only), only + "\ncredentials-file = " + file} {
 		settings(t, "nodes = "+text)
 		refuses(nil, Options{})
 	}
@@ -59,7 +62,7 @@ func TestSetNodesRefusesToSendAPasswordInClearText(t *testing.T) {
 	withoutNodes(t)
 	before, after := newServer(t), newServer(t, first)
 	client := openedFor(t, []string{before.url()}, &Options{TLS: &tls.Config{}, NoRestartGuard: true, Logger: new(logged).logger()})
-	both := []string{before.url(), "|", withPassword(after.url())}
+	both := []string{before.url(), "|", withPassword(remote(after.url()))}
 	invalid(t, client.SetNodes(context.Background(), both), inClearText)
 	settings(t, "nodes = "+strings.Join(both, " "))
 	invalid(t, client.SetNodes(context.Background(), nil), inClearText)

@@ -183,8 +183,7 @@ export interface ClientOptions {
   /**
    * PEM file of the certificate authorities to trust for rediss:// URLs. By default, those of
    * Node.js are trusted. The three TLS files take precedence over `tls.ca`, `tls.cert` and
-   * `tls.key`, and each can be up to 16 MiB. If no server uses them, the client emits a
-   * `RedlockWarning`.
+   * `tls.key`, and each can be up to 16 MiB.
    */
   tlsCaFile?: string;
   /** PEM file with the client's certificate, for rediss:// URLs. */
@@ -265,7 +264,7 @@ export interface ClientOptions {
   /**
    * Options for connections to rediss:// servers, such as certificates and keys held in memory.
    * This option does not turn TLS on. If no server has a rediss:// URL, the client throws `EINVAL`
-   * if it would send a password, also from `setNodes()`, and otherwise prints a `RedlockWarning`.
+   * rather than send a password to another machine, also from `setNodes()`.
    *
    * At an IP address that a Sentinel group or Cluster announces, a certificate for a host in its
    * URL is accepted too, unless you set `servername` or `checkServerIdentity`.

@@ -170,6 +170,8 @@ const char *settings_nodes_from(const struct args *args);
 
 /* Do two URLs lead to one server or group, as far as the text tells? */
 bool nodes_same(const char *url, const char *other);
+/* Returns true if the scheme of @url turns TLS on. */
+bool nodes_is_tls(const char *url);
 /* The URL of the entry @index, or NULL. Entries are numbered like credentials files: a server or
  * group of both lists counts once. */
 char *nodes_url(const struct rlk_node_list *nodes, size_t index);

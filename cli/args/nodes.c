@@ -102,6 +102,11 @@ bool nodes_same(const char *url, const char *other)
 			      : strncasecmp(place, second, length) == 0);
 }
 
+bool nodes_is_tls(const char *url)
+{
+	return strncasecmp(url, "rediss", 6) == 0 || strncasecmp(url, "valkeys", 7) == 0;
+}
+
 /* ---- Numbering ------------------------------------------------------------------------------- */
 
 static bool is_there_before(const struct rlk_node_list *nodes, size_t at)

@@ -135,8 +135,7 @@ static void on_warning(struct redlock_client *client, const struct redlock_warni
 		break;
 	case REDLOCK_WARNING_TLS_UNUSED:
 	case REDLOCK_WARNING_ENVIRONMENT:
-		/* Only the first client has all the nodes. The verb status opens others for single
-		 * nodes, which need not use TLS if the rest do. */
+		/* The verb status opens further clients, for single nodes. */
 		if (session->is_first) {
 			translate(session->args, warning->text, text, sizeof text);
 			out_note(NULL, "warning: %s", text);

@@ -100,6 +100,11 @@ static struct reading read_clock(const struct args *args, size_t index, const ch
 		alone.credentials.paths[0] = args->credentials.paths[entry];
 		alone.credentials.count = 1;
 	}
+	/* The TLS files are for other nodes, and would make this one look like a mistake. */
+	if (!nodes_is_tls(alone.nodes.urls[0])) {
+		alone.client.tls_ca_file = NULL;
+		alone.client.tls_cert_file = alone.client.tls_key_file = NULL;
+	}
 	if (inspection != NULL && session_open(&session, &alone) == 0) {
 		inspection_take(inspection, &session, NULL);
 		reading.ended_ms = read_ms(CLI_CLOCK);

@@ -60,8 +60,7 @@ seconds, not milliseconds.
 
 *tls-cert* = _FILE_, *tls-key* = _FILE_
 	The client's certificate and private key for *rediss://* URLs, in PEM format. Each of the
-	three TLS files can be up to 16 MiB. If no server has a *rediss://* URL, the files are not
-	read, and programs get a warning.
+	three TLS files can be up to 16 MiB.
 
 *max-ttl* = _DUR_
 	The longest TTL that any client of these servers uses. A server does not vote for this long

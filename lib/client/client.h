@@ -35,8 +35,8 @@ struct redlock_client {
 	uint8_t shown[REDLOCK_NODES_MAX]; /* The nodes that reports name, in order: nodes.c. */
 	unsigned shown_count;
 	struct rlk_credentials_files credentials_files;
-	bool has_tls;	     /* TLS is set up, so new nodes may use it. */
-	bool has_tls_option; /* The option tls of Node.js and Go: see tls_options.c. */
+	bool has_tls;		/* TLS is set up, so new nodes may use it. */
+	const char *tls_option; /* The name of a TLS option that is set, or NULL. */
 
 	unsigned lock_count;
 	struct rlk_tokens tokens;

@@ -2,6 +2,8 @@
  *
  * The files are checked when the client is created, and when a change of nodes brings new files, so
  * that a wrong path is reported immediately. If a file is missing later, only that login fails.
+ * Every list of nodes passes through here, with or without files, so this is also where
+ * clear_text.c checks who would get which password.
  *
  * All names are kept in one block, and each link points into it. redis/credentials.c reads the
  * files. */
@@ -15,6 +17,7 @@
 #include "../text/escape.h"
 #include "../text/status.h"
 #include "../text/words.h"
+#include "clear_text.h"
 #include "client.h"
 #include "memory.h"
 #include "nodes.h"
@@ -162,6 +165,9 @@ static int assign(struct redlock_client *client, const struct rlk_parsed_nodes *
 	}
 	end = block + size;
 	status = split(block, prefix, names, given, files, error);
+	if (status == 0) {
+		status = rlk_clear_text_check(client, given, files, places != NULL, error);
+	}
 	if (status != 0) {
 		rlk_free(client, block);
 		return status;
@@ -185,11 +191,11 @@ static int assign(struct redlock_client *client, const struct rlk_parsed_nodes *
 int rlk_credentials_files_open(struct redlock_client *client, const struct rlk_parsed_nodes *given,
 			       struct redlock_error *error)
 {
-	const char *names = client->options.credentials_file;
+	const char *names = client->options.credentials_file, *files[REDLOCK_NODES_MAX] = {0};
 
 	client->options.credentials_file = NULL; /* The string belongs to the caller. */
 	if (names == NULL || client->options.credentials != NULL) {
-		return 0;
+		return rlk_clear_text_check(client, given, files, false, error);
 	}
 	return assign(client, given, NULL, names, error);
 }
@@ -218,6 +224,7 @@ int rlk_credentials_files_change(struct redlock_client *client,
 				 const struct rlk_parsed_nodes *given, const unsigned *places,
 				 const char *names, struct redlock_error *error)
 {
+	const char *files[REDLOCK_NODES_MAX] = {0};
 	unsigned i;
 	int status;
 
@@ -231,9 +238,15 @@ int rlk_credentials_files_change(struct redlock_client *client,
 			"credentials_file: each node has its own file, so add the new nodes and "
 			"their files to the settings file, or create a new client");
 	}
+	for (i = 0; i < given->count; i++) {
+		files[i] = client->credentials_files.names;
+	}
 	status = client->credentials_files.names != NULL ? check_urls(given, error) : 0;
+	if (status == 0) {
+		status = rlk_clear_text_check(client, given, files, true, error);
+	}
 	for (i = 0; status == 0 && i < given->count; i++) {
-		client->link[places[i]].credentials_file = client->credentials_files.names;
+		client->link[places[i]].credentials_file = files[i];
 	}
 	return status;
 }

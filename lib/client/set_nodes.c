@@ -214,7 +214,7 @@ static int begin(struct redlock_client *client, const struct rlk_parsed_nodes *g
 		status = rlk_key_format_check(given->urls, given->count, error);
 	}
 	if (status == 0) {
-		status = rlk_tls_check_change(client, given, files, error);
+		status = rlk_tls_check_change(client, given, error);
 	}
 	if (status == 0) {
 		status = rlk_credentials_files_change(client, given, plan.places, files, error);

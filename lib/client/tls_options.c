@@ -1,10 +1,8 @@
-/* tls_options.c - the TLS options of a client: used, refused, or reported as unused.
+/* tls_options.c - the TLS options of a client: used, or reported as unused.
  *
  * The scheme of its URL alone decides whether a node uses TLS. Programs pass the same certificates
- * in development and in production, so options that no node needs only cause a warning.
- *
- * The exception is the option tls of the Node.js and Go packages. In other Redis clients it turns
- * TLS on, so its users believe that their password is encrypted. */
+ * in development and in production, so options that no node needs only cause a warning, unless a
+ * password is at stake: see clear_text.c. */
 #include "tls_options.h"
 
 #include <stdio.h>
@@ -28,49 +26,26 @@ static unsigned first_tls_node(const struct rlk_parsed_nodes *given)
 	return i;
 }
 
-static bool sends_password(const struct redlock_client *client,
-			   const struct rlk_parsed_nodes *given, const char *files)
+bool rlk_tls_is_used(const struct rlk_parsed_nodes *given)
 {
-	bool sends = client->options.credentials != NULL ||
-		     client->credentials_files.names != NULL || files != NULL;
-	unsigned i;
-
-	for (i = 0; i < given->count; i++) {
-		sends |= given->urls[i].password[0] != '\0' ||
-			 given->urls[i].sentinel_password[0] != '\0';
-	}
-	return sends;
+	return first_tls_node(given) < given->count;
 }
 
-static int refuse_clear_text(const struct redlock_client *client,
-			     const struct rlk_parsed_nodes *given, const char *files,
-			     struct redlock_error *error)
+/* tls_key_file needs no check, because it requires tls_cert_file. */
+const char *rlk_tls_first_option(const struct redlock_options *options, bool has_tls_option)
 {
-	if (!client->has_tls_option || !sends_password(client, given, files)) {
-		return 0;
-	}
-	return rlk_error(error, REDLOCK_EINVAL,
-			 RLK_SUBJECT_TLS
-			 ": no node has a rediss:// URL, so the password would be sent in "
-			 "clear text: write rediss:// in the URLs, or remove the option");
-}
-
-/* Returns the name of a TLS option that is set, or NULL. tls_key_file needs no check, because it
- * requires tls_cert_file. */
-static const char *first_option(const struct redlock_client *client)
-{
-	if (client->has_tls_option) {
+	if (has_tls_option) {
 		return RLK_SUBJECT_TLS;
 	}
-	if (client->options.tls_ca_file != NULL) {
+	if (options->tls_ca_file != NULL) {
 		return "tls_ca_file";
 	}
-	return client->options.tls_cert_file != NULL ? "tls_cert_file" : NULL;
+	return options->tls_cert_file != NULL ? "tls_cert_file" : NULL;
 }
 
 void rlk_tls_warn_if_unused(struct redlock_client *client, const struct redlock_settings *settings)
 {
-	const char *option = first_option(client);
+	const char *option = client->tls_option;
 	struct redlock_error message;
 
 	if (client->has_tls || option == NULL) {
@@ -124,22 +99,16 @@ static int open_files(struct redlock_client *client, struct redlock_error *error
 int rlk_client_open_tls(struct redlock_client *client, const struct rlk_parsed_nodes *given,
 			struct redlock_error *error)
 {
-	client->has_tls = first_tls_node(given) < given->count;
-	if (client->has_tls) {
-		return open_files(client, error);
-	}
-	return refuse_clear_text(client, given, NULL, error);
+	client->has_tls = rlk_tls_is_used(given);
+	return client->has_tls ? open_files(client, error) : 0;
 }
 
 int rlk_tls_check_change(const struct redlock_client *client, const struct rlk_parsed_nodes *given,
-			 const char *files, struct redlock_error *error)
+			 struct redlock_error *error)
 {
 	unsigned node = first_tls_node(given);
 
-	if (node == given->count) {
-		return refuse_clear_text(client, given, files, error);
-	}
-	if (client->has_tls) {
+	if (node == given->count || client->has_tls) {
 		return 0;
 	}
 	return rlk_error(error, REDLOCK_EINVAL,

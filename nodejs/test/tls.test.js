@@ -200,25 +200,26 @@ for (const worker of [false, true]) {
 
     it('is refused if a password would be sent in clear text', async (t) => {
       const [server] = await serversOf(t, 1, 'requirepass sesame');
-      const secret = server.url.replace('//', '//:sesame@');
+      const remote = server.url.replace('127.0.0.1', '0.0.0.0'); // This machine, but no loopback address.
+      const secret = remote.replace('//', '//:sesame@');
       const credentialsFile = write('password', 'sesame');
       for (const [url, options] of [
         [secret, {}],
-        [server.url, { credentials: () => ({ password: 'sesame' }) }],
-        [server.url, { credentialsFile }],
+        [remote, { credentials: () => ({ password: 'sesame' }) }],
+        [remote, { credentialsFile }],
       ]) {
         assert.throws(() => clientOf(t, [url], { worker, tls: {}, ...options }), CLEAR);
       }
       for (const lines of [
-        [`nodes = ${secret}`], [`nodes = ${server.url}`, `credentials-file = ${credentialsFile}`],
+        [`nodes = ${secret}`], [`nodes = ${remote}`, `credentials-file = ${credentialsFile}`],
       ]) {
         const REDLOCK_CONFIG = write('secret.conf', ...lines);
         assert.match(await outputOf(undefined, `{ worker: ${worker}, tls: {} }`, { REDLOCK_CONFIG }),
           /^EINVAL: option tls: .* clear text.*$/);
       }
-      assert.equal(await outputOf(secret, `{ worker: ${worker}, tls: undefined }`), 'held');
+      assert.equal(await outputOf(secret.replace('0.0.0.0', '127.0.0.1'), `{ worker: ${worker}, tls: undefined }`), 'held');
 
-      const client = clientOf(t, [server.url], { worker, tls: {} });
+      const client = clientOf(t, [remote], { worker, tls: {} });
       await assert.rejects(client.setNodes([secret]), CLEAR);
     });
 

@@ -117,3 +117,13 @@ def test_nodes_that_have_another_key_format_in_the_settings_are_refused(new_node
     (place / "list").write_text(f"{old.url} | {new.url}", encoding="utf-8")
     until(lambda: "goes on with the nodes that it has" in tool.err)
     assert "line 2: key-format" in tool.err and count([old, new], "job") == 1
+
+
+def test_a_url_that_has_lost_its_tls_is_refused(new_nodes, settings, certs):
+    (server,) = new_nodes(1, "requirepass sesame", old=True, cert=certs / "server.crt")
+    url, authority = server.url.replace("//", "//:sesame@"), f"tls-ca = {certs}/ca.crt"
+    settings(f"nodes = {url}", authority)
+    tool = hold("job")
+    settings(f"nodes = {url} | redis://:sesame@0.0.0.0:{server.port}", authority)
+    until(lambda: "goes on with the nodes that it has" in tool.err)
+    assert "would be sent in clear text" in tool.err and "sesame" not in tool.err

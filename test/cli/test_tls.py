@@ -89,3 +89,30 @@ def test_status_does_not_warn_again_when_it_reads_the_clock_of_one_server(
 
 def read_again(result):
     return result if "reading it twice more" in result.err else None
+
+
+def remote(server, password):
+    """A URL that leads to this machine, but has no loopback address."""
+    return f"redis://:{password}@0.0.0.0:{server.port}"
+
+
+def test_a_password_is_not_sent_in_clear_text_by_mistake(plain, certs, settings):
+    url = remote(plain, "sesame")
+    path = settings(f"node = {url}", f"tls-ca = {certs}/ca.crt")
+    for options, said in [
+        ("", f"{path}: tls-ca: no node has a rediss:// URL"),
+        (f"--node {url} --tls-ca ca", "--tls-ca: no node has a rediss:// URL"),
+        (f"--node rediss://:sesame@127.0.0.1:1 --node {url}", "URL of node 2"),
+    ]:
+        result = redlock(f"run -n {options} job echo ran")
+        assert (result.code, result.out) == (64, "")
+        assert said in result.err and "in clear text" in result.err and "sesame" not in result.err
+
+
+def test_status_reads_the_clock_of_a_plain_server_that_has_its_own_password(new_nodes, certs):
+    (plain,) = new_nodes(1, "requirepass own", "protected-mode no")
+    plain.restart(**with_clock(5))
+    (server,) = new_nodes(1, cert=certs / "server.crt")
+    options = f"--node {remote(plain, 'own')} --node {server.url} --tls-ca {certs}/ca.crt"
+    result = until(lambda: read_again(redlock(f"status -v --no-restart-guard {options}")))
+    assert result.code == 0 and "clear text" not in result.err
