@@ -33,10 +33,10 @@ void rlk_client_destroy(struct redlock_client *client)
 	rlk_cluster_fini(&client->cluster);
 	for (i = 0; client->link != NULL && i < client->room; i++) {
 		rlk_url_wipe(&client->link[i].url);
+		rlk_records_forget(&client->link[i]);
 	}
 	rlk_wire_free(&client->links.wire);
 	rlk_tls_close(&client->links.tls);
-	rlk_mismatch_free(&client->links);
 	rlk_warnings_close(&client->links);
 	rlk_free(client, client->links.tagged.name);
 	rlk_free(client, client->link);

@@ -143,6 +143,12 @@ static void review_node(void *world, unsigned node)
 	rlk_login_review(&client->link[node]);
 }
 
+static bool exchange(void *world, unsigned node, const struct rlk_own_notice *notice)
+{
+	struct redlock_client *client = world;
+	return rlk_records_exchange(&client->link[node], notice);
+}
+
 static void listen_to_node(void *world, unsigned node)
 {
 	struct redlock_client *client = world;
@@ -159,7 +165,7 @@ static void trace(void *world, const char *line)
 	.now_us = now_us, .wall_us = wall_us, .token = token, .alloc = alloc, .free = release,     \
 	.prepare = prepare_node, .connect = connect_node, .disconnect = disconnect_node,           \
 	.send = send_command, .doubt = doubt_node, .recheck = recheck_node, .check = check_node,   \
-	.review = review_node, .listen = listen_to_node
+	.review = review_node, .exchange = exchange, .listen = listen_to_node
 
 const struct rlk_ports rlk_client_ports = {COMMON_PORTS};
 const struct rlk_ports rlk_client_ports_traced = {COMMON_PORTS, .trace = trace};

@@ -93,7 +93,7 @@ static void on_over(struct rlk_cluster *cluster, struct rlk_node_change *change,
 
 	if (status == 0) {
 		rlk_nodes_show(client);
-		rlk_mismatch_changed(&client->links);
+		rlk_mismatch_compare(&client->links);
 	}
 	if (call->cb != NULL) {
 		rlk_report_nodes(client, &report);

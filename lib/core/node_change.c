@@ -220,6 +220,7 @@ static void take_effect(struct rlk_cluster *cluster, const struct rlk_lists *lis
 	cluster->lists = rlk_guard_lists(cluster, lists);
 	rlk_stand_ins_update(cluster, now_us);
 	keep_only(cluster, rlk_lists_nodes(lists), now_us);
+	rlk_notices_move(cluster);
 	ask_again(cluster, now_us);
 }
 

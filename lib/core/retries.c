@@ -66,6 +66,25 @@ static bool may_be_split(const struct rlk_lock *lock, bool will_queue, uint64_t 
 	return round->yes != 0 && lock->acquiring.repeats < max_repeats;
 }
 
+/* What the client knows of its neighbors may be out of date, and a repeat reads their notices
+ * again. A neighbor that is running also binds or withdraws its notice as soon as it has read ours.
+ */
+static bool repeat_hindered(struct rlk_lock *lock, int status, uint64_t now_us)
+{
+	struct rlk_acquiring *acquiring = &lock->acquiring;
+	bool repeats = status == REDLOCK_EHELD
+			       ? may_be_split(lock, false, now_us)
+			       : acquiring->repeats < SPLITS_MAX ||
+					 now_us < lock->cluster->neighbors.yields_us;
+
+	if (!repeats) {
+		acquiring->repeats = 0;
+	} else if (acquiring->repeats < RLK_REPEATS_MAX - 1) { /* The last one would be patient. */
+		acquiring->repeats++;
+	}
+	return repeats;
+}
+
 bool rlk_retries_repeat(struct rlk_lock *lock, int status, bool will_queue, uint64_t now_us)
 {
 	struct rlk_acquiring *acquiring = &lock->acquiring;
@@ -73,6 +92,9 @@ bool rlk_retries_repeat(struct rlk_lock *lock, int status, bool will_queue, uint
 	uint32_t candidates = 0;
 	unsigned i;
 
+	if (lock->is_hindered && (status == REDLOCK_EHELD || status == REDLOCK_EMISMATCH)) {
+		return repeat_hindered(lock, status, now_us);
+	}
 	for (i = 0; i < lock->cluster->node_count; i++) {
 		candidates |= (uint32_t)might_grant(lock, i, status, now_us) << i;
 	}

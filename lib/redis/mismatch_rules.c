@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../core/lists.h"
 #include "../text/percent.h"
 
 #define TEXT_MAX 1024 /* The maximum length of a key format. Addresses are shorter. */
@@ -148,7 +147,7 @@ bool rlk_profile_read(struct rlk_profile *profile, const char *line, size_t len)
 	if (!read_number(next_word(&at, end, " "), &profile->max_ttl_ms)) {
 		return false;
 	}
-	profile->only_voters = line[0] == '0';
+	profile->is_quiet = line[0] == '0';
 	profile->key_format = next_word(&at, end, " ");
 	while (at < end) {
 		struct rlk_word name = next_word(&at, end, ",|");
@@ -249,46 +248,50 @@ static void pair_up(const struct rlk_profile *ours, const struct rlk_other *othe
 	}
 }
 
+/* An old record may be from a time when the same name led to another server. A crowded server may
+ * have dropped the record of a client that has the same servers under names of its own. */
+void rlk_other_lists(const struct rlk_profile *ours, const struct rlk_other *other,
+		     uint8_t listed[RLK_NODES_MAX], uint8_t sizes[RLK_LISTS_MAX])
+{
+	const struct rlk_profile *theirs = &other->profile;
+	struct rlk_other recent = *other;
+	struct pairs pairs;
+	unsigned i, at;
+
+	for (i = 0; i < ours->node_count; i++) {
+		recent.number[i] = other->listed[i] != 0 ? other->number[i] : 0;
+	}
+	pair_up(ours, &recent, &pairs);
+	for (i = 0; i < ours->node_count; i++) {
+		at = pairs.theirs[i];
+		if (at != NOWHERE) {
+			listed[i] = pairs.ours[at] == i
+					    ? theirs->nodes[at].listed | other->listed[i]
+					    : 0;
+		} else {
+			listed[i] = (other->crowded >> i & 1) != 0 && pairs.ours[i] == NOWHERE &&
+						    theirs->node_count == ours->node_count
+					    ? theirs->nodes[i].listed
+					    : 0;
+		}
+	}
+	for (i = sizes[0] = sizes[1] = 0; i < theirs->node_count; i++) {
+		sizes[0] += theirs->nodes[i].listed & 1;
+		sizes[1] += theirs->nodes[i].listed >> 1;
+	}
+}
+
 /* ---- The overlap of two lists ---------------------------------------------------------------- */
 
 struct count {
 	unsigned ours, theirs; /* Nodes in the list. */
 	unsigned common;       /* Nodes that are surely in both lists. */
 	unsigned max_common;   /* Nodes that may be in both lists. */
-	/* One list has three voters in a Cluster, and the other has only one of them. */
-	bool voters_differ;
 };
 
 static bool is_in(const struct rlk_profile *profile, unsigned i, unsigned list)
 {
 	return i != NOWHERE && (profile->nodes[i].listed >> list & 1) != 0;
-}
-
-static bool has_three_voters(const struct rlk_profile *profile, unsigned list)
-{
-	const size_t len = strlen(RLK_PROFILE_THIRD_VOTER);
-	unsigned i, nodes = 0;
-	bool has_third = false;
-
-	for (i = 0; i < profile->node_count; i++) {
-		struct rlk_word name = profile->nodes[i].name;
-
-		if (is_in(profile, i, list)) {
-			nodes++;
-			has_third |= name.len > len &&
-				     memcmp(name.at, RLK_PROFILE_THIRD_VOTER, len) == 0;
-		}
-	}
-	return has_third && nodes == 3;
-}
-
-/* The three voters of a Cluster are always listed together, so one record is conclusive. */
-static void count_voters(struct count *count, bool we_have_three, bool they_have_three)
-{
-	if (count->common > 0 && (we_have_three || they_have_three)) {
-		count->voters_differ = we_have_three != they_have_three;
-		count->common = count->max_common = count->voters_differ ? 1 : 3;
-	}
 }
 
 static struct count count(const struct rlk_profile *ours, unsigned list,
@@ -312,8 +315,6 @@ static struct count count(const struct rlk_profile *ours, unsigned list,
 		}
 	}
 	count.max_common = count.common + (open < unknown ? open : unknown);
-	count_voters(&count, has_three_voters(ours, list),
-		     has_three_voters(&other->profile, their_list));
 	return count;
 }
 
@@ -327,7 +328,8 @@ static int overlap(const struct count *count, unsigned common)
 
 /* ---- Finding and describing conflicts -------------------------------------------------------- */
 
-#define NODES_STEP "two clients may hold one lock. Next: give all clients the same list of nodes"
+#define NODES_STEP                                                                                 \
+	"their majorities need not overlap. Next: give all clients the same list of nodes"
 
 /* Writes the names of the nodes in @list that the other client lacks, as "a" or "a and b". A local
  * address is followed by its machine, as in "localhost:6379 of web2". */
@@ -378,30 +380,6 @@ static bool lists_conflict(const struct rlk_profile *ours, const struct rlk_othe
 		}
 	}
 	return true;
-}
-
-static bool voters_differ(const struct rlk_profile *ours, const struct rlk_other *other,
-			  const struct pairs *pairs)
-{
-	unsigned pair = 0;
-
-	while (pair < 4 && !count(ours, pair & 1, other, pair >> 1, pairs).voters_differ) {
-		pair++;
-	}
-	return pair < 4;
-}
-
-static void describe_voters(const struct rlk_profile *ours, const struct rlk_other *other,
-			    char *text, size_t size)
-{
-	bool we_have_three = has_three_voters(ours, 0) || has_three_voters(ours, 1);
-
-	snprintf(text, size,
-		 "%s uses %s in this Cluster, and this client %s: two clients may hold one lock. "
-		 "Next: give all clients the same URL, with or without voters=3, and wait for the "
-		 "maximum TTL",
-		 other->who, we_have_three ? "one voter" : "three voters",
-		 we_have_three ? "three" : "one");
 }
 
 static void describe_nodes(const struct rlk_profile *ours, unsigned list,
@@ -459,8 +437,8 @@ static void describe_ttl(const struct rlk_profile *ours, const struct rlk_other 
 	char mine[24], theirs[24];
 
 	snprintf(text, size,
-		 "%s uses a maximum TTL of %s, and this client %s: a restarted server may vote too "
-		 "early. Next: give all clients the same maximum TTL",
+		 "%s uses a maximum TTL of %s, and this client %s: their restart guards "
+		 "differ. Next: give all clients the same maximum TTL",
 		 other->who, duration(other->profile.max_ttl_ms, theirs),
 		 duration(ours->max_ttl_ms, mine));
 }
@@ -529,13 +507,12 @@ unsigned rlk_mismatch(const struct rlk_profile *ours, const struct rlk_other *ot
 	unsigned differences = 0, closest;
 	struct pairs pairs;
 
+	if (ours->is_quiet || other->profile.is_quiet) {
+		return 0;
+	}
 	pair_up(ours, other, &pairs);
 	if (lists_conflict(ours, other, &pairs, &closest)) {
-		differences |= voters_differ(ours, other, &pairs) ? RLK_DIFFERENT_VOTERS
-								  : RLK_DIFFERENT_NODES;
-	}
-	if (ours->only_voters || other->profile.only_voters) {
-		return differences & RLK_DIFFERENT_VOTERS;
+		differences |= RLK_DIFFERENT_NODES;
 	}
 	if (!rlk_word_is(ours->key_format, other->profile.key_format)) {
 		differences |= RLK_DIFFERENT_KEY_FORMAT;
@@ -547,6 +524,19 @@ unsigned rlk_mismatch(const struct rlk_profile *ours, const struct rlk_other *ot
 		differences = RLK_DIFFERENT_STEP;
 	}
 	return differences;
+}
+
+enum rlk_difference rlk_mismatch_to_blame(const struct rlk_profile *ours,
+					  const struct rlk_other *other)
+{
+	struct pairs pairs;
+	unsigned closest;
+
+	pair_up(ours, other, &pairs);
+	return other->profile.max_ttl_ms > ours->max_ttl_ms &&
+			       !lists_conflict(ours, other, &pairs, &closest)
+		       ? RLK_DIFFERENT_MAX_TTL
+		       : RLK_DIFFERENT_NODES;
 }
 
 void rlk_mismatch_describe(const struct rlk_profile *ours, const struct rlk_other *other,
@@ -567,9 +557,6 @@ void rlk_mismatch_describe(const struct rlk_profile *ours, const struct rlk_othe
 		break;
 	case RLK_DIFFERENT_MAX_TTL:
 		describe_ttl(ours, other, text, RLK_DIFFERENCE_TEXT_MAX);
-		break;
-	case RLK_DIFFERENT_VOTERS:
-		describe_voters(ours, other, text, RLK_DIFFERENCE_TEXT_MAX);
 		break;
 	case RLK_DIFFERENT_STEP:
 		describe_step(ours, other, &pairs, text, RLK_DIFFERENCE_TEXT_MAX);

@@ -1,60 +1,10 @@
-/* mismatch_rules.h - the settings that clients record on the servers, and the rules for comparing
- * them. These functions perform no I/O.
+/* mismatch_rules.h - writes, parses and compares the settings that clients record on the servers.
+ * These functions perform no I/O.
  *
- * Two clients can hold one lock at the same time if their lists of nodes share no majority, or if
- * their key formats or maximum TTLs differ. These three settings are a client's profile:
+ * A client's maximum TTL, key format and lists of nodes are its *profile*, whose text
+ * docs/protocol.md defines:
  *
- *   60000 lock:%25s lock1:6379,lock2:6379,lock3:6379|lock4:6379,lock5:6379,lock6:6379
- *
- * The maximum TTL is in milliseconds, and '|' precedes a second list of nodes. Letters, digits and
- * -_.:/ are written literally, as are {} in a key format and []@% in a node's name. Any other byte
- * is written as %XX. Because a Unix socket or a loopback address refers to a different server on
- * each machine, it is followed by '@' and the host name, and every loopback address is written as
- * localhost. A name longer than 72 characters, or a key format longer than 160, is truncated to
- * that length and ends in '~' and a digest (FNV-1a, 8 hex digits). A profile contains no password.
- *
- * A Sentinel group or a Cluster is named after the host of its URL that sorts first, as in
- * s1:26379/main or c1:6379/cluster. On a Cluster, two more rules apply:
- *
- *   - The key format includes the hash tag that the library inserts for that voter.
- *   - The name of a third voter has the prefix "voter3/", which does not count towards its length.
- *
- * A client that ignores mismatches still records its profile if it uses a Cluster or the restart
- * guard, but with a leading zero. Only its number of voters is compared.
- *
- * Each client records its profile on every server, and reads the records of the other clients. The
- * login script does this if it receives four optional arguments:
- *
- *   1. The position of this server in the client's list, starting at 1, then a space and the
- *      profile. If this argument is empty, the script only reads.
- *   2. The client's identity, such as host=web1/pid=4711/... (see identity.h).
- *   3. The key for the records. This is redlock:incarnation:clients for the default user, unless
- *      the server is in cluster mode. If the argument is empty, or the user may not write that key,
- *      the script appends ":clients" to the incarnation key instead. That key gets a record in any
- *      case, with a leading zero if it is the second one.
- *   4. 1 if the server can evict keys, and otherwise 0.
- *
- * The key is a string that expires 24 hours after the last write, or never if the server can evict
- * keys. It holds up to eight records, one per line, with the most recently seen first. Clients with
- * the same position and profile share a record. Its times are in microseconds on the server's
- * clock:
- *
- *   <first seen> <last seen> <position> <profile> <identity>
- *
- * The script appends two elements to its reply: the time at which this client's record was first
- * seen, which is the current time for a new record, and the other records. A final line "?" means
- * that some records may be missing.
- *
- * A connected client refreshes its record with the script "clients" after a third of its maximum
- * TTL, but at least every 20 seconds. That script has the same four arguments, and returns the
- * server's time followed by the same two elements. A record is ignored once it has not been seen
- * for its own maximum TTL, plus the allowance for clock drift.
- *
- * A mismatch cannot be detected:
- *   - between clients that share no server, or use different databases on it;
- *   - between named users with different key formats, or between a named user and the default user
- *     unless the key format is %s;
- *   - with clients that lack permission to run scripts, or that use another library. */
+ *   60000 lock:%25s lock1:6379,lock2:6379,lock3:6379|lock4:6379,lock5:6379,lock6:6379 */
 #ifndef RLK_REDIS_MISMATCH_RULES_H
 #define RLK_REDIS_MISMATCH_RULES_H
 
@@ -62,6 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "../core/lists.h"
 #include "../core/ports.h"
 
 /* ---- Profiles -------------------------------------------------------------------------------- */
@@ -86,8 +37,7 @@ struct rlk_profile_node {
 
 /* A parsed profile, which points into its text. */
 struct rlk_profile {
-	/* Compare only the voters, because other settings may differ intentionally. */
-	bool only_voters;
+	bool is_quiet; /* Its settings may differ intentionally, so they cause no warning. */
 	uint32_t max_ttl_ms;
 	struct rlk_word key_format;
 	unsigned node_count;
@@ -126,6 +76,10 @@ struct rlk_other {
 	/* For each node in our profile, its position in the other profile, starting at 1, or 0 if
 	 * the node has no record of that profile. */
 	uint8_t number[RLK_NODES_MAX];
+	/* Likewise, the other profile's lists in which recent records have that node. */
+	uint8_t listed[RLK_NODES_MAX];
+	/* A bit for each of our nodes that has no room for all records that are in use. */
+	uint32_t crowded;
 	/* A bit for each of our nodes on which a missing record proves nothing yet. The other
 	 * client may be using such a node under another name. */
 	uint32_t uncertain;
@@ -139,20 +93,25 @@ enum rlk_difference {
 	RLK_DIFFERENT_MAX_TTL = 4,
 	/* The profiles are compatible, but the lists are not identical, so the clients are at
 	 * different steps of a change of servers. */
-	RLK_DIFFERENT_STEP = 8,
-	/* Replaces RLK_DIFFERENT_NODES if one client has three voters in a Cluster, and the other
-	 * has only one of them. */
-	RLK_DIFFERENT_VOTERS = 16
+	RLK_DIFFERENT_STEP = 8
 };
 
 /* Formats an identity, such as "host=web2/pid=4711/user=bob/for=backup.sh/id=...", for messages. */
 void rlk_other_name(char who[RLK_WHO_MAX], struct rlk_word name);
 
+/* Sets @listed to the lists of @other that each node of our profile is in, as far as that is known,
+ * and @sizes to the lengths of those lists. */
+void rlk_other_lists(const struct rlk_profile *ours, const struct rlk_other *other,
+		     uint8_t listed[RLK_NODES_MAX], uint8_t sizes[RLK_LISTS_MAX]);
+
 /* Returns a bit mask of enum rlk_difference, or 0 if no difference is certain. RLK_DIFFERENT_STEP
  * is reported only if @strict is set, as for "redlock status", because clients that acquire locks
  * must keep working during a change of servers. */
 unsigned rlk_mismatch(const struct rlk_profile *ours, const struct rlk_other *other, bool strict);
-/* Writes a one-line message about one of the differences that rlk_mismatch() has returned. */
+/* Returns the difference that explains why @other has hindered a round. */
+enum rlk_difference rlk_mismatch_to_blame(const struct rlk_profile *ours,
+					  const struct rlk_other *other);
+/* Writes a one-line message about one of the differences. */
 void rlk_mismatch_describe(const struct rlk_profile *ours, const struct rlk_other *other,
 			   enum rlk_difference difference, char text[RLK_DIFFERENCE_TEXT_MAX]);
 

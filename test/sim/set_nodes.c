@@ -7,7 +7,7 @@
 
 #include "core/node_change.h"
 #include "core/validity.h"
-#include "redis/mismatch.h"
+#include "redis/mismatch_rules.h"
 #include "sim.h"
 
 struct move {

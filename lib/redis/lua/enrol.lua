@@ -16,7 +16,7 @@
 --          8 signs      'f' if its memory has been at a limit above which it evicts keys, and
 --                       'a' if it reports that it has no append-only file
 --          9 identity   without a run_id: '=' and master_replid, or the uptime in seconds; or ''
---          10 to 13     optional: the four arguments of clients.lua
+--          10 to 13     optional: the first four arguments of clients.lua
 -- Returns  {born in us, the server's time in us, life, came, others, history,
 --           noticed, harmful, unrecorded, unsynced, stale born}; '' is unknown or false
 --          For came and others, see parts/exchange_settings.lua; for history, parts/history.lua;
