@@ -13,8 +13,9 @@
  * neighbor that could not deny it. Above, Bob waits until Alice has her key on node 3 and has said
  * so, and from then on both need that node. A client of 1.0 cannot say so, and is only covered.
  *
- * A lease that was won before any neighbor appeared is renewed by a plain majority, because the
- * neighbor has seen its notice. Any other lease is *wary*, and must go on denying or covering.
+ * A lease that was won before such a neighbor appeared is renewed by a plain majority, because the
+ * neighbor has seen its loose notice. Any other lease is *wary*, and must go on denying or
+ * covering.
  *
  * A neighbor's leases may also be longer than our restart guard. A node that may have forgotten one
  * of them is *doubted*, and counts as if its guard were still on.
@@ -63,24 +64,43 @@ static bool denies(const struct rlk_neighbor *neighbor, uint32_t keys)
 	return false;
 }
 
-/* Returns true if no acquire with @lists can win as long as the neighbor's notices stay loose. */
-static bool blocks(const struct rlk_cluster *cluster, const struct rlk_lists *lists,
-		   const struct rlk_neighbor *neighbor, uint64_t now_us)
-{
-	return (find_notices(cluster, lists, neighbor, now_us) & neighbor->loose) != 0 &&
-	       !denies(neighbor, rlk_lists_nodes(lists));
-}
-
-bool rlk_neighbors_block(const struct rlk_cluster *cluster, uint64_t now_us)
+/* Returns true if every majority of @lists denies the neighbor. */
+static bool fits(const struct rlk_neighbor *neighbor, const struct rlk_lists *lists)
 {
 	unsigned i;
 
-	for (i = 0; i < cluster->neighbors.count; i++) {
-		if (blocks(cluster, &cluster->lists, &cluster->neighbors.at[i], now_us)) {
+	for (i = 0; i < RLK_LISTS_MAX * RLK_LISTS_MAX; i++) {
+		unsigned ours = i / RLK_LISTS_MAX, theirs = i % RLK_LISTS_MAX;
+		unsigned size = neighbor->sizes[theirs];
+		unsigned all = size + rlk_count(lists->nodes[ours] & ~neighbor->nodes[theirs]);
+
+		if (size != 0 && rlk_quorum(size) + lists->quorum[ours] > all) {
 			return true;
 		}
 	}
 	return false;
+}
+
+bool rlk_neighbors_block(const struct rlk_cluster *cluster, uint64_t now_us)
+{
+	const struct rlk_neighbor *neighbor = cluster->neighbors.at;
+
+	for (; neighbor < cluster->neighbors.at + cluster->neighbors.count; neighbor++) {
+		if ((find_notices(cluster, &cluster->lists, neighbor, now_us) & neighbor->loose) !=
+			    0 &&
+		    !denies(neighbor, rlk_lists_nodes(&cluster->lists))) {
+			return true;
+		}
+	}
+	return false;
+}
+
+bool rlk_neighbors_may_yield(const struct rlk_cluster *cluster, uint64_t now_us)
+{
+	uint64_t since_us = rlk_max_us(cluster->neighbors.blocked_us, cluster->notices.since_us);
+
+	return cluster->neighbors.blocked_us != 0 &&
+	       now_us < since_us + RLK_NOTICE_INTERVAL_US + YIELD_US;
 }
 
 void rlk_neighbors_set(struct rlk_cluster *cluster, unsigned count)
@@ -101,7 +121,9 @@ void rlk_neighbors_set(struct rlk_cluster *cluster, unsigned count)
 		}
 	}
 	if (!rlk_neighbors_block(cluster, now_us)) {
-		neighbors->yields_us = 0;
+		neighbors->blocked_us = 0;
+	} else if (neighbors->blocked_us == 0) {
+		neighbors->blocked_us = now_us;
 	}
 	rlk_notices_bind(cluster, wanted);
 }
@@ -133,7 +155,7 @@ static bool may_have_forgotten(const struct rlk_node *node, const struct rlk_nei
 /* What stands between a round and its lease. The sets are of nodes. */
 struct obstacles {
 	uint32_t notices[RLK_NEIGHBORS_MAX]; /* Of each neighbor. */
-	uint32_t noticed;		     /* Their union. */
+	bool conflicts;			     /* Some majorities would not deny one of them. */
 	uint32_t promised;
 	uint32_t doubted, young; /* The young ones do not even vote early: early_votes.c. */
 	const struct rlk_neighbor *longest; /* The last one for which a node is doubted. */
@@ -181,19 +203,20 @@ static void find_obstacles(const struct rlk_lock *lock, struct obstacles *obstac
 		const struct rlk_neighbor *neighbor = &cluster->neighbors.at[i];
 
 		obstacles->notices[i] = find_notices(cluster, lists, neighbor, now_us);
-		obstacles->noticed |= obstacles->notices[i];
+		obstacles->conflicts |= obstacles->notices[i] != 0 && !fits(neighbor, lists);
 		if (obstacles->notices[i] != 0 && neighbor->ttl_ms > cluster->config.max_ttl_ms) {
 			doubt(lock, neighbor, obstacles);
 		}
 	}
 }
 
-/* A lease that was granted under other lists may meet clients that have never seen its notice. */
-static bool is_wary(const struct rlk_lock *lock)
+/* To its neighbors, a lease that was granted under other lists is a new one: what they have seen of
+ * it does not hold any more. */
+static bool is_new(const struct rlk_lock *lock)
 {
 	const struct rlk_attempt *attempt = lock->attempt;
 
-	return lock->state == RLK_ACQUIRING || attempt->is_wary || attempt->adopted ||
+	return lock->state == RLK_ACQUIRING || attempt->adopted ||
 	       attempt->lists.nodes[0] != lock->round.lists.nodes[0] ||
 	       attempt->lists.nodes[1] != lock->round.lists.nodes[1];
 }
@@ -214,10 +237,9 @@ static uint32_t find_lack(const struct rlk_lock *lock, const struct obstacles *o
 	if (obstacles->doubted != 0 && !rlk_lists_agree(&needed, keys)) {
 		return rlk_lists_nodes(&round->lists);
 	}
-	for (i = 0; i < neighbors->count && is_wary(lock); i++) {
+	for (i = 0; i < neighbors->count && (is_new(lock) || lock->attempt->is_wary); i++) {
 		uint32_t notices = obstacles->notices[i];
-		bool waits =
-			lock->state == RLK_ACQUIRING && (notices & neighbors->at[i].loose) != 0;
+		bool waits = is_new(lock) && (notices & neighbors->at[i].loose) != 0;
 
 		if ((waits || (notices & ~keys) != 0) && !denies(&neighbors->at[i], keys)) {
 			*by = &neighbors->at[i];
@@ -231,7 +253,6 @@ static uint32_t find_lack(const struct rlk_lock *lock, const struct obstacles *o
 static int hinder(struct rlk_lock *lock, const struct rlk_neighbor *by, uint32_t nodes)
 {
 	struct rlk_neighbors *neighbors = &lock->cluster->neighbors;
-	uint64_t now_us = rlk_now(lock->cluster);
 	unsigned i;
 
 	lock->is_hindered = true;
@@ -240,10 +261,6 @@ static int hinder(struct rlk_lock *lock, const struct rlk_neighbor *by, uint32_t
 		if ((nodes >> i & 1) != 0 && lock->votes[i].vote == REDLOCK_VOTE_HELD) {
 			return REDLOCK_EHELD;
 		}
-	}
-	if (by != NULL && !by->is_deaf && neighbors->yields_us == 0 &&
-	    blocks(lock->cluster, &lock->round.lists, by, now_us)) {
-		neighbors->yields_us = now_us + RLK_NOTICE_INTERVAL_US + YIELD_US;
 	}
 	return REDLOCK_EMISMATCH;
 }
@@ -273,7 +290,7 @@ static int judge(struct rlk_lock *lock)
 		cluster->notices.clear_us =
 			rlk_notices_heard_us(cluster, rlk_lists_nodes(&cluster->lists));
 	}
-	lock->attempt->is_wary |= is_wary(lock) && (obstacles.noticed | obstacles.promised) != 0;
+	lock->attempt->is_wary |= is_new(lock) && (obstacles.conflicts || obstacles.promised != 0);
 	lock->attempt->counted = round->yes & ~obstacles.doubted;
 	lock->is_hindered = false;
 	return 0;

@@ -27,8 +27,8 @@ struct rlk_neighbor {
 
 struct rlk_neighbors {
 	unsigned count;
-	uint64_t culprit;   /* The profile that has last hindered a round. */
-	uint64_t yields_us; /* By then, a running neighbor has bound its notice; or 0. */
+	uint64_t culprit;    /* The profile that has last hindered a round. */
+	uint64_t blocked_us; /* Since when a loose notice has blocked all acquires; or 0. */
 	struct rlk_neighbor at[RLK_NEIGHBORS_MAX];
 };
 
@@ -40,5 +40,8 @@ void rlk_neighbors_set(struct rlk_cluster *cluster, unsigned count);
 int rlk_neighbors_judge(struct rlk_lock *lock);
 /* Returns true if no votes could win an acquire, because of a loose notice. */
 bool rlk_neighbors_block(const struct rlk_cluster *cluster, uint64_t now_us);
+/* Returns true if that is so, but the neighbor may not have read our notice yet. If it is running,
+ * it then binds or withdraws its own. */
+bool rlk_neighbors_may_yield(const struct rlk_cluster *cluster, uint64_t now_us);
 
 #endif

@@ -169,7 +169,8 @@ static void post_anew(struct rlk_cluster *cluster, uint32_t ttl_ms, uint64_t now
 		cluster->nodes[i].exchanges.timed = 0;
 	}
 	cluster->notices.ttl_ms = ttl_ms;
-	cluster->notices.clear_us = cluster->neighbors.yields_us = 0;
+	cluster->notices.clear_us = 0;
+	cluster->notices.since_us = now_us;
 	choose_bound(cluster, now_us);
 	post(cluster, now_us);
 }

@@ -42,6 +42,7 @@ struct rlk_notices {
 	bool are_ignored;    /* The driver posts none, so no round waits for a reply. */
 	unsigned users;	     /* Locks that have a lease, or try for one. */
 	uint32_t ttl_ms;     /* As last posted; 0: there is no notice. */
+	uint64_t since_us;   /* When it was first posted with that TTL. */
 	uint64_t covered_us; /* The notice is for rounds that begin by then. */
 	uint64_t clear_us;   /* Those that begin by then need only a majority: neighbors.c. */
 	uint64_t posted_us, checked_us;

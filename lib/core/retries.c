@@ -66,21 +66,22 @@ static bool may_be_split(const struct rlk_lock *lock, bool will_queue, uint64_t 
 	return round->yes != 0 && lock->acquiring.repeats < max_repeats;
 }
 
-/* What the client knows of its neighbors may be out of date, and a repeat reads their notices
- * again. A neighbor that is running also binds or withdraws its notice as soon as it has read ours.
- */
+/* What the client knows of its neighbors may be out of date. A repeat reads their notices again. */
 static bool repeat_hindered(struct rlk_lock *lock, int status, uint64_t now_us)
 {
 	struct rlk_acquiring *acquiring = &lock->acquiring;
 	bool repeats = status == REDLOCK_EHELD
 			       ? may_be_split(lock, false, now_us)
-			       : acquiring->repeats < SPLITS_MAX ||
-					 now_us < lock->cluster->neighbors.yields_us;
+			       : acquiring->mismatches < SPLITS_MAX ||
+					 rlk_neighbors_may_yield(lock->cluster, now_us);
 
 	if (!repeats) {
 		acquiring->repeats = 0;
-	} else if (acquiring->repeats < RLK_REPEATS_MAX - 1) { /* The last one would be patient. */
+	} else if (status == REDLOCK_EHELD || acquiring->repeats == 0) {
 		acquiring->repeats++;
+	}
+	if (status == REDLOCK_EMISMATCH && acquiring->mismatches < RLK_REPEATS_MAX) {
+		acquiring->mismatches++;
 	}
 	return repeats;
 }
@@ -120,7 +121,9 @@ bool rlk_retries_repeat(struct rlk_lock *lock, int status, bool will_queue, uint
 uint64_t rlk_retries_pause_us(struct rlk_lock *lock, int status)
 {
 	uint64_t max_us = 2 * rlk_nodes_patience_us(lock->cluster);
-	uint64_t limit_us = max_us >> (RLK_REPEATS_MAX - lock->acquiring.repeats);
+	unsigned count =
+		status == REDLOCK_EMISMATCH ? lock->acquiring.mismatches : lock->acquiring.repeats;
+	uint64_t limit_us = max_us >> (RLK_REPEATS_MAX - count);
 
 	if (lock->acquiring.repeats == 1 && status == REDLOCK_EHELD) {
 		return 0;

@@ -2,6 +2,7 @@
  *
  *   --calm        calm schedules, in which a majority is always healthy: see calm.h
  *   --groups      schedules with Sentinel and Cluster: see chaos_groups.c
+ *   --neighbors   schedules of clients whose settings differ: see chaos_neighbors.c
  *   --storms      schedules of one job, with many failures as it starts: see storm.c
  *   --seeds N     how many (SIM_SCHEDULES)
  *   --seed FIRST  the first one's seed (SIM_SEED); without --seeds, it is the only one
@@ -30,6 +31,7 @@ static const struct {
 	[CHAOS_CALM] = {" --calm", 4000, 200},
 	[CHAOS_WITH_GROUPS] = {" --groups", 2000, 200},
 	[CHAOS_STORMY] = {" --storms", 5000, 85},
+	[CHAOS_NEIGHBORS] = {" --neighbors", 2000, 200},
 };
 
 const char *const chaos_troubles[] = {
@@ -66,7 +68,7 @@ static _Noreturn void usage(const char *program)
 {
 	fprintf(stderr,
 		"usage: %s [--seeds N] [--seed FIRST] [--jobs J] [--trace] [--as-it-is] [--stop]\n"
-		"  [--calm | --groups | --storms]\n"
+		"  [--calm | --groups | --neighbors | --storms]\n"
 		"  [--lift clocks|data|addresses|agreement|witnesses]\n",
 		program);
 	exit(2);
@@ -84,17 +86,12 @@ static void lift(const char *name, const char *program)
 }
 
 static const struct option known[] = {
-	{"seeds", required_argument, NULL, 'n'},
-	{"seed", required_argument, NULL, 's'},
-	{"jobs", required_argument, NULL, 'j'},
-	{"trace", no_argument, NULL, 't'},
-	{"as-it-is", no_argument, NULL, 'a'},
-	{"calm", no_argument, NULL, 'c'},
-	{"groups", no_argument, NULL, 'g'},
-	{"stop", no_argument, NULL, 'x'},
-	{"lift", required_argument, NULL, 'l'},
-	{"storms", no_argument, NULL, 'o'},
-	{0},
+	{"seeds", required_argument, NULL, 'n'}, {"seed", required_argument, NULL, 's'},
+	{"jobs", required_argument, NULL, 'j'},	 {"trace", no_argument, NULL, 't'},
+	{"as-it-is", no_argument, NULL, 'a'},	 {"calm", no_argument, NULL, 'c'},
+	{"groups", no_argument, NULL, 'g'},	 {"stop", no_argument, NULL, 'x'},
+	{"lift", required_argument, NULL, 'l'},	 {"storms", no_argument, NULL, 'o'},
+	{"neighbors", no_argument, NULL, 'b'},	 {0},
 };
 
 static struct options read_options(int argc, char **argv)
@@ -129,6 +126,9 @@ static struct options read_options(int argc, char **argv)
 			break;
 		case 'o':
 			chaos_mode = CHAOS_STORMY;
+			break;
+		case 'b':
+			chaos_mode = CHAOS_NEIGHBORS;
 			break;
 		case 'g':
 			chaos_mode = CHAOS_WITH_GROUPS;
@@ -217,6 +217,11 @@ static void report(const struct chaos_sum *sum, const struct chaos_work *work)
 	       tally->drains, tally->early, tally->reviews);
 	if (chaos_mode == CHAOS_WITH_GROUPS) {
 		report_groups(tally);
+	}
+	if (chaos_mode == CHAOS_NEIGHBORS) {
+		printf("%" PRIu64 " grants beside a neighbor, %" PRIu64
+		       " hindered acquires, %" PRIu64 " bound notices\n",
+		       tally->beside, tally->hindered, tally->bound);
 	}
 	printf("faults:");
 	for (kind = 0; kind < CHAOS_TROUBLE_KINDS; kind++) {

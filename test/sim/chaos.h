@@ -160,6 +160,8 @@ extern struct chaos *chaos;
 void chaos_play(uint64_t seed);
 /* storm.c: a schedule of one job instead. */
 void storm_play(uint64_t seed);
+/* chaos_neighbors.c: a schedule of clients whose settings differ. */
+void chaos_neighbors_play(uint64_t seed);
 /* Dice for the @ordinal-th decision of an actor, and whether it is to be made at all. */
 bool chaos_decide(unsigned actor, uint32_t ordinal, struct sim_dice *dice);
 /* Make the next decision of an actor @at_us, or when the tape says. */

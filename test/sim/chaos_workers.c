@@ -145,6 +145,9 @@ static void tally_add(struct sim_tally *tally, const struct sim_tally *more)
 	tally->drains += more->drains;
 	tally->reviews += more->reviews;
 	tally->early += more->early;
+	tally->beside += more->beside;
+	tally->hindered += more->hindered;
+	tally->bound += more->bound;
 	tally->failovers += more->failovers;
 	tally->moved_slots += more->moved_slots;
 	tally->partitions += more->partitions;
@@ -214,6 +217,8 @@ void chaos_work_one(struct chaos_worker *worker, uint64_t seed, struct tape *tap
 		calm_play(seed);
 	} else if (chaos_mode == CHAOS_STORMY) {
 		storm_play(seed);
+	} else if (chaos_mode == CHAOS_NEIGHBORS) {
+		chaos_neighbors_play(seed);
 	} else {
 		chaos_play(seed);
 	}

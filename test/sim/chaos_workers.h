@@ -54,7 +54,7 @@ struct chaos_work {
 };
 
 /* The kind of schedules that are played. */
-enum chaos_mode { CHAOS_ORDINARY, CHAOS_CALM, CHAOS_WITH_GROUPS, CHAOS_STORMY };
+enum chaos_mode { CHAOS_ORDINARY, CHAOS_CALM, CHAOS_WITH_GROUPS, CHAOS_STORMY, CHAOS_NEIGHBORS };
 extern enum chaos_mode chaos_mode;
 
 /* Memory that processes share. */

@@ -215,6 +215,7 @@ void sim_judge(struct sim_client *client)
 				put_down(lock->about[i], &lock->leases[i]);
 			}
 			lock->seen_until_us = 0;
+			lock->ended_us = sim->now_us;
 		}
 	}
 	for (lock = any ? client->locks : NULL; lock != NULL; lock = lock->next_live) {

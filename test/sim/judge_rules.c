@@ -21,10 +21,12 @@
 
 #define HANDS_MAX 16
 
-/* The first attempt is finished in any case, with its repeats. */
+/* The first attempt is finished in any case, with its repeats. Law of neighbors: those last until a
+ * neighbor has had the time to yield. */
 static uint64_t slack_us(const struct sim_lock *lock)
 {
-	return rlk_us(5 * (uint64_t)lock->core->config.ttl_ms + 20);
+	return rlk_us(5 * (uint64_t)lock->core->config.ttl_ms + 20) +
+	       (lock->core->cluster->neighbors.culprit != 0 ? RLK_NOTICE_INTERVAL_US * 3 / 2 : 0);
 }
 
 void sim_rules_asked(struct sim_lock *lock, uint64_t wait_ms)
@@ -33,8 +35,7 @@ void sim_rules_asked(struct sim_lock *lock, uint64_t wait_ms)
 	if (wait_ms == 0 && lock->unless_held != NULL) {
 		wait_ms = 4 * (uint64_t)sim->config.node_timeout_ms;
 	}
-	lock->rules.told_by_us =
-		rlk_later(rlk_later(sim_client_now(lock->client), rlk_us(wait_ms)), slack_us(lock));
+	lock->rules.told_by_us = rlk_later(sim_client_now(lock->client), rlk_us(wait_ms));
 }
 
 void sim_rules_turn(const struct sim_client *client)
@@ -44,7 +45,8 @@ void sim_rules_turn(const struct sim_client *client)
 
 	for (lock = client->locks; lock != NULL; lock = lock->next_live) {
 		/* Law of pauses. */
-		sim_fail_if(lock->pending[RLK_ACQUIRED] > 0 && now_us > lock->rules.told_by_us &&
+		sim_fail_if(lock->pending[RLK_ACQUIRED] > 0 &&
+				    now_us > rlk_later(lock->rules.told_by_us, slack_us(lock)) &&
 				    now_us > client->resumed_us + slack_us(lock),
 			    "client %u waits for %s for longer than it wanted to", client->index,
 			    lock->resource);

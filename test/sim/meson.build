@@ -40,6 +40,10 @@ test('storms', test_sim_chaos,
   args: '--storms',
   suite: 'sim',
   timeout: 180)
+test('neighbors', test_sim_chaos,
+  args: '--neighbors',
+  suite: 'sim',
+  timeout: 180)
 test('groups', test_sim_chaos,
   args: '--groups',
   suite: 'sim',

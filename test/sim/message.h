@@ -21,6 +21,8 @@ enum sim_message_kind {
 	SIM_CHECK_REFUSED,
 	SIM_REVIEW,
 	SIM_REVIEWED,
+	SIM_EXCHANGE,
+	SIM_EXCHANGED,
 	SIM_RECHECK,
 	SIM_RECHECKED,
 	SIM_UNCHANGED, /* The answers of a group's master to SIM_RECHECK. */
@@ -48,6 +50,9 @@ struct sim_message {
 	struct rlk_notification call;
 	char run_id[RLK_RUN_ID_MAX];
 	struct sim_seen seen;
+	struct rlk_own_notice notice;
+	struct sim_notice profile;
+	struct sim_notices_read view;
 };
 
 /* connection.c */

@@ -28,7 +28,12 @@ from mutant_builder import CHAOS, PATCHES, SCENES, MutantBuilder
 
 
 QUICK = 2000  # So many schedules take less time than the scenes.
-KINDS = {"CALM": ["--calm"], "GROUP": ["--groups"], "STORM": ["--storms"]}
+KINDS = {
+    "CALM": ["--calm"],
+    "GROUP": ["--groups"],
+    "NEIGHBOR": ["--neighbors"],
+    "STORM": ["--storms"],
+}
 
 
 class Mutant(NamedTuple):

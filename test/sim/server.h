@@ -82,6 +82,7 @@ struct sim_data {
 	struct sim_evictions evictions;
 	uint64_t busy_until_us; /* By the records of its clients, no lease lasts longer; or 0. */
 	struct sim_term term;
+	struct sim_notices notices;
 };
 
 /* What a client was told at its last log-in; number 0: nothing. */

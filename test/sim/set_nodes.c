@@ -45,6 +45,7 @@ static void set_address(struct sim_client *client, unsigned node, unsigned serve
 	}
 	client->links[node].seen = (struct sim_seen){.number = 0};
 	client->links[node].met = (struct sim_acquaintance){0};
+	client->links[node].view = (struct sim_notices_read){0};
 }
 
 bool sim_node_has_left(const struct sim_client *client, unsigned node)
@@ -77,6 +78,7 @@ static void on_over(struct rlk_cluster *cluster, struct rlk_node_change *change,
 		sim_note("client %u changes its lists", client->index);
 		sim->tally.changes++;
 		client->moved_us = sim->now_us;
+		sim_notices_compare(client);
 	}
 	sim_judge_change_over(client, move->number, status);
 	free(move);

@@ -45,6 +45,7 @@ static inline uint64_t sim_clock_at(const struct sim_clock *clock, uint64_t at_u
 }
 
 #include "judge_replies.h"
+#include "notices.h"
 #include "server.h"
 /* After server.h. */
 #include "group.h"
@@ -140,6 +141,7 @@ struct sim_link {
 	const struct sim_server *former;
 	struct sim_seen seen; /* At the last log-in. */
 	struct sim_acquaintance met;
+	struct sim_notices_read view;
 };
 
 enum sim_answer { SIM_UNANSWERED, SIM_FREE, SIM_HELD, SIM_UNKNOWN };
@@ -265,7 +267,7 @@ struct sim_resource {
 /* What the judge remembers of a lock, for the rules that its client has to keep to; all times by
  * the client's clock. */
 struct sim_rules {
-	uint64_t told_by_us;	  /* When an acquire must have been told of. */
+	uint64_t told_by_us;	  /* When the wait of an acquire ends. */
 	uint64_t begun_us;	  /* When the lease began. */
 	uint64_t warned_of_us;	  /* The end of which there was a warning. */
 	uint64_t record_until_us; /* The end of the record that the lease has become, or 0. */
@@ -299,6 +301,7 @@ struct sim_lock {
 	uint64_t seen_until_us;			/* Of the lease as it was seen last; 0: none. */
 	uint64_t last_until_us;			/* Of the last lease there was... */
 	uint64_t last_seen_us; /* ...and when that was new. Both by the client's clock. */
+	uint64_t ended_us;     /* When that one ended, by the world's time. */
 	bool held_since_asked;
 	bool endless; /* It is waited for until it is had. */
 	struct sim_basis basis;
@@ -368,6 +371,10 @@ struct sim_tally {
 	uint64_t reviews;   /* That have kept their connection. */
 	uint64_t drains;    /* That ended. */
 
+	uint64_t beside;   /* Leases begun beside a neighbor. */
+	uint64_t hindered; /* Acquires that failed because of one. */
+	uint64_t bound;	   /* Notices. */
+
 	uint64_t failovers; /* Of groups. */
 	uint64_t moved_slots;
 	uint64_t by_hand;   /* Changes by an operator. */
@@ -416,6 +423,9 @@ struct sim {
 	uint64_t stray_min_us, stray_max_us; /* ...and how late it then is. */
 	unsigned stray_pounces; /* Percent: they come right before what its client sends next. */
 	uint64_t lazy_us;	/* How long a loop may take from an event to its turn. */
+
+	bool posts_notices; /* New clients do. */
+	bool names_differ;  /* No two clients have the same name for a server. */
 
 	bool forgot;	   /* A test has deleted keys, against SIM_VISIBLE_LOSS. */
 	bool loose;	   /* A test has broken an assumption, and expects two holders. */
