@@ -248,10 +248,26 @@ static void remove_tags(const struct rlk_link *link, char *records)
 	}
 }
 
+/* Returns a block of at least @size bytes, or NULL. Most replies fit where the last one was. */
+static char *make_room(struct rlk_link *link, size_t size)
+{
+	const struct redlock_allocator *allocator = link->all->allocator;
+	char *records;
+
+	if (size <= link->found.room) {
+		return link->found.records;
+	}
+	records = allocator->calloc(1, size, allocator->data);
+	if (records != NULL) {
+		rlk_records_forget(link);
+		link->found.room = size;
+	}
+	return records;
+}
+
 /* Without memory for the records, the connection fails, so that its server has no vote. */
 void rlk_records_on_reply(struct rlk_link *link, uint64_t server_us, redisReply *const *reply)
 {
-	const struct redlock_allocator *allocator = link->all->allocator;
 	uint64_t first_seen_us; /* When the server first saw our own record. */
 	bool was_there = link->found.asks && link->all->others.mode != REDLOCK_MISMATCH_LOOK;
 	char *records;
@@ -259,22 +275,23 @@ void rlk_records_on_reply(struct rlk_link *link, uint64_t server_us, redisReply 
 	if (!rlk_wire_number(reply[0], &first_seen_us) || reply[1]->type != REDIS_REPLY_STRING) {
 		return;
 	}
-	records = allocator->calloc(1, reply[1]->len + 1, allocator->data);
+	records = make_room(link, reply[1]->len + 1);
 	if (records == NULL) {
 		rlk_link_fail(link, REDLOCK_NODE_ERROR_OTHER, "out of memory");
 		return;
 	}
 	memcpy(records, reply[1]->str, reply[1]->len);
+	records[reply[1]->len] = '\0';
 	truncate_records(records);
 	if (link->tag.text != NULL) {
 		remove_tags(link, records);
 	}
-	rlk_records_forget(link);
 	link->found = (struct rlk_found_others){
 		.asks = true,
 		.partial =
 			strstr(records, "\n?") != NULL || (was_there && first_seen_us == server_us),
 		.records = records,
+		.room = link->found.room,
 		.received_us = rlk_now(link->all->cluster),
 		.server_us = server_us,
 	};

@@ -18,6 +18,7 @@ struct rlk_found_others {
 	bool asks;	      /* The login has returned records, so exchanges can, too. */
 	bool partial;	      /* The server has lost our record, or cannot store it. */
 	char *records;	      /* One per line, or NULL before the first reply. */
+	size_t room;	      /* The size of that block. */
 	uint64_t received_us; /* The time of the reply on our clock. */
 	uint64_t server_us;   /* The time of the reply on the server's clock. */
 };
