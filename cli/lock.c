@@ -1,9 +1,8 @@
 /* lock.c - the verbs lock, extend and unlock, for a lease that outlives the process.
  *
  * lock acquires a lease, prints its owner token and exits; extend and unlock go on with the lease
- * by that token. Closing the client releases whatever any attempt may have set. So nothing is
- * closed once lock has printed the token, or after extend; on every other path the client is
- * closed. */
+ * by that token. Closing the client releases whatever any attempt may have set. So once lock has
+ * printed the token, or after extend, the client is closed only if it has left the lease. */
 #include "../lib/text/status.h"
 #include "args/args.h"
 #include "common/explain.h"
@@ -15,10 +14,58 @@
 #include <signal.h>
 #include <string.h>
 
-/* ---- lock ------------------------------------------------------------------------------------ */
+/* ---- Leaving the lease to the caller --------------------------------------------------------- */
 
-/* How long the nodes that the win did not wait for may take to answer. */
+/* How long the nodes that a decision did not wait for may delay the exit. */
 #define SETTLE_MS 100
+
+static void on_settled(struct redlock_client *client, int status,
+		       const struct redlock_inspection *inspection, void *done)
+{
+	(void)client;
+	(void)status;
+	(void)inspection;
+	*(bool *)done = true;
+}
+
+static void on_closed(struct redlock_client *client, int status, const void *unused, void *done)
+{
+	(void)client;
+	(void)status;
+	(void)unused;
+	*(bool *)done = true;
+}
+
+static void on_settle_timer(uv_timer_t *timer)
+{
+	*(bool *)timer->data = true;
+}
+
+/* A lease is granted or renewed as soon as a majority has agreed. The requests to the other nodes
+ * should arrive as well before the connections close. The answer to a later request proves that
+ * they have.
+ *
+ * Closing the client then tells clients with other settings which nodes have the lease's key.
+ * Without that, they could get no lock until the lease would have expired, even after an unlock. */
+static _Noreturn void leave_and_exit(struct session *session, struct redlock_lock *lock, int code)
+{
+	bool settled = false, closed = false;
+	uv_timer_t timer = {.data = &settled};
+	uv_timer_init(&session->loop, &timer);
+	uv_timer_start(&timer, on_settle_timer, SETTLE_MS, 0);
+	if (redlock_inspect(session->client, NULL, 0, on_settled, &settled) == 0) {
+		session_run(session, &settled);
+	}
+	timer.data = &closed;
+	uv_timer_start(&timer, on_settle_timer, SETTLE_MS, 0);
+	if (redlock_leave(lock) == 0 &&
+	    redlock_client_close(session->client, on_closed, &closed) == 0) {
+		session_run(session, &closed);
+	}
+	session_keep(code);
+}
+
+/* ---- lock ------------------------------------------------------------------------------------ */
 
 struct acquisition {
 	struct args *args;
@@ -29,7 +76,6 @@ struct acquisition {
 	struct outcome outcome;
 	struct explain explain;
 	struct progress progress;
-	bool settled;
 };
 
 static const int ending_signals[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, 0};
@@ -94,36 +140,6 @@ static void print_failure(struct acquisition *acquisition, int code, const char 
 	}
 }
 
-static void on_settled(struct redlock_client *client, int status,
-		       const struct redlock_inspection *inspection, void *data)
-{
-	struct acquisition *acquisition = data;
-	(void)client;
-	(void)status;
-	(void)inspection;
-	acquisition->settled = true;
-}
-
-static void on_settle_timer(uv_timer_t *timer)
-{
-	struct acquisition *acquisition = timer->data;
-	acquisition->settled = true;
-}
-
-/* The lease is acquired as soon as a majority has granted it. The requests to the other nodes
- * should arrive as well before the connections close. The answer to a later request proves that
- * they have. */
-static void settle(struct acquisition *acquisition)
-{
-	uv_timer_t timer;
-	uv_timer_init(&acquisition->session.loop, &timer);
-	timer.data = acquisition;
-	uv_timer_start(&timer, on_settle_timer, SETTLE_MS, 0);
-	if (redlock_inspect(acquisition->session.client, NULL, 0, on_settled, acquisition) == 0) {
-		session_run(&acquisition->session, &acquisition->settled);
-	}
-}
-
 /* Does not return once the token is out: the lease is the caller's from then on. */
 static int hand_over(struct acquisition *acquisition)
 {
@@ -140,8 +156,7 @@ static int hand_over(struct acquisition *acquisition)
 	}
 	outcome_explain(&acquisition->outcome, name);
 	session_show_warnings(&acquisition->session);
-	settle(acquisition);
-	session_keep(CODE_OK);
+	leave_and_exit(&acquisition->session, acquisition->lock, CODE_OK);
 }
 
 static int lock_it(struct acquisition *acquisition)
@@ -310,8 +325,7 @@ static void finish(struct session *session, struct outcome *outcome, int started
 	session_run(session, &outcome->done);
 }
 
-/* Nothing is closed afterwards: closing would release the lease, which belongs to the caller
- * whether or not it was extended. */
+/* The lease belongs to the caller, whether or not it was extended. */
 int verb_extend(struct args *args)
 {
 	struct session session;
@@ -322,7 +336,7 @@ int verb_extend(struct args *args)
 		return code;
 	}
 	finish(&session, &outcome, redlock_extend(lock, outcome_on_done, &outcome));
-	session_keep(report(args, &outcome, "extended", "extended"));
+	leave_and_exit(&session, lock, report(args, &outcome, "extended", "extended"));
 }
 
 int verb_unlock(struct args *args)
