@@ -222,7 +222,8 @@ void explain_failure(struct explain *explain, const struct outcome *outcome, con
 		explain_obstacle(explain, explain->obstacle, false);
 	} else if (is_held(outcome)) {
 		if (!args->wait.quiet_if_held) {
-			const char *holder = explain->holder;
+			const char *blame = outcome_blame(outcome);
+			const char *holder = blame[0] != '\0' ? blame : explain->holder;
 			out_note(name, "%s%s%s", message, holder[0] != '\0' ? ": " : "", holder);
 		} else {
 			out_detail(name, "%s", message);

@@ -32,6 +32,7 @@ struct outcome {
 	uint64_t fence;
 	struct outcome_node nodes[REDLOCK_NODES_MAX];
 	struct redlock_error words; /* From redlock_report_text(), without the name of the lock. */
+	size_t blame_at;	    /* Where that begins to describe another client, or 0. */
 };
 
 /* Keep a copy of what a callback brought. The first is a redlock_lock_cb whose
@@ -45,6 +46,10 @@ void outcome_keep_nodes(struct outcome *outcome, int status, const struct redloc
 /* The status and a count of the votes: "held by another owner (3 of 5 nodes)". This is the
  * "message" in JSON, which scripts may compare, so it must not be reworded. */
 void outcome_describe(const struct outcome *outcome, char *text, size_t size);
+
+/* If the lock was refused because of another client's settings, returns the end of the library's
+ * message, which names that client. Otherwise, returns "". */
+const char *outcome_blame(const struct outcome *outcome);
 
 /* With -v: one line for each node. */
 void outcome_explain(const struct outcome *outcome, const char *name);
