@@ -7,7 +7,7 @@ import pytest
 from processes import hold, redlock, start, until
 
 SHORT = "--max-ttl 3s --ttl 3s"  # So that clients look for each other every second.
-FIVE = "uses 5 nodes, and this client 3 of them: two clients may hold one lock"
+FIVE = "uses 5 nodes, and this client 3 of them: their majorities need not overlap"
 THREE = "uses 3 of the 5 nodes of this client"
 
 

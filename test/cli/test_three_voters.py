@@ -16,7 +16,8 @@ def cluster():
 
 def test_three_voters_refuse_a_lock_that_one_voter_holds(cluster):
     assert redlock(f"lock -n --ttl 60s --node {cluster.url()} job").code == 0
-    assert redlock(f"lock -n --node {cluster.url(voters=3)} job").code == 78
+    result = redlock(f"lock -n --node {cluster.url(voters=3)} job")
+    assert result.code == 75 and "uses 1 of the 3 nodes of this client" in result.err
 
 
 def test_status_shows_each_voter_and_warns_that_they_share_a_master(cluster):

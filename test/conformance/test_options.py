@@ -203,5 +203,6 @@ def test_a_mismatch_is_reported_refused_or_ignored(program, connected, server, m
     else:
         client.acquire("job", wait=0)
         until(lambda: any("held for" in event.text for event in client.events("trace")))
-        told = [event for event in client.events("trace") if event.text.startswith("mismatch: ")]
+        told = [event for event in client.events("trace")
+                if event.text.startswith("warning: ") and "maximum TTL of 60 s" in event.text]
         assert len(told) == (mismatch == "tell")

@@ -8,6 +8,7 @@
 
 #define COMMON "redlock:incarnation:clients"
 #define WAIT_MS 500
+#define SLOW_MS 250
 /* A client leaves its line on all of its servers within this time. After that, others conclude that
  * it does not use a server without its line. */
 #define ARRIVAL_MS 8000
@@ -118,7 +119,7 @@ RIG_TEST(a_client_hears_it_with_its_first_lock, rig_short)
 	other = client_of(5);
 	lock = rig_lock_of(other, NAME);
 	ck_assert_int_eq(acquire_sync(&rig.loop, lock, 0, &outcome), 0);
-	ck_assert_ptr_nonnull(strstr(outcome.report.mismatch, "two clients may hold one lock"));
+	ck_assert_ptr_nonnull(strstr(outcome.report.mismatch, "majorities need not overlap"));
 	rig_give_back(lock);
 	end();
 }
@@ -269,8 +270,15 @@ RIG_TEST(a_client_that_refuses_gets_no_first_lock_beside_one_that_was_there, rig
 	end();
 }
 
-/* The lists share one server, and it is the last to answer. */
-RIG_TEST(a_client_that_refuses_hears_all_nodes_before_its_first_lock, rig_short)
+static bool has_two_grants(void *unused)
+{
+	(void)unused;
+	return rig_count(NAME, NULL) == rig.servers.count - 2;
+}
+
+/* The lists share one server, and it is the last to answer. A client waits for four round trips of
+ * the majority, so slow proxies give the test time. */
+RIG_TEST(a_client_that_refuses_waits_for_all_healthy_nodes_before_its_first_lock, rig_short)
 {
 	const char *const ours[] = {rig.urls[0], rig.urls[1], rig.urls[2]};
 	const char *const theirs[] = {rig.urls[2], rig.urls[3], rig.urls[4]};
@@ -284,13 +292,16 @@ RIG_TEST(a_client_that_refuses_hears_all_nodes_before_its_first_lock, rig_short)
 			 0);
 	rig_wait_up(rig.client, 3);
 	loop_run_ms(&rig.loop, ARRIVAL_MS + 500);
-	(void)rig_proxy(2);
-	proxy_hold(rig.proxies[2], PROXY_TO_CLIENT, true);
+	proxy_delay(rig_proxy(0), PROXY_TO_CLIENT, SLOW_MS);
+	proxy_delay(rig_proxy(1), PROXY_TO_CLIENT, SLOW_MS);
+	proxy_hold(rig_proxy(2), PROXY_TO_CLIENT, true);
+	rig.options.ttl_ms = rig.options.max_ttl_ms;
 	rig.options.mismatch = REDLOCK_MISMATCH_REFUSE;
 	ck_assert_int_eq(redlock_client_new(&other, &rig.loop, ours, 3, &rig.options, NULL), 0);
 	lock = rig_lock_of(other, NAME);
 	ck_assert_int_eq(redlock_acquire(lock, 0, outcome_take, &outcome), 0);
-	loop_run_ms(&rig.loop, 200);
+	loop_until(&rig.loop, has_two_grants, NULL, "a majority has granted the lock");
+	loop_run_ms(&rig.loop, SLOW_MS + 100);
 	ck_assert(!outcome.done);
 	proxy_hold(rig.proxies[2], PROXY_TO_CLIENT, false);
 	loop_wait_for(&rig.loop, &outcome);

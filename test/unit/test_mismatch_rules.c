@@ -78,20 +78,20 @@ static const struct {
 	const char *ours, *theirs;
 	unsigned match;
 } voters[] = {
-	{"9 k a", "9 k " THREE, RLK_DIFFERENT_VOTERS},
-	{"9 k a,x,y", "9 k " THREE, RLK_DIFFERENT_VOTERS},
-	{"9 k x|a", "9 k " THREE, RLK_DIFFERENT_VOTERS},
+	{"9 k a", "9 k " THREE, RLK_DIFFERENT_NODES},
+	{"9 k a,x,y", "9 k " THREE, RLK_DIFFERENT_NODES},
+	{"9 k x|a", "9 k " THREE, RLK_DIFFERENT_NODES},
 	{"9 k a", "9 k a|" THREE, 0},
 	{"9 k " THREE, "9 k a|" THREE, 0},
-	{"9 k " THREE, "9 k a,x,voter3/y", 0},
+	{"9 k " THREE, "9 k a,x,voter3/y", RLK_DIFFERENT_NODES},
 	{"9 k x", "9 k x,y,z|" THREE, RLK_DIFFERENT_NODES},
 	{"9 k a", "9 k a,b,s:1/cluster-3", RLK_DIFFERENT_NODES},
-	/* A client that ignores mismatches. */
-	{"08 j a", "9 k " THREE, RLK_DIFFERENT_VOTERS},
+	/* A client that ignores mismatches causes no warning. */
+	{"08 j a", "9 k " THREE, 0},
 	{"08 j a", "9 k a,b,c", 0},
 };
 
-TEST(one_voter_against_three_is_a_difference_of_its_own)
+TEST(the_voters_of_a_cluster_are_compared_like_other_nodes)
 {
 	for (size_t i = 0; i < COUNT(voters); i++) {
 		ck_assert_msg(meet(voters[i].ours, voters[i].theirs) == voters[i].match, "row %zu",
@@ -101,16 +101,18 @@ TEST(one_voter_against_three_is_a_difference_of_its_own)
 	}
 }
 
-TEST(a_third_voter_is_recognized_even_if_its_name_is_truncated)
+/* Clients of 1.0 recognize three voters by this prefix. */
+TEST(a_third_voter_keeps_its_prefix_even_if_its_name_is_truncated)
 {
-	char line[256] = "9 k a,b", address[200] = "";
+	char line[256], address[200] = "";
 
 	memset(address, 'h', sizeof address - 1);
-	rlk_profile_add_third_voter(line + strlen(line), ',', address, "web1");
-	ck_assert_uint_eq(meet("9 k a", line), RLK_DIFFERENT_VOTERS);
+	rlk_profile_add_third_voter(line, ',', address, "web1");
+	ck_assert_mem_eq(line, ",voter3/hhh", strlen(",voter3/hhh"));
+	ck_assert_uint_eq(strlen(line), strlen(",voter3/") + RLK_PROFILE_NAME_MAX);
 }
 
-#define NODES ": two clients may hold one lock. Next: give all clients the same list of nodes"
+#define NODES ": their majorities need not overlap. Next: give all clients the same list of nodes"
 
 static const struct {
 	const char *ours, *theirs, *words;
@@ -132,9 +134,8 @@ static const struct {
 	 " uses the key format 'lock:%s', and this client '%s': their locks do not exclude each "
 	 "other. Next: give all clients the same key format"},
 	{"60000 %25s a", "1500 %25s a",
-	 WHO
-	 " uses a maximum TTL of 1500 ms, and this client 60 s: a restarted server may vote too "
-	 "early. Next: give all clients the same maximum TTL"},
+	 WHO " uses a maximum TTL of 1500 ms, and this client 60 s: their restart guards "
+	     "differ. Next: give all clients the same maximum TTL"},
 };
 
 TEST(a_mismatch_is_told_with_the_client_the_difference_and_the_next_step)
@@ -197,6 +198,71 @@ TEST(the_check_of_a_change_compares_servers_and_not_their_names_or_order)
 	other.uncertain = ~UINT32_C(0);
 	ck_assert_uint_eq(rlk_mismatch(&ours, &other, true), RLK_DIFFERENT_STEP);
 	ck_assert_uint_eq(rlk_mismatch(&ours, &other, false), 0);
+}
+
+/* Our nodes are a, b and c. Each string of digits has one for each of them. */
+static const struct {
+	const char *theirs;
+	const char *number, *recent, *crowded; /* As in struct rlk_other; recent is its listed. */
+	const char *listed;
+	uint8_t sizes[RLK_LISTS_MAX];
+} shared[] = {
+	/* Without records, equal names decide. */
+	{"c,d,e", "000", "000", "000", "001", {3, 0}},
+	{"x", "000", "000", "000", "000", {1, 0}},
+	{"a,x,y|a,b,z,v,w", "000", "000", "000", "320", {3, 5}},
+	/* A recent record shows a server under another name, and overrides an equal name. */
+	{"x,y,z", "310", "110", "000", "110", {3, 0}},
+	{"x|y", "021", "021", "000", "021", {1, 1}},
+	{"a,b,c", "200", "100", "000", "101", {3, 0}},
+	/* A server that has a record for each list is in both. */
+	{"x|y", "100", "300", "000", "300", {1, 1}},
+	/* An old record proves nothing, and neither does a position beyond the list. */
+	{"x,y,z", "123", "100", "000", "100", {3, 0}},
+	{"x,b,z", "010", "000", "000", "010", {3, 0}},
+	{"x,y,z", "400", "100", "000", "000", {3, 0}},
+	/* Each of their nodes counts once. */
+	{"x,y,z", "110", "110", "000", "010", {3, 0}},
+	/* A crowded server is taken for the one at the same position in a list of the same length,
+	 * unless that one has been found elsewhere. */
+	{"x,y,z", "100", "100", "010", "110", {3, 0}},
+	{"x,y,z", "200", "100", "011", "101", {3, 0}},
+	{"x,y,z,v", "100", "100", "011", "100", {4, 0}},
+};
+
+TEST(the_lists_of_another_client_are_found_among_our_nodes)
+{
+	struct rlk_profile ours = profile_of("9 k a,b,c");
+	uint8_t listed[RLK_NODES_MAX], sizes[RLK_LISTS_MAX];
+	char theirs[64];
+
+	for (size_t i = 0; i < COUNT(shared); i++) {
+		(void)snprintf(theirs, sizeof theirs, "9 k %s", shared[i].theirs);
+		other = (struct rlk_other){.profile = profile_of(theirs)};
+		for (unsigned node = 0; node < ours.node_count; node++) {
+			other.number[node] = (uint8_t)(shared[i].number[node] - '0');
+			other.listed[node] = (uint8_t)(shared[i].recent[node] - '0');
+			other.crowded |= (uint32_t)(shared[i].crowded[node] - '0') << node;
+		}
+		rlk_other_lists(&ours, &other, listed, sizes);
+		for (unsigned node = 0; node < ours.node_count; node++) {
+			ck_assert_msg(listed[node] == shared[i].listed[node] - '0',
+				      "row %zu: node %u is in %d", i, node, listed[node]);
+		}
+		ck_assert_msg(memcmp(sizes, shared[i].sizes, sizeof sizes) == 0, "row %zu", i);
+	}
+}
+
+TEST(the_maximum_ttl_is_blamed_only_if_it_is_longer_and_the_lists_fit)
+{
+	struct rlk_profile ours = profile_of("9 k a,b,c");
+
+	other = (struct rlk_other){.profile = profile_of("10 k a,b,c,d")};
+	ck_assert_int_eq(rlk_mismatch_to_blame(&ours, &other), RLK_DIFFERENT_MAX_TTL);
+	other.profile = profile_of("10 k c,d,e");
+	ck_assert_int_eq(rlk_mismatch_to_blame(&ours, &other), RLK_DIFFERENT_NODES);
+	other.profile = profile_of("8 k a,b,c");
+	ck_assert_int_eq(rlk_mismatch_to_blame(&ours, &other), RLK_DIFFERENT_NODES);
 }
 
 TEST(a_line_is_read_as_it_was_written)
