@@ -1,5 +1,7 @@
-"""Clients with one voter and with three refuse each other, and compatible clients do not."""
+"""Clients with one voter and with three never share a lock, and compatible clients do not
+warn of each other."""
 
+import signal
 import time
 
 import pytest
@@ -7,11 +9,13 @@ import pytest
 from command import HELD, MISMATCH, TAGGED, attempt, hold, mismatches, redlock, start
 from groups import TAGS, Cluster
 from processes import until
+from records import RECORDS, age_records, await_notices
 from servers import INCARNATION, running
 
-REFUSE = "--mismatch refuse"
+REFUSE, IGNORE = "--mismatch refuse", "--mismatch ignore"
 SHORT = "--max-ttl 3s --ttl 3s"
-RECORDS = f"{INCARNATION}:clients"
+ONE = "uses 1 of the 3 nodes of this client"
+THREE = "uses 3 nodes, and this client 1 of them"
 
 
 @pytest.fixture(scope="module")
@@ -29,42 +33,55 @@ def cluster(shards):
     return shards
 
 
-def age_records(server, key):
-    """As if the clients had had plenty of time to log in to all their servers."""
-    lines = server.ask("GET", key).splitlines()
-    server.ask("SET", key, "\n".join("1 " + line.split(" ", 1)[1] for line in lines))
-
-
-@pytest.mark.parametrize("mode", ["", REFUSE, "--mismatch ignore"])
+@pytest.mark.parametrize("mode", ["", IGNORE])
 @pytest.mark.parametrize("first, second", [(None, 3), (3, None)])
-def test_the_client_that_comes_second_refuses_in_every_mode(cluster, first, second, mode):
-    hold(cluster.url(voters=first), mode)
-    result = attempt(cluster.url(cluster.servers[2:], voters=second), mode, "free")
-    assert result.code == MISMATCH
-    assert ("uses three voters" if first else "uses one voter") in result.err
-    assert "with or without voters=3" in result.err
-    assert attempt(cluster.url(voters=second), mode).code in (MISMATCH, HELD)
+def test_the_client_that_comes_second_gets_only_other_locks(cluster, first, second, mode):
+    hold(cluster.url(voters=first), f"{SHORT} {mode}")
+    url = cluster.url(cluster.servers[2:], voters=second)
+    assert attempt(url, f"{SHORT} {mode}").code == HELD
+    result = attempt(url, f"{SHORT} {mode}", "free")
+    assert result.code == 0
+    assert ((THREE if first else ONE) in result.err) == (mode != IGNORE)
+
+
+@pytest.mark.parametrize("mode", ["", IGNORE])
+def test_one_voter_does_not_take_a_lock_that_only_the_other_two_have_granted(cluster, mode):
+    first = cluster.master()
+    first.ask("SET", f"{TAGS[0]}job", "a third party", "PX", 60000)
+    holder = hold(cluster.url(voters=3), mode)
+    await_notices([first], TAGS[0] + RECORDS)
+    holder.process.send_signal(signal.SIGSTOP)  # Otherwise it would add the missing key.
+    first.ask("DEL", f"{TAGS[0]}job")
+    result = attempt(cluster.url(), mode)
+    assert result.code == MISMATCH and THREE in result.err
+
+
+@pytest.mark.parametrize("first, second", [(None, 3), (3, None)])
+def test_a_client_that_refuses_mismatches_gets_no_lock_at_all(cluster, first, second):
+    hold(cluster.url(voters=first))
+    result = attempt(cluster.url(cluster.servers[2:], voters=second), REFUSE, "free")
+    assert result.code == MISMATCH and (THREE if first else ONE) in result.err
 
 
 def test_the_refusal_names_the_voters_before_other_differences(cluster):
-    hold(cluster.url(), "--max-ttl 50s")
-    assert "uses one voter" in attempt(cluster.url(voters=3)).err
+    hold(cluster.url(), "--max-ttl 70s")
+    assert ONE in attempt(cluster.url(voters=3)).err
 
 
-def test_three_voters_refuse_a_plain_url_which_itself_only_warns(cluster):
+def test_three_voters_do_not_take_the_lock_of_a_plain_url(cluster):
     hold(cluster.master().url, TAGGED)
-    assert attempt(cluster.url(voters=3)).code == MISMATCH
+    assert attempt(cluster.url(voters=3)).code == HELD
     result = attempt(cluster.master().url, TAGGED, "free")
-    assert result.code == 0 and "uses three voters" in result.err
+    assert result.code == 0 and THREE in result.err
 
 
 def test_a_running_client_refuses_until_the_other_one_is_gone(cluster):
     three = cluster.url(voters=3)
     holder = hold(three, SHORT)
-    waiter = start("run", three, f"{SHORT} -vv job true")
+    waiter = start("run", three, f"{SHORT} {REFUSE} -vv job true")
     until(lambda: "1 in the queue" in redlock("status", three, "job").out)
     plain = hold(cluster.master().url, f"{SHORT} {TAGGED}", "other")
-    until(lambda: "uses one voter" in waiter.err)
+    until(lambda: ONE in waiter.err)
     assert holder.code is None
     holder.end()
     assert waiter.runs_on()
@@ -72,15 +89,16 @@ def test_a_running_client_refuses_until_the_other_one_is_gone(cluster):
     assert waiter.wait().code == 0
 
 
-def test_the_first_lock_waits_for_a_slow_first_shard(cluster):
-    hold(cluster.url())
-    first, others = cluster.master(), {tag: cluster.master(tag) for tag in TAGS[1:]}
-    first.freeze()
-    rival = start("run", cluster.url(voters=3), "-n job true")
-    until(lambda: all(server.ask("EXISTS", tag + RECORDS) for tag, server in others.items()))
-    time.sleep(0.1)
-    first.thaw()
-    assert rival.wait().code == MISMATCH
+def test_a_waiter_that_knows_of_one_voter_does_not_do_without_the_first_shard(cluster):
+    holder = hold(cluster.url())
+    waiter = start("run", cluster.url(voters=3), "-vv job true")
+    until(lambda: ONE in waiter.err)
+    cluster.master().freeze()
+    time.sleep(1)
+    assert waiter.code is None
+    cluster.master().thaw()
+    holder.end()
+    assert waiter.wait().code == 0
 
 
 def test_the_first_lock_does_without_a_frozen_shard(cluster):
@@ -90,7 +108,7 @@ def test_the_first_lock_does_without_a_frozen_shard(cluster):
 
 def test_status_reports_the_conflict_without_causing_one(cluster):
     hold(cluster.url())
-    assert "uses one voter" in mismatches(cluster.url(voters=3))[0]
+    assert ONE in mismatches(cluster.url(voters=3))[0]
     assert not mismatches(cluster.url(voters=3), "--mismatch ignore")
     assert attempt(cluster.url(), name="free").code == 0
 
@@ -139,7 +157,8 @@ def test_mixed_lists_match_in_any_order_but_not_with_other_keys(cluster, new_sen
         group.master().ask("DEL", RECORDS)
         assert not mismatches(f"{single.url} {group.url(group.sentinels[::-1])} {other_hosts}")
         assert "uses the key format" in "".join(mismatches(ours, TAGGED))
-        assert attempt(cluster.url(voters=3)).code == MISMATCH
+        age_records(cluster.master(), TAGS[0] + RECORDS)
+        assert attempt(cluster.url(voters=3), REFUSE).code == MISMATCH
 
 
 def test_a_failover_and_a_moved_slot_neither_cause_nor_hide_a_conflict(new_cluster):
@@ -149,4 +168,4 @@ def test_a_failover_and_a_moved_slot_neither_cause_nor_hide_a_conflict(new_clust
     for change in (group.failover, lambda: group.move_slot(group.add_server())):
         change()
         assert attempt(group.url(group.servers[3:], voters=3), REFUSE).code == 0
-        assert "uses three voters" in mismatches(group.url())[0]
+        assert THREE in mismatches(group.url())[0]

@@ -242,9 +242,10 @@ def test_a_move_through_both_lists_is_safe(group, old, new):
     assert not group.violations(new)
 
 
-def test_a_move_in_one_step_gives_two_holders(group, old, new):
+def test_a_move_in_one_step_is_reported_and_gives_no_two_holders(group, old, new):
     """One server is in both lists, and a majority of each does without it."""
     nodes = ", ".join([old.url(OLD - 1), new.url(0), new.url(1)])
     group.change(group.workers[-2:], nodes, "from a list that does not fit")
     wait_for("the library reports the mismatch", group.has_mismatch)
-    assert any(text.endswith("at once") for _, text in group.violations(new))
+    group.work(group.workers, "beside clients with another list")
+    assert not group.violations(new)

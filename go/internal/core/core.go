@@ -7190,7 +7190,7 @@ func (m *Module) _rlk_clear_text_check(v0, v1, v2, v3, v4 int32) int32 {
 	v7 = i32(0)
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint64(uint32(v0))+84328))
+		t1 := int32(load32(mem, uint64(uint32(v0))+84336))
 		if t1 == 0 {
 			goto l0
 		}
@@ -7264,7 +7264,7 @@ l0:
 					l8:
 						{
 							{
-								t12 := int32(load32(mem, uint64(uint32(v0))+84272))
+								t12 := int32(load32(mem, uint64(uint32(v0))+84280))
 								v16 = t12 + v6
 								v17 = v16 + i32(-6416)
 								t13 := int32(load32(mem, uint32(v17)))
@@ -7302,7 +7302,7 @@ l0:
 								}
 							}
 						l6:
-							v6 = v6 + i32(13048)
+							v6 = v6 + i32(0x3300)
 							v15 = v15 + i32(1)
 							t19 := int32(load32(mem, uint64(uint32(v0))+352))
 							if uint32(v15) < uint32(t19) {
@@ -7315,7 +7315,7 @@ l0:
 					if v7 == 0 {
 						goto l7
 					}
-					t20 := int32(load32(mem, uint64(uint32(v0))+84328))
+					t20 := int32(load32(mem, uint64(uint32(v0))+84336))
 					store32(mem, uint32(v5), uint32(t20))
 					t21 := m._rlk_error(v4, i32(-1), i32(50102), v5)
 					mem = m.memory
@@ -7383,7 +7383,7 @@ l0:
 					v6 = i32(6936)
 				l13:
 					{
-						t32 := int32(load32(mem, uint64(uint32(v0))+84272))
+						t32 := int32(load32(mem, uint64(uint32(v0))+84280))
 						t33 := v5
 						v15 = t32 + v6
 						store32(mem, uint64(uint32(t33))+72, uint32(v15+i32(-6928)))
@@ -7398,7 +7398,7 @@ l0:
 						if t37 != 0 {
 							goto l11
 						}
-						v6 = v6 + i32(13048)
+						v6 = v6 + i32(0x3300)
 						v16 = v16 + i32(1)
 						t38 := int32(load32(mem, uint64(uint32(v0))+352))
 						if uint32(v16) >= uint32(t38) {
@@ -7682,7 +7682,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 			v9 = p5
 			t6 := int32(load32(mem, uint64(uint32(v9))+8))
 			t7 := int32(load32(mem, uint32(v9)))
-			t8 := m.t0[uint(t7)].(func(int32, int32, int32) int32)(i32(1), i32(89288), t6)
+			t8 := m.t0[uint(t7)].(func(int32, int32, int32) int32)(i32(1), i32(89296), t6)
 			mem = m.memory
 			v4 = t8
 			if v4 != 0 {
@@ -7704,7 +7704,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 		mem[uint64(uint32(v4))+284] = byte(v10)
 		t12 := m._rlk_tls_first_option(v8+i32(16), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+84328, uint32(t12))
+		store32(mem, uint64(uint32(v4))+84336, uint32(t12))
 		v10 = v4 + i32(4)
 		m._rlk_process_note(v10)
 		mem = m.memory
@@ -7806,7 +7806,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 							mem = m.memory
 							if t44 != 0 {
 								t46 := int64(load64(mem, uint64(uint32(v8))+160))
-								m._rlk_mark_write(v4+i32(84336), t46)
+								m._rlk_mark_write(v4+i32(84344), t46)
 								mem = m.memory
 								v9 = i32(8)
 								t47 := int32(load32(mem, uint64(uint32(v5))+4))
@@ -7817,12 +7817,12 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 									p49 = v1
 								}
 								v1 = p49
-								store32(mem, uint64(uint32(t48))+84276, uint32(v1))
-								t50 := m._rlk_calloc(v4, v1*i32(13048))
+								store32(mem, uint64(uint32(t48))+84284, uint32(v1))
+								t50 := m._rlk_calloc(v4, v1*i32(0x3300))
 								mem = m.memory
 								t51 := v4
 								v2 = t50
-								store32(mem, uint64(uint32(t51))+84272, uint32(v2))
+								store32(mem, uint64(uint32(t51))+84280, uint32(v2))
 								{
 									{
 										if v2 == 0 {
@@ -7838,9 +7838,9 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 												goto l7
 											}
 											memory_copy(mem, uint32(v2+v9), uint32(v1), uint32(i32(6928)))
-											v9 = v9 + i32(13048)
+											v9 = v9 + i32(0x3300)
 											v1 = v1 + i32(6928)
-											t53 := int32(load32(mem, uint64(uint32(v4))+84272))
+											t53 := int32(load32(mem, uint64(uint32(v4))+84280))
 											v2 = t53
 											if v2 != 0 {
 												goto l8
@@ -7893,20 +7893,20 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 											}
 											t70 := int32(load32(mem, uint64(uint32(v5))+4))
 											t71 := int64(load64(mem, uint64(uint32(v8))+168))
-											m._rlk_cluster_init(t69, p68, v4, v8+i32(176), v4+i32(1992), t70, t71|i64(1))
+											m._rlk_cluster_init(t69, p68, v4, v8+i32(176), v4+i32(2000), t70, t71|i64(1))
 											mem = m.memory
 											{
 												t72 := m._rlk_credentials_files_open(v4, v5, v7)
 												mem = m.memory
 												v9 = t72
 												if v9 == 0 {
-													store64(mem, uint64(uint32(v4))+69844, uint64(i64(0)))
-													store32(mem, uint64(uint32(v4))+69840, uint32(v1))
-													store32(mem, uint64(uint32(v4))+69836, uint32(v10))
+													store64(mem, uint64(uint32(v4))+69852, uint64(i64(0)))
+													store32(mem, uint64(uint32(v4))+69848, uint32(v1))
+													store32(mem, uint64(uint32(v4))+69844, uint32(v10))
 													t74 := int32(load32(mem, uint32(v4)))
-													store32(mem, uint64(uint32(v4))+69832, uint32(t74))
-													store64(mem, uint32(v4+i32(69852)), uint64(i64(0)))
-													store32(mem, uint32(v4+i32(69860)), uint32(i32(0)))
+													store32(mem, uint64(uint32(v4))+69840, uint32(t74))
+													store64(mem, uint32(v4+i32(69860)), uint64(i64(0)))
+													store32(mem, uint32(v4+i32(69868)), uint32(i32(0)))
 													t75 := int32(load32(mem, uint64(uint32(v4))+180))
 													v10 = t75
 													t76 := int32(load32(mem, uint64(uint32(v4))+236))
@@ -7925,37 +7925,37 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 													v17 = t82
 													t83 := int32(load32(mem, uint64(uint32(v4))+276))
 													v3 = t83
-													t84 := int32(load32(mem, uint64(uint32(v4))+84272))
+													t84 := int32(load32(mem, uint64(uint32(v4))+84280))
 													v18 = t84
-													store32(mem, uint64(uint32(v4))+69880, uint32(v1))
-													store32(mem, uint64(uint32(v4))+69876, uint32(v1))
-													store32(mem, uint64(uint32(v4))+69872, uint32(v2))
-													store32(mem, uint64(uint32(v4))+69868, uint32(i32(0)))
-													store32(mem, uint64(uint32(v4))+69864, uint32(i32(24)))
-													memory_zero(mem, uint32(v4+i32(69884)), uint32(i32(260)))
-													store64(mem, uint64(uint32(v4))+70148, uint64(i64(0)))
-													store32(mem, uint64(uint32(v4))+70144, uint32(v18))
-													store64(mem, uint32(v4+i32(70156)), uint64(i64(0)))
-													store32(mem, uint32(v4+i32(70164)), uint32(i32(0)))
-													store32(mem, uint64(uint32(v4))+70200, uint32(v3+(v11+i32(1))))
-													store32(mem, uint64(uint32(v4))+70196, uint32(v17))
-													store32(mem, uint64(uint32(v4))+70192, uint32(v16))
-													store32(mem, uint64(uint32(v4))+70188, uint32(v15))
-													store32(mem, uint64(uint32(v4))+70184, uint32(v3))
-													store32(mem, uint64(uint32(v4))+70180, uint32(v1))
-													store64(mem, uint64(uint32(v4))+70168, uint64(v14))
-													store32(mem, uint64(uint32(v4))+70176, uint32(v4))
-													memory_zero(mem, uint32(v4+i32(70204)), uint32(i32(8900)))
+													store32(mem, uint64(uint32(v4))+69888, uint32(v1))
+													store32(mem, uint64(uint32(v4))+69884, uint32(v1))
+													store32(mem, uint64(uint32(v4))+69880, uint32(v2))
+													store32(mem, uint64(uint32(v4))+69876, uint32(i32(0)))
+													store32(mem, uint64(uint32(v4))+69872, uint32(i32(24)))
+													memory_zero(mem, uint32(v4+i32(69892)), uint32(i32(260)))
+													store64(mem, uint64(uint32(v4))+70156, uint64(i64(0)))
+													store32(mem, uint64(uint32(v4))+70152, uint32(v18))
+													store64(mem, uint32(v4+i32(70164)), uint64(i64(0)))
+													store32(mem, uint32(v4+i32(70172)), uint32(i32(0)))
+													store32(mem, uint64(uint32(v4))+70208, uint32(v3+(v11+i32(1))))
+													store32(mem, uint64(uint32(v4))+70204, uint32(v17))
+													store32(mem, uint64(uint32(v4))+70200, uint32(v16))
+													store32(mem, uint64(uint32(v4))+70196, uint32(v15))
+													store32(mem, uint64(uint32(v4))+70192, uint32(v3))
+													store32(mem, uint64(uint32(v4))+70188, uint32(v1))
+													store64(mem, uint64(uint32(v4))+70176, uint64(v14))
+													store32(mem, uint64(uint32(v4))+70184, uint32(v4))
+													memory_zero(mem, uint32(v4+i32(70212)), uint32(i32(8900)))
 													t85 := v4
 													var p86 int32
 													if v13 != i32(0) {
 														p86 = 1
 													}
-													mem[uint64(uint32(t85))+79109] = byte(p86)
-													mem[uint64(uint32(v4))+79108] = byte(i32(0))
-													store32(mem, uint64(uint32(v4))+79104, uint32(v7))
-													memory_zero(mem, uint32(v4+i32(79110)), uint32(i32(5146)))
-													store64(mem, uint64(uint32(v4))+84259, uint64(i64(0)))
+													mem[uint64(uint32(t85))+79117] = byte(p86)
+													mem[uint64(uint32(v4))+79116] = byte(i32(0))
+													store32(mem, uint64(uint32(v4))+79112, uint32(v7))
+													memory_zero(mem, uint32(v4+i32(79118)), uint32(i32(5146)))
+													store64(mem, uint64(uint32(v4))+84267, uint64(i64(0)))
 													t87 := v4
 													var p88 int32
 													if v12 != i32(0) {
@@ -7965,24 +7965,24 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 													if v9 == 0 {
 														p89 = 1
 													}
-													mem[uint64(uint32(t87))+84258] = byte(p88 & p89)
+													mem[uint64(uint32(t87))+84266] = byte(p88 & p89)
 													t90 := v4
 													var p91 int32
 													if v9 != i32(0) {
 														p91 = 1
 													}
-													mem[uint64(uint32(t90))+84257] = byte(p91)
+													mem[uint64(uint32(t90))+84265] = byte(p91)
 													t92 := v4
 													var p93 int32
 													if v10 == i32(3) {
 														p93 = 1
 													}
-													mem[uint64(uint32(t92))+84256] = byte(p93)
-													store64(mem, uint32(v4+i32(84264)), uint64(i64(0)))
+													mem[uint64(uint32(t92))+84264] = byte(p93)
+													store64(mem, uint32(v4+i32(84272)), uint64(i64(0)))
 													m._rlk_nodes_open(v4, v5)
 													mem = m.memory
 													t94 := v4
-													v9 = v4 + i32(69832)
+													v9 = v4 + i32(69840)
 													t95 := m._rlk_records_have_notices(v9)
 													mem = m.memory
 													mem[uint64(uint32(t94))+760] = byte(t95 ^ i32(1))
@@ -8054,12 +8054,12 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 				goto l14
 			}
 			store32(mem, uint32(v8), uint32(v8+i32(176)))
-			m._rlk_warn(v4+i32(69832), i32(6), i64(0), i32(87750), i32(46199), v8)
+			m._rlk_warn(v4+i32(69840), i32(6), i64(0), i32(87750), i32(46199), v8)
 			mem = m.memory
 		}
 	l14:
 		v9 = i32(0)
-		store32(mem, uint64(uint32(v4))+79104, uint32(i32(0)))
+		store32(mem, uint64(uint32(v4))+79112, uint32(i32(0)))
 		t103 := int32(load32(mem, uint32(v4)))
 		v7 = v4 + i32(16)
 		_ = m._uv_prepare_init(t103, v7)
@@ -8074,7 +8074,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 		t109 := int32(load32(mem, uint32(v4)))
 		_ = m._uv_idle_init(t109, v4+i32(88))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+89236, uint32(i32(4)))
+		store32(mem, uint64(uint32(v4))+89244, uint32(i32(4)))
 		store64(mem, uint64(uint32(v4))+104, uint64(i64(-1)))
 		store32(mem, uint64(uint32(v4))+56, uint32(v4))
 		store32(mem, uint64(uint32(v4))+88, uint32(v4))
@@ -8107,9 +8107,9 @@ func (m *Module) _on_prepare(v0 int32) {
 	mem = m.memory
 	v2 = t1
 	mem[uint32(v1)] = byte(i32(0))
-	mem[uint32(v0+i32(69852))] = byte(i32(0))
+	mem[uint32(v0+i32(69860))] = byte(i32(0))
 	{
-		t2 := int32(mem[uint32(v0+i32(89233))])
+		t2 := int32(mem[uint32(v0+i32(89241))])
 		if t2 != 0 {
 			return
 		}
@@ -8138,12 +8138,12 @@ func (m *Module) _on_check(v0 int32) {
 	mem[uint32(v0+i32(112))] = byte(i32(1))
 	mem[uint32(v0+i32(114))] = byte(i32(0))
 	{
-		t1 := int32(load32(mem, uint32(v0+i32(79116))))
+		t1 := int32(load32(mem, uint32(v0+i32(79124))))
 		v1 = t1
 		if v1 == 0 {
 			goto l0
 		}
-		v2 = v0 + i32(69832)
+		v2 = v0 + i32(69840)
 	l3:
 		{
 			{
@@ -8166,7 +8166,7 @@ func (m *Module) _on_check(v0 int32) {
 				if t4 != t5 {
 					goto l0
 				}
-				t6 := int32(load32(mem, uint64(uint32(v0))+79116))
+				t6 := int32(load32(mem, uint64(uint32(v0))+79124))
 				v1 = t6
 			}
 		l2:
@@ -8176,7 +8176,7 @@ func (m *Module) _on_check(v0 int32) {
 			mem = m.memory
 			m._rlk_warnings_pop(v2)
 			mem = m.memory
-			t9 := int32(load32(mem, uint64(uint32(v0))+79116))
+			t9 := int32(load32(mem, uint64(uint32(v0))+79124))
 			v1 = t9
 			if v1 != 0 {
 				goto l3
@@ -8234,12 +8234,12 @@ l0:
 						t18 := int32(load32(mem, uint64(uint32(v0))+348))
 						m._rlk_node_note_absence(t18+v3, v5)
 						mem = m.memory
-						t19 := int32(load32(mem, uint64(uint32(v0))+84272))
+						t19 := int32(load32(mem, uint64(uint32(v0))+84280))
 						t20 := int32(load32(mem, uint32(t19+v1)))
 						m._rlk_io_read(t20)
 						mem = m.memory
 						v3 = v3 + i32(2120)
-						v1 = v1 + i32(13048)
+						v1 = v1 + i32(0x3300)
 						v2 = v2 + i32(1)
 						t21 := int32(load32(mem, uint64(uint32(v0))+352))
 						if uint32(v2) < uint32(t21) {
@@ -8248,11 +8248,11 @@ l0:
 					}
 				}
 			l8:
-				v2 = v0 + i32(69832)
+				v2 = v0 + i32(69840)
 				m._rlk_groups_visit(v2, i32(27))
 				mem = m.memory
 				{
-					t22 := int32(load32(mem, uint64(uint32(v0))+79116))
+					t22 := int32(load32(mem, uint64(uint32(v0))+79124))
 					v1 = t22
 					if v1 == 0 {
 						goto l10
@@ -8279,7 +8279,7 @@ l0:
 							if t25 != t26 {
 								goto l10
 							}
-							t27 := int32(load32(mem, uint64(uint32(v0))+79116))
+							t27 := int32(load32(mem, uint64(uint32(v0))+79124))
 							v1 = t27
 						}
 					l12:
@@ -8289,7 +8289,7 @@ l0:
 						mem = m.memory
 						m._rlk_warnings_pop(v2)
 						mem = m.memory
-						t30 := int32(load32(mem, uint64(uint32(v0))+79116))
+						t30 := int32(load32(mem, uint64(uint32(v0))+79124))
 						v1 = t30
 						if v1 != 0 {
 							goto l13
@@ -8336,7 +8336,7 @@ l0:
 			}
 			m._rlk_nodes_flush(v4, v5)
 			mem = m.memory
-			m._rlk_ios_flush(v0 + i32(69832))
+			m._rlk_ios_flush(v0 + i32(69840))
 			mem = m.memory
 		}
 	l17:
@@ -8346,7 +8346,7 @@ l0:
 		mem = m.memory
 		v1 = t38
 		mem[uint64(uint32(v0))+112] = byte(i32(0))
-		t39 := int32(mem[uint32(v0+i32(89233))])
+		t39 := int32(mem[uint32(v0+i32(89241))])
 		if t39 != 0 {
 			return
 		}
@@ -8355,7 +8355,7 @@ l0:
 			if v1 != 0 {
 				goto l18
 			}
-			t40 := int32(mem[uint32(v0+i32(69852))])
+			t40 := int32(mem[uint32(v0+i32(69860))])
 			var p41 int32
 			if t40 != i32(0) {
 				p41 = 1
@@ -8369,7 +8369,7 @@ l0:
 }
 func (m *Module) _redlock_client_node_count(v0 int32) int32 {
 	if v0 != 0 {
-		t0 := int32(load32(m.memory, uint64(uint32(v0))+84312))
+		t0 := int32(load32(m.memory, uint64(uint32(v0))+84320))
 		return t0
 	}
 	return i32(0)
@@ -8380,7 +8380,7 @@ func (m *Module) _turn(v0 int32) int32 {
 	v2 = i32(0)
 	mem := m.memory
 	{
-		t0 := int32(mem[uint64(uint32(v0))+89160])
+		t0 := int32(mem[uint64(uint32(v0))+89168])
 		if t0 == 0 {
 			goto l0
 		}
@@ -8406,12 +8406,12 @@ l1:
 	v5 = i32(0)
 	v6 = i32(0)
 	{
-		t5 := int32(load32(mem, uint32(v0+i32(79116))))
+		t5 := int32(load32(mem, uint32(v0+i32(79124))))
 		v7 = t5
 		if v7 == 0 {
 			goto l2
 		}
-		v8 = v0 + i32(69832)
+		v8 = v0 + i32(69840)
 		v9 = i32(0)
 	l6:
 		{
@@ -8435,7 +8435,7 @@ l1:
 				if t8 != t9 {
 					goto l5
 				}
-				t10 := int32(load32(mem, uint64(uint32(v0))+79116))
+				t10 := int32(load32(mem, uint64(uint32(v0))+79124))
 				v7 = t10
 			}
 		l4:
@@ -8446,7 +8446,7 @@ l1:
 			m._rlk_warnings_pop(v8)
 			mem = m.memory
 			v9 = i32(1)
-			t13 := int32(load32(mem, uint64(uint32(v0))+79116))
+			t13 := int32(load32(mem, uint64(uint32(v0))+79124))
 			v7 = t13
 			if v7 != 0 {
 				goto l6
@@ -8457,7 +8457,7 @@ l1:
 	}
 l2:
 	{
-		t14 := int32(load32(mem, uint64(uint32(v0))+89224))
+		t14 := int32(load32(mem, uint64(uint32(v0))+89232))
 		if t14 == 0 {
 			goto l7
 		}
@@ -8504,13 +8504,13 @@ l7:
 			mem = m.memory
 		}
 	l12:
-		m._rlk_ios_flush(v0 + i32(69832))
+		m._rlk_ios_flush(v0 + i32(69840))
 		mem = m.memory
-		t22 := int32(mem[uint64(uint32(v0))+89232])
+		t22 := int32(mem[uint64(uint32(v0))+89240])
 		if t22 == 0 {
 			goto l11
 		}
-		t23 := int32(mem[uint32(v0+i32(89233))])
+		t23 := int32(mem[uint32(v0+i32(89241))])
 		if t23 != 0 {
 			goto l11
 		}
@@ -8525,12 +8525,12 @@ func (m *Module) _read_witness(v0 int32) {
 }
 func (m *Module) _rlk_client_destroy(v0 int32) {
 	var v1, v2, v3, v4 int32
-	v1 = v0 + i32(69832)
+	v1 = v0 + i32(69840)
 	m._rlk_groups_close(v1)
 	m._rlk_cluster_fini(v0 + i32(288))
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(v0))+84272))
+		t0 := int32(load32(mem, uint64(uint32(v0))+84280))
 		v2 = t0
 		if v2 == 0 {
 			goto l0
@@ -8540,17 +8540,17 @@ func (m *Module) _rlk_client_destroy(v0 int32) {
 	l1:
 		{
 			v3 = v3 + i32(1)
-			t1 := int32(load32(mem, uint64(uint32(v0))+84276))
+			t1 := int32(load32(mem, uint64(uint32(v0))+84284))
 			if uint32(v3) >= uint32(t1) {
 				goto l0
 			}
 			m._rlk_url_wipe(v2 + v4 + i32(8))
 			mem = m.memory
-			t2 := int32(load32(mem, uint64(uint32(v0))+84272))
+			t2 := int32(load32(mem, uint64(uint32(v0))+84280))
 			m._rlk_records_forget(t2 + v4)
 			mem = m.memory
-			v4 = v4 + i32(13048)
-			t3 := int32(load32(mem, uint64(uint32(v0))+84272))
+			v4 = v4 + i32(0x3300)
+			t3 := int32(load32(mem, uint64(uint32(v0))+84280))
 			v2 = t3
 			if v2 != 0 {
 				goto l1
@@ -8558,16 +8558,16 @@ func (m *Module) _rlk_client_destroy(v0 int32) {
 		}
 	}
 l0:
-	m._rlk_wire_free(v0 + i32(69880))
+	m._rlk_wire_free(v0 + i32(69888))
 	mem = m.memory
-	_rlk_tls_close(v0 + i32(69952))
+	_rlk_tls_close(v0 + i32(69960))
 	mem = m.memory
 	m._rlk_warnings_close(v1)
 	mem = m.memory
-	t4 := int32(load32(mem, uint32(v0+i32(70160))))
+	t4 := int32(load32(mem, uint32(v0+i32(70168))))
 	m._rlk_free(v0, t4)
 	mem = m.memory
-	t5 := int32(load32(mem, uint64(uint32(v0))+84272))
+	t5 := int32(load32(mem, uint64(uint32(v0))+84280))
 	m._rlk_free(v0, t5)
 	mem = m.memory
 	t6 := int32(load32(mem, uint64(uint32(v0))+272))
@@ -8579,7 +8579,7 @@ l0:
 	t8 := int32(load32(mem, uint64(uint32(v0))+280))
 	m._rlk_free(v0, t8)
 	mem = m.memory
-	t9 := int32(load32(mem, uint64(uint32(v0))+84316))
+	t9 := int32(load32(mem, uint64(uint32(v0))+84324))
 	m._rlk_free(v0, t9)
 	_rlk_process_forget(v0 + i32(4))
 	m._rlk_free(v0, v0)
@@ -8587,11 +8587,11 @@ l0:
 func (m *Module) _rlk_client_gone(v0 int32) {
 	mem := m.memory
 	{
-		t0 := int32(mem[uint32(v0+i32(89234))])
+		t0 := int32(mem[uint32(v0+i32(89242))])
 		if t0 == 0 {
 			return
 		}
-		t1 := int32(load32(mem, uint64(uint32(v0))+84332))
+		t1 := int32(load32(mem, uint64(uint32(v0))+84340))
 		if t1 != 0 {
 			return
 		}
@@ -8599,52 +8599,52 @@ func (m *Module) _rlk_client_gone(v0 int32) {
 	}
 }
 func (m *Module) _rlk_client_io_closed(v0 int32) {
-	var v1 int32
+	var v1, v2 int32
 	mem := m.memory
 	{
 		t0 := int32(mem[uint32(v0+i32(19401))])
 		if t0 == 0 {
 			return
 		}
-		v0 = v0 + i32(-69832)
-		t1 := int32(load32(mem, uint64(uint32(v0))+89236))
+		t1 := int32(load32(mem, uint32(v0+i32(19404))))
 		if t1 != 0 {
 			return
 		}
-		t2 := int32(load32(mem, uint64(uint32(v0))+69848))
+		t2 := int32(load32(mem, uint64(uint32(v0))+16))
 		if t2 != 0 {
 			return
 		}
-		t3 := int32(mem[uint32(v0+i32(89234))])
+		v1 = v0 + i32(-69840)
+		t3 := int32(mem[uint32(v1+i32(89242))])
 		if t3 != 0 {
 			return
 		}
-		t4 := int32(mem[uint64(uint32(v0))+89232])
+		t4 := int32(mem[uint64(uint32(v0))+19400])
 		if t4 == 0 {
 			return
 		}
 		{
-			t5 := int32(load32(mem, uint64(uint32(v0))+89280))
-			v1 = t5
-			if v1 == 0 {
+			t5 := int32(load32(mem, uint32(v0+i32(19448))))
+			v2 = t5
+			if v2 == 0 {
 				goto l1
 			}
-			t6 := int32(load32(mem, uint64(uint32(v0))+89284))
-			m.t0[uint(v1)].(func(int32, int32, int32, int32))(v0, i32(0), i32(0), t6)
+			t6 := int32(load32(mem, uint32(v0+i32(19452))))
+			m.t0[uint(v2)].(func(int32, int32, int32, int32))(v1, i32(0), i32(0), t6)
 			mem = m.memory
 		}
 	l1:
-		mem[uint64(uint32(v0))+89234] = byte(i32(1))
-		t7 := int32(load32(mem, uint64(uint32(v0))+84332))
+		mem[uint64(uint32(v0))+19402] = byte(i32(1))
+		t7 := int32(load32(mem, uint32(v0+i32(14500))))
 		if t7 != 0 {
 			return
 		}
-		m._rlk_client_destroy(v0)
+		m._rlk_client_destroy(v1)
 	}
 }
 func (m *Module) _rlk_client_close_when_ready(v0 int32) {
 	{
-		t0 := int32(m.memory[uint32(v0+i32(89264))])
+		t0 := int32(m.memory[uint32(v0+i32(89272))])
 		if t0 == 0 {
 			goto l0
 		}
@@ -8658,10 +8658,10 @@ l0:
 	if t2 != 0 {
 		return
 	}
-	m.memory[uint32(v0+i32(89233))] = byte(i32(1))
-	m._rlk_timer_stop(v0+i32(384), v0+i32(89240))
+	m.memory[uint32(v0+i32(89241))] = byte(i32(1))
+	m._rlk_timer_stop(v0+i32(384), v0+i32(89248))
 	m._rlk_cluster_stop(v0 + i32(288))
-	m._rlk_links_close(v0 + i32(69832))
+	m._rlk_links_close(v0 + i32(69840))
 	m._uv_close(v0+i32(16), i32(28))
 	m._uv_close(v0+i32(36), i32(28))
 	m._uv_close(v0+i32(56), i32(28))
@@ -8672,7 +8672,7 @@ func (m *Module) _on_handle_closed(v0 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint32(v0)))
 	v1 = t0
-	v0 = v1 + i32(89236)
+	v0 = v1 + i32(89244)
 	t1 := int32(load32(mem, uint32(v0)))
 	t2 := v0
 	v0 = t1 + i32(-1)
@@ -8681,31 +8681,31 @@ func (m *Module) _on_handle_closed(v0 int32) {
 		if v0 != 0 {
 			return
 		}
-		t3 := int32(load32(mem, uint32(v1+i32(69848))))
+		t3 := int32(load32(mem, uint32(v1+i32(69856))))
 		if t3 != 0 {
 			return
 		}
-		t4 := int32(mem[uint32(v1+i32(89234))])
+		t4 := int32(mem[uint32(v1+i32(89242))])
 		if t4 != 0 {
 			return
 		}
-		t5 := int32(mem[uint64(uint32(v1))+89232])
+		t5 := int32(mem[uint64(uint32(v1))+89240])
 		if t5 == 0 {
 			return
 		}
 		{
-			t6 := int32(load32(mem, uint32(v1+i32(89280))))
+			t6 := int32(load32(mem, uint32(v1+i32(89288))))
 			v0 = t6
 			if v0 == 0 {
 				goto l1
 			}
-			t7 := int32(load32(mem, uint32(v1+i32(89284))))
+			t7 := int32(load32(mem, uint32(v1+i32(89292))))
 			m.t0[uint(v0)].(func(int32, int32, int32, int32))(v1, i32(0), i32(0), t7)
 			mem = m.memory
 		}
 	l1:
-		mem[uint64(uint32(v1))+89234] = byte(i32(1))
-		t8 := int32(load32(mem, uint64(uint32(v1))+84332))
+		mem[uint64(uint32(v1))+89242] = byte(i32(1))
+		t8 := int32(load32(mem, uint64(uint32(v1))+84340))
 		if t8 != 0 {
 			return
 		}
@@ -8715,17 +8715,17 @@ func (m *Module) _on_handle_closed(v0 int32) {
 func (m *Module) _rlk_client_disown(v0 int32) {
 	var v1, v2, v3, v4 int32
 	{
-		t0 := int32(m.memory[uint32(v0+i32(89235))])
+		t0 := int32(m.memory[uint32(v0+i32(89243))])
 		if t0 != 0 {
 			return
 		}
-		t1 := int32(m.memory[uint32(v0+i32(89233))])
+		t1 := int32(m.memory[uint32(v0+i32(89241))])
 		if t1 != 0 {
 			return
 		}
 		v1 = v0 + i32(288)
-		m.memory[uint64(uint32(v0))+89235] = byte(i32(1))
-		v2 = v0 + i32(69832)
+		m.memory[uint64(uint32(v0))+89243] = byte(i32(1))
+		v2 = v0 + i32(69840)
 		_rlk_links_forked(v2)
 		m.memory[uint32(v0+i32(753))] = byte(i32(1))
 		{
@@ -8777,8 +8777,8 @@ func (m *Module) _rlk_client_disown(v0 int32) {
 	l5:
 		_ = m._rlk_drain_check(v0)
 		_ = m._rlk_set_nodes_check(v0)
-		m.memory[uint64(uint32(v0))+89233] = byte(i32(1))
-		m._rlk_timer_stop(v3, v0+i32(89240))
+		m.memory[uint64(uint32(v0))+89241] = byte(i32(1))
+		m._rlk_timer_stop(v3, v0+i32(89248))
 		m._rlk_cluster_stop(v1)
 		m._rlk_links_close(v2)
 		m._uv_close(v0+i32(16), i32(28))
@@ -8794,7 +8794,7 @@ func (m *Module) _redlock_client_close(v0, v1, v2 int32) int32 {
 		mem := m.memory
 		{
 			{
-				t0 := int32(mem[uint32(v0+i32(89234))])
+				t0 := int32(mem[uint32(v0+i32(89242))])
 				if t0 != 0 {
 					m.___assert_fail(i32(86750), i32(61852), i32(186), i32(53835))
 					mem = m.memory
@@ -8822,37 +8822,37 @@ func (m *Module) _redlock_client_close(v0, v1, v2 int32) int32 {
 					}
 				}
 			l3:
-				mem[uint64(uint32(v0))+89232] = byte(i32(1))
+				mem[uint64(uint32(v0))+89240] = byte(i32(1))
 				v1 = i32(-13)
-				t5 := int32(mem[uint32(v0+i32(89233))])
+				t5 := int32(mem[uint32(v0+i32(89241))])
 				if t5 == 0 {
 					goto l5
 				}
-				t6 := int32(load32(mem, uint32(v0+i32(89236))))
+				t6 := int32(load32(mem, uint32(v0+i32(89244))))
 				if t6 != 0 {
 					goto l5
 				}
-				t7 := int32(load32(mem, uint32(v0+i32(69848))))
+				t7 := int32(load32(mem, uint32(v0+i32(69856))))
 				if t7 != 0 {
 					goto l5
 				}
-				t8 := int32(mem[uint64(uint32(v0))+89234])
+				t8 := int32(mem[uint64(uint32(v0))+89242])
 				if t8 != 0 {
 					goto l5
 				}
 				{
-					t9 := int32(load32(mem, uint32(v0+i32(89280))))
+					t9 := int32(load32(mem, uint32(v0+i32(89288))))
 					v2 = t9
 					if v2 == 0 {
 						goto l6
 					}
-					t10 := int32(load32(mem, uint32(v0+i32(89284))))
+					t10 := int32(load32(mem, uint32(v0+i32(89292))))
 					m.t0[uint(v2)].(func(int32, int32, int32, int32))(v0, i32(0), i32(0), t10)
 					mem = m.memory
 				}
 			l6:
-				mem[uint64(uint32(v0))+89234] = byte(i32(1))
-				t11 := int32(load32(mem, uint64(uint32(v0))+84332))
+				mem[uint64(uint32(v0))+89242] = byte(i32(1))
+				t11 := int32(load32(mem, uint64(uint32(v0))+84340))
 				if t11 != 0 {
 					goto l5
 				}
@@ -8874,19 +8874,19 @@ func (m *Module) _redlock_client_close(v0, v1, v2 int32) int32 {
 		l7:
 			m._rlk_client_wake(v0)
 			mem = m.memory
-			store32(mem, uint32(v0+i32(89284)), uint32(v2))
-			store32(mem, uint32(v0+i32(89280)), uint32(v1))
-			mem[uint64(uint32(v0))+89232] = byte(i32(1))
+			store32(mem, uint32(v0+i32(89292)), uint32(v2))
+			store32(mem, uint32(v0+i32(89288)), uint32(v1))
+			mem[uint64(uint32(v0))+89240] = byte(i32(1))
 			v1 = v0 + i32(288)
 			m._rlk_cluster_close(v1)
 			mem = m.memory
 			m._rlk_surveys_close(v1)
 			mem = m.memory
-			store32(mem, uint32(v0+i32(89272)), uint32(i32(29)))
+			store32(mem, uint32(v0+i32(89280)), uint32(i32(29)))
 			t14 := m._rlk_clock_us()
 			mem = m.memory
 			t15 := v0 + i32(384)
-			t16 := v0 + i32(89240)
+			t16 := v0 + i32(89248)
 			v4 = t14
 			t17 := int64(load32(mem, uint32(v0+i32(304))))
 			v5 = v4 + t17*i64(1000)
@@ -8903,21 +8903,19 @@ func (m *Module) _redlock_client_close(v0, v1, v2 int32) int32 {
 	return i32(-1)
 }
 func (m *Module) _on_grace(v0 int32, v1 int64) {
-	var v2 int32
-	var v3 int64
+	var v2 int64
 	mem := m.memory
 	{
-		v2 = v0 + i32(-88952)
 		t0 := int64(load64(mem, uint64(uint32(v0))+16))
-		t1 := int64(load32(mem, uint32(v0+i32(-88936))))
-		t2 := v2
-		v3 = t1 * i64(1000)
-		t3 := m._rlk_nodes_flushed_us(t2, t0-v3)
-		v3 = t3 + v3
-		if uint64(v3) <= uint64(v1) {
+		t1 := int64(load32(mem, uint32(v0+i32(-88944))))
+		t2 := v0 + i32(-88960)
+		v2 = t1 * i64(1000)
+		t3 := m._rlk_nodes_flushed_us(t2, t0-v2)
+		v2 = t3 + v2
+		if uint64(v2) <= uint64(v1) {
 			return
 		}
-		m._rlk_timer_set(v2+i32(96), v0, v3)
+		m._rlk_timer_set(v0+i32(-89248)+i32(384), v0, v2)
 	}
 }
 func (m *Module) _rlk_credentials_files_open(v0, v1, v2 int32) int32 {
@@ -8977,7 +8975,7 @@ func (m *Module) _assign(v0, v1, v2, v3, v4 int32) int32 {
 		if v9 == 0 {
 			goto l0
 		}
-		t5 := int32(load32(mem, uint64(uint32(v0))+84272))
+		t5 := int32(load32(mem, uint64(uint32(v0))+84280))
 		v7 = t5 + i32(6936)
 		v6 = i32(0)
 	l2:
@@ -8992,7 +8990,7 @@ func (m *Module) _assign(v0, v1, v2, v3, v4 int32) int32 {
 			v6 = v6 + t7 + i32(1)
 		}
 	l1:
-		v7 = v7 + i32(13048)
+		v7 = v7 + i32(0x3300)
 		v9 = v9 + i32(-1)
 		if v9 != 0 {
 			goto l2
@@ -9445,7 +9443,7 @@ l3:
 			v7 = i32(6936)
 		l38:
 			{
-				t93 := int32(load32(mem, uint64(uint32(v0))+84272))
+				t93 := int32(load32(mem, uint64(uint32(v0))+84280))
 				v12 = t93 + v7
 				t94 := int32(load32(mem, uint32(v12)))
 				v15 = t94
@@ -9460,7 +9458,7 @@ l3:
 				v6 = t96
 			}
 		l37:
-			v7 = v7 + i32(13048)
+			v7 = v7 + i32(0x3300)
 			v9 = v9 + i32(1)
 			if uint32(v9) < uint32(v6) {
 				goto l38
@@ -9474,7 +9472,7 @@ l3:
 				goto l39
 			}
 			v14 = v7 & i32(1)
-			t98 := int32(load32(mem, uint64(uint32(v0))+84272))
+			t98 := int32(load32(mem, uint64(uint32(v0))+84280))
 			v12 = t98
 			v9 = i32(0)
 			if v7 == i32(1) {
@@ -9497,7 +9495,7 @@ l3:
 					v6 = t100
 				}
 			l41:
-				store32(mem, uint64(uint32(v12+v6*i32(13048)))+6936, uint32(v1))
+				store32(mem, uint64(uint32(v12+v6*i32(0x3300)))+6936, uint32(v1))
 				t101 := int32(load32(mem, uint32(v7+i32(4))))
 				v6 = t101
 				{
@@ -9511,7 +9509,7 @@ l3:
 					v1 = t102
 				}
 			l43:
-				store32(mem, uint64(uint32(v12+v1*i32(13048)))+6936, uint32(v6))
+				store32(mem, uint64(uint32(v12+v1*i32(0x3300)))+6936, uint32(v6))
 				v10 = v10 + i32(8)
 				v7 = v7 + i32(8)
 				t103 := v15
@@ -9536,13 +9534,13 @@ l3:
 				v9 = t106
 			}
 		l45:
-			store32(mem, uint64(uint32(v12+v9*i32(13048)))+6936, uint32(v7))
+			store32(mem, uint64(uint32(v12+v9*i32(0x3300)))+6936, uint32(v7))
 		}
 	l39:
-		t107 := int32(load32(mem, uint64(uint32(v0))+84316))
+		t107 := int32(load32(mem, uint64(uint32(v0))+84324))
 		m._rlk_free(v0, t107)
 		mem = m.memory
-		store32(mem, uint64(uint32(v0))+84316, uint32(v11))
+		store32(mem, uint64(uint32(v0))+84324, uint32(v11))
 		v12 = i32(0)
 		v7 = i32(0)
 		{
@@ -9570,7 +9568,7 @@ l3:
 			v7 = p110
 		}
 	l46:
-		mem[uint32(v0+i32(84320))] = byte(v7)
+		mem[uint32(v0+i32(84328))] = byte(v7)
 		goto l4
 	}
 l24:
@@ -9586,7 +9584,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 	m.___stack_pointer = v5
 	mem := m.memory
 	memory_zero(mem, uint32(v5+i32(16)), uint32(i32(128)))
-	t1 := int32(mem[uint32(v0+i32(84320))])
+	t1 := int32(mem[uint32(v0+i32(84328))])
 	v6 = t1
 	{
 		{
@@ -9627,12 +9625,12 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 						if v9 == 0 {
 							goto l4
 						}
-						t5 := int32(load32(mem, uint64(uint32(v0))+84272))
+						t5 := int32(load32(mem, uint64(uint32(v0))+84280))
 						v10 = t5
 						v11 = i32(0)
 					l9:
 						{
-							t6 := int32(load32(mem, uint64(uint32(v10+v11*i32(13048)))+6936))
+							t6 := int32(load32(mem, uint64(uint32(v10+v11*i32(0x3300)))+6936))
 							v12 = t6
 							if v12 == 0 {
 								goto l5
@@ -9682,7 +9680,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 						}
 					}
 				l4:
-					t16 := int32(load32(mem, uint64(uint32(v0))+84316))
+					t16 := int32(load32(mem, uint64(uint32(v0))+84324))
 					if t16 != 0 {
 						goto l0
 					}
@@ -9709,7 +9707,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 					goto l12
 				}
 				v13 = v3 & i32(7)
-				t20 := int32(load32(mem, uint64(uint32(v0))+84316))
+				t20 := int32(load32(mem, uint64(uint32(v0))+84324))
 				v7 = t20
 				v12 = i32(0)
 				if uint32(v3+i32(-1)) < uint32(i32(7)) {
@@ -9803,7 +9801,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 							goto l20
 						}
 						v3 = v8 & i32(-2)
-						t28 := int32(load32(mem, uint64(uint32(v0))+84272))
+						t28 := int32(load32(mem, uint64(uint32(v0))+84280))
 						v12 = t28
 						v13 = i32(0)
 						v8 = v5 + i32(16)
@@ -9812,10 +9810,10 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 						{
 							t29 := int32(load32(mem, uint32(v7)))
 							t30 := int32(load32(mem, uint32(v8)))
-							store32(mem, uint64(uint32(v12+t29*i32(13048)))+6936, uint32(t30))
+							store32(mem, uint64(uint32(v12+t29*i32(0x3300)))+6936, uint32(t30))
 							t31 := int32(load32(mem, uint32(v7+i32(4))))
 							t32 := int32(load32(mem, uint32(v8+i32(4))))
-							store32(mem, uint64(uint32(v12+t31*i32(13048)))+6936, uint32(t32))
+							store32(mem, uint64(uint32(v12+t31*i32(0x3300)))+6936, uint32(t32))
 							v7 = v7 + i32(8)
 							v8 = v8 + i32(8)
 							t33 := v3
@@ -9829,12 +9827,12 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 					if v1 == 0 {
 						goto l10
 					}
-					t34 := int32(load32(mem, uint64(uint32(v0))+84272))
+					t34 := int32(load32(mem, uint64(uint32(v0))+84280))
 					t35 := v2
 					v8 = v13 << 2
 					t36 := int32(load32(mem, uint32(t35+v8)))
 					t37 := int32(load32(mem, uint32(v5+i32(16)+v8)))
-					store32(mem, uint64(uint32(t34+t36*i32(13048)))+6936, uint32(t37))
+					store32(mem, uint64(uint32(t34+t36*i32(0x3300)))+6936, uint32(t37))
 					goto l10
 				}
 				v11 = i32(0)
@@ -9852,7 +9850,7 @@ l10:
 func (m *Module) _rlk_drain_check(v0 int32) int32 {
 	var v1, v2, v3, v4, v5, v6 int32
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(v0))+89224))
+	t0 := int32(load32(mem, uint64(uint32(v0))+89232))
 	v1 = t0
 	{
 		t1 := m._rlk_client_refusal(v0)
@@ -9869,7 +9867,7 @@ func (m *Module) _rlk_drain_check(v0 int32) int32 {
 		}
 	}
 l0:
-	store32(mem, uint64(uint32(v0))+89224, uint32(i32(0)))
+	store32(mem, uint64(uint32(v0))+89232, uint32(i32(0)))
 	v3 = i32(1)
 	if v1 == 0 {
 		goto l1
@@ -9935,7 +9933,7 @@ func (m *Module) _rlk_drain_strerror(v0, v1 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := int32(mem[uint64(uint32(v0))+89232])
+		t1 := int32(mem[uint64(uint32(v0))+89240])
 		if t1 != 0 {
 			goto l0
 		}
@@ -9977,9 +9975,9 @@ func (m *Module) _redlock_client_drain(v0, v1, v2 int32) int32 {
 		store32(mem, uint64(uint32(v4))+4, uint32(i32(30)))
 		v3 = i32(0)
 		store32(mem, uint32(v4), uint32(i32(0)))
-		t2 := int32(load32(mem, uint64(uint32(v0))+89224))
+		t2 := int32(load32(mem, uint64(uint32(v0))+89232))
 		store32(mem, uint32(v4), uint32(t2))
-		store32(mem, uint64(uint32(v0))+89224, uint32(v4))
+		store32(mem, uint64(uint32(v0))+89232, uint32(v4))
 		m._rlk_cluster_drain(v0 + i32(288))
 		m._rlk_client_wake(v0)
 	}
@@ -10034,7 +10032,7 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 		}
 		p5 := i32(0)
 		if v5+i32(4224) == v7 {
-			p5 = v5 + i32(-84880)
+			p5 = v5 + i32(-84888)
 		}
 		v4 = p5
 		t6 := int32(load32(mem, uint32(v0)))
@@ -10045,7 +10043,7 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 		if v7+i32(4224) != t8 {
 			goto l2
 		}
-		v7 = v7 + i32(-84880)
+		v7 = v7 + i32(-84888)
 		if v7 == 0 {
 			goto l2
 		}
@@ -10056,7 +10054,7 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 		if i32_shl(i32(1), v8)&i32(259) == 0 {
 			goto l2
 		}
-		t9 := int32(load32(mem, uint32(v7+i32(89152))))
+		t9 := int32(load32(mem, uint32(v7+i32(89160))))
 		v6 = t9
 	}
 l2:
@@ -10124,7 +10122,7 @@ l3:
 							}
 							t17 := int32(load32(mem, uint64(uint32(v1))+84))
 							v3 = t17
-							if v3 != v4+i32(77553) {
+							if v3 != v4+i32(77561) {
 								{
 									{
 										if v6 == i32(8) {
@@ -10152,7 +10150,7 @@ l3:
 									mem = m.memory
 									v5 = t22
 									if v5 != 0 {
-										t42 := int32(load32(mem, uint32(v4+i32(89144))))
+										t42 := int32(load32(mem, uint32(v4+i32(89152))))
 										store32(mem, uint64(uint32(v2))+20, uint32(t42))
 										t43 := int32(uint32(v5) / uint32(i32(1000)))
 										store32(mem, uint64(uint32(v2))+16, uint32(t43))
@@ -10185,7 +10183,7 @@ l3:
 									}
 									{
 										t36 := int32(load32(mem, uint32(v4+i32(372))))
-										t37 := int32(load32(mem, uint32(v4+i32(89148))))
+										t37 := int32(load32(mem, uint32(v4+i32(89156))))
 										v1 = t37 ^ i32(-1)
 										v5 = t36 & v1
 										v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
@@ -10596,7 +10594,7 @@ func (m *Module) _rlk_explain(v0, v1, v2, v3, v4, v5 int32) int32 {
 		if v8+i32(4224) != t3 {
 			goto l0
 		}
-		v8 = v8 + i32(-84880)
+		v8 = v8 + i32(-84888)
 		if v8 == 0 {
 			goto l0
 		}
@@ -10607,7 +10605,7 @@ func (m *Module) _rlk_explain(v0, v1, v2, v3, v4, v5 int32) int32 {
 		if i32_shl(i32(1), v9)&i32(259) == 0 {
 			goto l0
 		}
-		t4 := int32(load32(mem, uint32(v8+i32(89152))))
+		t4 := int32(load32(mem, uint32(v8+i32(89160))))
 		v7 = t4
 	}
 l0:
@@ -10918,7 +10916,7 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 	v3 = i32(0)
 	mem := m.memory
 	{
-		t4 := int32(mem[uint64(uint32(v0))+89232])
+		t4 := int32(mem[uint64(uint32(v0))+89240])
 		if t4 != 0 {
 			goto l0
 		}
@@ -10933,7 +10931,7 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 			goto l2
 		}
 	l1:
-		v7 = v0 + i32(2056)
+		v7 = v0 + i32(2064)
 		v4 = i64(-1)
 		v5 = i32(0)
 		v6 = i32(0)
@@ -11008,13 +11006,13 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 			}
 		l6:
 			v3 = i32(0)
-			t19 := int32(load32(mem, uint32(v0+i32(89164))))
+			t19 := int32(load32(mem, uint32(v0+i32(89172))))
 			if t19 == i32(1) {
 				goto l0
 			}
-			store32(mem, uint64(uint32(v0))+89164, uint32(i32(1)))
-			store64(mem, uint32(v0+i32(89176)), uint64(i64(0)))
-			store64(mem, uint32(v0+i32(89168)), uint64(v2))
+			store32(mem, uint64(uint32(v0))+89172, uint32(i32(1)))
+			store64(mem, uint32(v0+i32(89184)), uint64(i64(0)))
+			store64(mem, uint32(v0+i32(89176)), uint64(v2))
 			{
 				t20 := int32(load32(mem, uint32(v0+i32(248))))
 				v7 = t20
@@ -11041,7 +11039,7 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 		v3 = i32(0)
 		{
 			{
-				t24 := int32(load32(mem, uint32(v0+i32(89164))))
+				t24 := int32(load32(mem, uint32(v0+i32(89172))))
 				if t24 == i32(2) {
 					goto l8
 				}
@@ -11070,9 +11068,9 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 						}
 					}
 				l9:
-					store32(mem, uint64(uint32(v0))+89164, uint32(i32(2)))
-					store64(mem, uint32(v0+i32(89176)), uint64(i64(0)))
-					store64(mem, uint32(v0+i32(89168)), uint64(v2))
+					store32(mem, uint64(uint32(v0))+89172, uint32(i32(2)))
+					store64(mem, uint32(v0+i32(89184)), uint64(i64(0)))
+					store64(mem, uint32(v0+i32(89176)), uint64(v2))
 					{
 						t28 := int32(load32(mem, uint32(v0+i32(248))))
 						v7 = t28
@@ -11098,18 +11096,18 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 						p32 = 1
 					}
 					v3 = p32
-					t33 := int32(load32(mem, uint64(uint32(v0))+89164))
+					t33 := int32(load32(mem, uint64(uint32(v0))+89172))
 					if t33 == i32(2) {
 						goto l8
 					}
 				}
 			l10:
-				t34 := int64(load64(mem, uint32(v0+i32(89176))))
+				t34 := int64(load64(mem, uint32(v0+i32(89184))))
 				v12 = t34
 				goto l12
 			}
 		l8:
-			t35 := int64(load64(mem, uint32(v0+i32(89176))))
+			t35 := int64(load64(mem, uint32(v0+i32(89184))))
 			v12 = t35
 			if uint64(v12) > uint64(v2) {
 				goto l12
@@ -11152,7 +11150,7 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 						{
 							t41 := int64(load64(mem, uint64(uint32(v7))+200))
 							v14 = t41
-							t42 := int64(load64(mem, uint64(uint32(v0))+89168))
+							t42 := int64(load64(mem, uint64(uint32(v0))+89176))
 							t43 := v14
 							v15 = t42
 							p44 := v15
@@ -11208,7 +11206,7 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 				}
 			}
 		l14:
-			store64(mem, uint64(uint32(v0))+89176, uint64(v12))
+			store64(mem, uint64(uint32(v0))+89184, uint64(v12))
 		}
 	l12:
 		p52 := v4
@@ -11219,11 +11217,11 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 		if v2 == i64(-1) {
 			goto l0
 		}
-		t53 := int32(mem[uint64(uint32(v0))+89232])
+		t53 := int32(mem[uint64(uint32(v0))+89240])
 		if t53 != 0 {
 			goto l0
 		}
-		m._rlk_timer_set(v0+i32(384), v0+i32(89184), v2)
+		m._rlk_timer_set(v0+i32(384), v0+i32(89192), v2)
 	}
 l0:
 	m.___stack_pointer = v1 + i32(128)
@@ -11231,14 +11229,14 @@ l0:
 }
 func (m *Module) _rlk_health_init(v0 int32) {
 	mem := m.memory
-	store32(mem, uint32(v0+i32(89216)), uint32(i32(31)))
+	store32(mem, uint32(v0+i32(89224)), uint32(i32(31)))
 	t0 := int32(load32(mem, uint32(v0+i32(248))))
 	t1 := v0
 	var p2 int32
 	if t0 != i32(0) {
 		p2 = 1
 	}
-	mem[uint64(uint32(t1))+89160] = byte(p2)
+	mem[uint64(uint32(t1))+89168] = byte(p2)
 }
 func _on_timer(v0 int32, v1 int64) {
 }
@@ -11251,8 +11249,8 @@ func (m *Module) _rlk_health_wait_begin(v0 int32) {
 		}
 		t1 := int32(load32(mem, uint32(v0)))
 		v0 = t1
-		mem[uint64(uint32(v0))+89160] = byte(i32(1))
-		store64(mem, uint32(v0+i32(89176)), uint64(i64(0)))
+		mem[uint64(uint32(v0))+89168] = byte(i32(1))
+		store64(mem, uint32(v0+i32(89184)), uint64(i64(0)))
 	}
 }
 func (m *Module) _rlk_mark_write(v0 int32, v1 int64) {
@@ -11419,7 +11417,7 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 		t34 := m._rlk_percent_write(t33, p32, i32(64), i32(75588))
 		mem = m.memory
 		v5 = t34
-		store32(mem, uint64(uint32(v1))+4, uint32(v0+i32(84336)))
+		store32(mem, uint64(uint32(v1))+4, uint32(v0+i32(84344)))
 		store32(mem, uint32(v1), uint32(i32(10)))
 		_ = m._sprintf(v5, i32(44094), v1)
 	}
@@ -11474,7 +11472,7 @@ func (m *Module) _rlk_client_refusal(v0 int32) int32 {
 		}
 	l1:
 		v1 = i32(-10)
-		t4 := int32(mem[uint64(uint32(v0))+89232])
+		t4 := int32(mem[uint64(uint32(v0))+89240])
 		if t4 != 0 {
 			goto l2
 		}
@@ -11567,7 +11565,7 @@ l0:
 		}
 	l3:
 		v2 = i32(-10)
-		t5 := int32(mem[uint64(uint32(v0))+89232])
+		t5 := int32(mem[uint64(uint32(v0))+89240])
 		if t5 != 0 {
 			goto l4
 		}
@@ -11620,11 +11618,11 @@ func (m *Module) _rlk_client_owes_callback(v0 int32) int32 {
 		if t1 != 0 {
 			goto l0
 		}
-		t2 := int32(load32(mem, uint64(uint32(v0))+89224))
+		t2 := int32(load32(mem, uint64(uint32(v0))+89232))
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint32(v0+i32(79116))))
+		t3 := int32(load32(mem, uint32(v0+i32(79124))))
 		if t3 != 0 {
 			goto l0
 		}
@@ -11665,7 +11663,7 @@ func (m *Module) _rlk_client_keep_loop(v0, v1 int32) {
 		if v1 != 0 {
 			return
 		}
-		t0 := int32(mem[uint64(uint32(v0))+89232])
+		t0 := int32(mem[uint64(uint32(v0))+89240])
 		if t0 != 0 {
 			return
 		}
@@ -11677,11 +11675,11 @@ func (m *Module) _rlk_client_keep_loop(v0, v1 int32) {
 		if t2 != 0 {
 			return
 		}
-		t3 := int32(load32(mem, uint64(uint32(v0))+89224))
+		t3 := int32(load32(mem, uint64(uint32(v0))+89232))
 		if t3 != 0 {
 			return
 		}
-		t4 := int32(load32(mem, uint32(v0+i32(79116))))
+		t4 := int32(load32(mem, uint32(v0+i32(79124))))
 		if t4 != 0 {
 			return
 		}
@@ -11715,8 +11713,8 @@ func (m *Module) _rlk_client_keep_loop(v0, v1 int32) {
 		if v1 < i32(1) {
 			return
 		}
-		v2 = v0 + v1*i32(2120) + i32(1992)
-		v1 = v0 + i32(1992)
+		v2 = v0 + v1*i32(2120) + i32(2000)
+		v1 = v0 + i32(2000)
 	l4:
 		{
 			t10 := int32(load32(mem, uint64(uint32(v1))+8))
@@ -11759,12 +11757,12 @@ func (m *Module) _rlk_client_set_timer(v0, v1 int32) {
 			if t1 != 0 {
 				goto l0
 			}
-			t2 := int32(load32(mem, uint32(v0+i32(79116))))
+			t2 := int32(load32(mem, uint32(v0+i32(79124))))
 			if t2 != 0 {
 				goto l0
 			}
 			{
-				t3 := int32(load32(mem, uint64(uint32(v0))+89224))
+				t3 := int32(load32(mem, uint64(uint32(v0))+89232))
 				if t3 == 0 {
 					goto l1
 				}
@@ -11841,7 +11839,7 @@ func (m *Module) _rlk_client_wake(v0 int32) {
 		if t0 != 0 {
 			return
 		}
-		t1 := int32(mem[uint32(v0+i32(89233))])
+		t1 := int32(mem[uint32(v0+i32(89241))])
 		if t1 != 0 {
 			return
 		}
@@ -12867,7 +12865,7 @@ l0:
 	}
 l1:
 	mem[uint32(v2+i32(9))] = byte(v3)
-	t5 := int32(load32(mem, uint64(uint32(v0))+84276))
+	t5 := int32(load32(mem, uint64(uint32(v0))+84284))
 	m._rlk_cluster_set_lists(v0+i32(288), t5, v2)
 	mem = m.memory
 	{
@@ -12875,22 +12873,22 @@ l1:
 		if t6 != 0 {
 			goto l2
 		}
-		store32(mem, uint64(uint32(v0))+84312, uint32(i32(0)))
-		store32(mem, uint32(v0+i32(89136)), uint32(i32(0)))
+		store32(mem, uint64(uint32(v0))+84320, uint32(i32(0)))
+		store32(mem, uint32(v0+i32(89144)), uint32(i32(0)))
 		goto l3
 	}
 l2:
-	v1 = v0 + i32(1992)
-	v6 = v0 + i32(69832)
+	v1 = v0 + i32(2000)
+	v6 = v0 + i32(69840)
 	v3 = i32(0)
 	v4 = i32(0)
 l4:
 	{
-		t7 := int32(load32(mem, uint64(uint32(v0))+84272))
+		t7 := int32(load32(mem, uint64(uint32(v0))+84280))
 		m._rlk_link_init(t7+v3, v6, v1)
 		mem = m.memory
 		v1 = v1 + i32(2120)
-		v3 = v3 + i32(13048)
+		v3 = v3 + i32(0x3300)
 		v4 = v4 + i32(1)
 		t8 := int32(load32(mem, uint64(uint32(v0))+352))
 		t9 := v4
@@ -12900,8 +12898,8 @@ l4:
 		}
 	}
 	v1 = i32(0)
-	store32(mem, uint64(uint32(v0))+84312, uint32(i32(0)))
-	store32(mem, uint32(v0+i32(89136)), uint32(i32(0)))
+	store32(mem, uint64(uint32(v0))+84320, uint32(i32(0)))
+	store32(mem, uint32(v0+i32(89144)), uint32(i32(0)))
 	if v5 == 0 {
 		goto l3
 	}
@@ -12911,11 +12909,11 @@ l6:
 		if i32_shr_u(t10, v1)&i32(1) == 0 {
 			goto l5
 		}
-		t11 := int32(load32(mem, uint64(uint32(v0))+84312))
+		t11 := int32(load32(mem, uint64(uint32(v0))+84320))
 		t12 := v0
 		v3 = t11
-		store32(mem, uint64(uint32(t12))+84312, uint32(v3+i32(1)))
-		mem[uint32(v0+v3+i32(84280))] = byte(v1)
+		store32(mem, uint64(uint32(t12))+84320, uint32(v3+i32(1)))
+		mem[uint32(v0+v3+i32(84288))] = byte(v1)
 		t13 := int32(load32(mem, uint64(uint32(v0))+352))
 		v5 = t13
 	}
@@ -12939,11 +12937,11 @@ l8:
 		if t15&v3 != 0 {
 			goto l7
 		}
-		t16 := int32(load32(mem, uint64(uint32(v0))+84312))
+		t16 := int32(load32(mem, uint64(uint32(v0))+84320))
 		t17 := v0
 		v3 = t16
-		store32(mem, uint64(uint32(t17))+84312, uint32(v3+i32(1)))
-		mem[uint32(v0+v3+i32(84280))] = byte(v1)
+		store32(mem, uint64(uint32(t17))+84320, uint32(v3+i32(1)))
+		mem[uint32(v0+v3+i32(84288))] = byte(v1)
 		t18 := int32(load32(mem, uint64(uint32(v0))+352))
 		v5 = t18
 	}
@@ -12959,8 +12957,8 @@ func (m *Module) _rlk_nodes_show(v0 int32) {
 	var v1, v2, v3 int32
 	v1 = i32(0)
 	mem := m.memory
-	store32(mem, uint64(uint32(v0))+84312, uint32(i32(0)))
-	store32(mem, uint32(v0+i32(89136)), uint32(i32(0)))
+	store32(mem, uint64(uint32(v0))+84320, uint32(i32(0)))
+	store32(mem, uint32(v0+i32(89144)), uint32(i32(0)))
 	{
 		t0 := int32(load32(mem, uint32(v0+i32(352))))
 		v2 = t0
@@ -12973,11 +12971,11 @@ func (m *Module) _rlk_nodes_show(v0 int32) {
 			if i32_shr_u(t1, v1)&i32(1) == 0 {
 				goto l1
 			}
-			t2 := int32(load32(mem, uint64(uint32(v0))+84312))
+			t2 := int32(load32(mem, uint64(uint32(v0))+84320))
 			t3 := v0
 			v2 = t2
-			store32(mem, uint64(uint32(t3))+84312, uint32(v2+i32(1)))
-			mem[uint32(v0+v2+i32(84280))] = byte(v1)
+			store32(mem, uint64(uint32(t3))+84320, uint32(v2+i32(1)))
+			mem[uint32(v0+v2+i32(84288))] = byte(v1)
 			t4 := int32(load32(mem, uint64(uint32(v0))+352))
 			v2 = t4
 		}
@@ -13001,11 +12999,11 @@ func (m *Module) _rlk_nodes_show(v0 int32) {
 			if t6&v3 != 0 {
 				goto l3
 			}
-			t7 := int32(load32(mem, uint64(uint32(v0))+84312))
+			t7 := int32(load32(mem, uint64(uint32(v0))+84320))
 			t8 := v0
 			v2 = t7
-			store32(mem, uint64(uint32(t8))+84312, uint32(v2+i32(1)))
-			mem[uint32(v0+v2+i32(84280))] = byte(v1)
+			store32(mem, uint64(uint32(t8))+84320, uint32(v2+i32(1)))
+			mem[uint32(v0+v2+i32(84288))] = byte(v1)
 			t9 := int32(load32(mem, uint64(uint32(v0))+352))
 			v2 = t9
 		}
@@ -13020,7 +13018,7 @@ func (m *Module) _rlk_nodes_shown(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(v0))+84312))
+		t0 := int32(load32(mem, uint64(uint32(v0))+84320))
 		v2 = t0
 		if v2 != 0 {
 			v3 = v2 & i32(3)
@@ -13038,10 +13036,10 @@ func (m *Module) _rlk_nodes_shown(v0, v1 int32) int32 {
 			{
 				t1 := v1
 				v6 = v0 + v2
-				t2 := int32(mem[uint32(v6+i32(84283))])
-				t3 := int32(mem[uint32(v6+i32(84282))])
-				t4 := int32(mem[uint32(v6+i32(84281))])
-				t5 := int32(mem[uint32(v6+i32(84280))])
+				t2 := int32(mem[uint32(v6+i32(84291))])
+				t3 := int32(mem[uint32(v6+i32(84290))])
+				t4 := int32(mem[uint32(v6+i32(84289))])
+				t5 := int32(mem[uint32(v6+i32(84288))])
 				v4 = i32_shl(i32_shr_u(t1, t2)&i32(1), v2+i32(3)) | (i32_shl(i32_shr_u(v1, t3)&i32(1), v2+i32(2)) | (i32_shl(i32_shr_u(v1, t4)&i32(1), v2+i32(1)) | (i32_shl(i32_shr_u(v1, t5)&i32(1), v2) | v4)))
 				v2 = v2 + i32(4)
 				if v2 != v5 {
@@ -13052,7 +13050,7 @@ func (m *Module) _rlk_nodes_shown(v0, v1 int32) int32 {
 			if v3 == 0 {
 				goto l4
 			}
-			v6 = v0 + i32(84280)
+			v6 = v0 + i32(84288)
 		l5:
 			{
 				t6 := int32(mem[uint32(v6+v2)])
@@ -13080,14 +13078,14 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 			v5 = v0 + i32(372)
 			t1 := int32(load32(mem, uint32(v5)))
 			v6 = t1
-			t2 := int32(load32(mem, uint32(v0+i32(89136))))
+			t2 := int32(load32(mem, uint32(v0+i32(89144))))
 			if v6 != t2 {
 				goto l0
 			}
 			v7 = v6
 			t3 := int32(load32(mem, uint32(v0+i32(376))))
 			v8 = t3
-			t4 := int32(load32(mem, uint32(v0+i32(89140))))
+			t4 := int32(load32(mem, uint32(v0+i32(89148))))
 			if v8 == t4 {
 				goto l1
 			}
@@ -13099,7 +13097,7 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 		v11 = i32(0)
 		v7 = i32(0)
 		{
-			t5 := int32(load32(mem, uint64(uint32(v0))+84312))
+			t5 := int32(load32(mem, uint64(uint32(v0))+84320))
 			v12 = t5
 			if v12 == 0 {
 				goto l2
@@ -13119,10 +13117,10 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 			{
 				t6 := v6
 				v8 = v0 + v9
-				t7 := int32(mem[uint32(v8+i32(84283))])
-				t8 := int32(mem[uint32(v8+i32(84282))])
-				t9 := int32(mem[uint32(v8+i32(84281))])
-				t10 := int32(mem[uint32(v8+i32(84280))])
+				t7 := int32(mem[uint32(v8+i32(84291))])
+				t8 := int32(mem[uint32(v8+i32(84290))])
+				t9 := int32(mem[uint32(v8+i32(84289))])
+				t10 := int32(mem[uint32(v8+i32(84288))])
 				v7 = i32_shl(i32_shr_u(t6, t7)&i32(1), v9+i32(3)) | (i32_shl(i32_shr_u(v6, t8)&i32(1), v9+i32(2)) | (i32_shl(i32_shr_u(v6, t9)&i32(1), v9+i32(1)) | (i32_shl(i32_shr_u(v6, t10)&i32(1), v9) | v7)))
 				v9 = v9 + i32(4)
 				if v9 != v14 {
@@ -13133,7 +13131,7 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 			if v13 == 0 {
 				goto l2
 			}
-			v8 = v0 + i32(84280)
+			v8 = v0 + i32(84288)
 		l6:
 			{
 				t11 := int32(mem[uint32(v8+v9)])
@@ -13146,9 +13144,9 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 			}
 		}
 	l2:
-		store32(mem, uint32(v0+i32(89116)), uint32(v7))
-		store64(mem, uint32(v0+i32(89108)), uint64(i64(0)))
-		store32(mem, uint32(v0+i32(89104)), uint32(v10))
+		store32(mem, uint32(v0+i32(89124)), uint32(v7))
+		store64(mem, uint32(v0+i32(89116)), uint64(i64(0)))
+		store32(mem, uint32(v0+i32(89112)), uint32(v10))
 		t12 := int32(load32(mem, uint32(v0+i32(376))))
 		v7 = t12
 		v9 = v7 - int32(uint32(v7)>>1)&i32(0x55555555)
@@ -13171,10 +13169,10 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 		{
 			t13 := v7
 			v8 = v0 + v9
-			t14 := int32(mem[uint32(v8+i32(84283))])
-			t15 := int32(mem[uint32(v8+i32(84282))])
-			t16 := int32(mem[uint32(v8+i32(84281))])
-			t17 := int32(mem[uint32(v8+i32(84280))])
+			t14 := int32(mem[uint32(v8+i32(84291))])
+			t15 := int32(mem[uint32(v8+i32(84290))])
+			t16 := int32(mem[uint32(v8+i32(84289))])
+			t17 := int32(mem[uint32(v8+i32(84288))])
 			v11 = i32_shl(i32_shr_u(t13, t14)&i32(1), v9+i32(3)) | (i32_shl(i32_shr_u(v7, t15)&i32(1), v9+i32(2)) | (i32_shl(i32_shr_u(v7, t16)&i32(1), v9+i32(1)) | (i32_shl(i32_shr_u(v7, t17)&i32(1), v9) | v11)))
 			v9 = v9 + i32(4)
 			if v9 != v14 {
@@ -13185,7 +13183,7 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 		if v13 == 0 {
 			goto l7
 		}
-		v8 = v0 + i32(84280)
+		v8 = v0 + i32(84288)
 	l11:
 		{
 			t18 := int32(mem[uint32(v8+v9)])
@@ -13197,13 +13195,13 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 			}
 		}
 	l7:
-		store32(mem, uint32(v0+i32(89132)), uint32(v11))
-		store64(mem, uint32(v0+i32(89124)), uint64(i64(0)))
+		store32(mem, uint32(v0+i32(89140)), uint32(v11))
+		store64(mem, uint32(v0+i32(89132)), uint64(i64(0)))
 		t19 := int64(load64(mem, uint64(uint32(v0))+372))
 		t20 := v0
 		v15 = t19
-		store64(mem, uint64(uint32(t20))+89136, uint64(v15))
-		store32(mem, uint32(v0+i32(89120)), uint32(int32(uint32((int32(uint32(v10)>>4)+v10)&i32(252645135)*i32(16843009))>>24)))
+		store64(mem, uint64(uint32(t20))+89144, uint64(v15))
+		store32(mem, uint32(v0+i32(89128)), uint32(int32(uint32((int32(uint32(v10)>>4)+v10)&i32(252645135)*i32(16843009))>>24)))
 		v8 = int32(int64(uint64(v15) >> 32))
 		v7 = int32(v15)
 	}
@@ -13258,8 +13256,8 @@ l1:
 		v5 = v4
 	}
 l13:
-	store32(mem, uint32(v0+i32(89108)), uint32(v11))
-	t25 := v0 + i32(89112)
+	store32(mem, uint32(v0+i32(89116)), uint32(v11))
+	t25 := v0 + i32(89120)
 	v6 = v7 & v1
 	v6 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
 	v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
@@ -13269,8 +13267,8 @@ l13:
 			goto l17
 		}
 		t26 := int32(mem[uint32(v5+i32(9))])
-		store32(mem, uint32(v0+i32(89124)), uint32(t26))
-		t27 := v0 + i32(89128)
+		store32(mem, uint32(v0+i32(89132)), uint32(t26))
+		t27 := v0 + i32(89136)
 		v6 = v9 & v1
 		v6 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
 		v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
@@ -13304,7 +13302,7 @@ l17:
 	}
 l18:
 	store32(mem, uint32(v3), uint32(v6))
-	return v0 + i32(89104)
+	return v0 + i32(89112)
 }
 func (m *Module) _rlk_clock_us() int64 {
 	var v0 int32
@@ -13388,36 +13386,36 @@ func (m *Module) _token(v0, v1 int32) int32 {
 	store64(mem, uint32(v2), uint64(i64(0)))
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(v0))+84872))
+			t1 := int32(load32(mem, uint64(uint32(v0))+84880))
 			v3 = t1
 			if uint32(v3) > uint32(i32(7)) {
 				goto l0
 			}
 			v4 = i32(0)
 			v3 = i32(512)
-			t2 := m._uv_random(i32(0), i32(0), v0+i32(84360), i32(512), i32(0), i32(0))
+			t2 := m._uv_random(i32(0), i32(0), v0+i32(84368), i32(512), i32(0), i32(0))
 			mem = m.memory
 			if t2 != 0 {
 				goto l1
 			}
 		}
 	l0:
-		v4 = v0 + i32(84336)
+		v4 = v0 + i32(84344)
 		t3 := v0
 		v3 = v3 + i32(-8)
-		store32(mem, uint64(uint32(t3))+84872, uint32(v3))
+		store32(mem, uint64(uint32(t3))+84880, uint32(v3))
 		_ = m._clock_gettime(i32(98964), v2)
 		mem = m.memory
-		v3 = v0 + v3 + i32(84360)
+		v3 = v0 + v3 + i32(84368)
 		{
 			t5 := int64(load64(mem, uint32(v2)))
 			v5 = t5
-			t6 := int64(load64(mem, uint64(uint32(v0))+84352))
+			t6 := int64(load64(mem, uint64(uint32(v0))+84360))
 			if v5 == t6 {
 				goto l2
 			}
-			store64(mem, uint64(uint32(v0))+84352, uint64(v5))
-			m._rlk_asked_write(v0+i32(84346), v5)
+			store64(mem, uint64(uint32(v0))+84360, uint64(v5))
+			m._rlk_asked_write(v0+i32(84354), v5)
 			mem = m.memory
 		}
 	l2:
@@ -13489,45 +13487,45 @@ func (m *Module) _release(v0, v1 int32) {
 	m._rlk_free(v0, v1)
 }
 func (m *Module) _prepare_node(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+84272))
-	m._rlk_groups_prepare(t0 + v1*i32(13048))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+84280))
+	m._rlk_groups_prepare(t0 + v1*i32(0x3300))
 }
 func (m *Module) _connect_node(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+84272))
-	m._rlk_link_connect(t0 + v1*i32(13048))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+84280))
+	m._rlk_link_connect(t0 + v1*i32(0x3300))
 }
 func (m *Module) _disconnect_node(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+84272))
-	m._rlk_link_disconnect(t0 + v1*i32(13048))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+84280))
+	m._rlk_link_disconnect(t0 + v1*i32(0x3300))
 }
 func (m *Module) _doubt_node(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+84272))
-	m._rlk_liveness_begin(t0 + v1*i32(13048))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+84280))
+	m._rlk_liveness_begin(t0 + v1*i32(0x3300))
 }
 func (m *Module) _recheck_node(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+84272))
-	m._rlk_recheck_begin(t0 + v1*i32(13048))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+84280))
+	m._rlk_recheck_begin(t0 + v1*i32(0x3300))
 }
 func (m *Module) _check_node(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+84272))
-	m._rlk_link_check(t0 + v1*i32(13048))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+84280))
+	m._rlk_link_check(t0 + v1*i32(0x3300))
 }
 func (m *Module) _review_node(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+84272))
-	m._rlk_login_review(t0 + v1*i32(13048))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+84280))
+	m._rlk_login_review(t0 + v1*i32(0x3300))
 }
 func (m *Module) _exchange(v0, v1, v2 int32) int32 {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+84272))
-	t1 := m._rlk_records_exchange(t0+v1*i32(13048), v2)
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+84280))
+	t1 := m._rlk_records_exchange(t0+v1*i32(0x3300), v2)
 	return t1
 }
 func (m *Module) _listen_to_node(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+84272))
-	m._rlk_subscriber_open(t0 + v1*i32(13048))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+84280))
+	m._rlk_subscriber_open(t0 + v1*i32(0x3300))
 }
 func (m *Module) _send_command(v0, v1, v2 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+84272))
-	m._rlk_link_send(t0+v1*i32(13048), v2)
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+84280))
+	m._rlk_link_send(t0+v1*i32(0x3300), v2)
 }
 func (m *Module) _trace(v0, v1 int32) {
 	mem := m.memory
@@ -13645,7 +13643,7 @@ func (m *Module) _rlk_report(v0, v1 int32) {
 	}
 l1:
 	{
-		t5 := int32(load32(mem, uint64(uint32(v3))+84312))
+		t5 := int32(load32(mem, uint64(uint32(v3))+84320))
 		if t5 != 0 {
 			goto l2
 		}
@@ -13654,8 +13652,8 @@ l1:
 		goto l3
 	}
 l2:
-	v8 = i32(84280)
-	v9 = i32(85904)
+	v8 = i32(84288)
+	v9 = i32(85912)
 	v10 = i32(0)
 	v6 = i32(0)
 l8:
@@ -13672,17 +13670,17 @@ l8:
 		v15 = t9
 		t10 := int64(load64(mem, uint32(v7+i32(384))))
 		v4 = t10
-		t11 := int32(load32(mem, uint64(uint32(v3))+84272))
+		t11 := int32(load32(mem, uint64(uint32(v3))+84280))
 		v16 = t11
 		v17 = v3 + v10
-		v18 = v17 + i32(84904)
+		v18 = v17 + i32(84912)
 		store32(mem, uint32(v18), uint32(i32(87750)))
-		v19 = v17 + i32(84896)
+		v19 = v17 + i32(84904)
 		store64(mem, uint32(v19), uint64(v4))
-		store32(mem, uint32(v17+i32(84888)), uint32(v15))
-		v15 = v17 + i32(84884)
+		store32(mem, uint32(v17+i32(84896)), uint32(v15))
+		v15 = v17 + i32(84892)
 		store32(mem, uint32(v15), uint32(v13))
-		store32(mem, uint32(v17+i32(84880)), uint32(v16+v11*i32(13048)+i32(1404)))
+		store32(mem, uint32(v17+i32(84888)), uint32(v16+v11*i32(0x3300)+i32(1404)))
 		v17 = v3 + v9
 		store32(mem, uint32(v17), uint32(i32(0)))
 		{
@@ -13728,7 +13726,7 @@ l8:
 			if v17 != i32(5) {
 				goto l7
 			}
-			m._rlk_short_ttl_explain(v0, v8+i32(-84280))
+			m._rlk_short_ttl_explain(v0, v8+i32(-84288))
 			mem = m.memory
 			t23 := int32(mem[uint32(v12)])
 			v17 = t23
@@ -13741,9 +13739,9 @@ l8:
 			p24 = 1
 		}
 		v6 = i32_shl(p24, v11) | v6
-		v17 = v8 + i32(-84279)
+		v17 = v8 + i32(-84287)
 		v8 = v8 + i32(1)
-		t25 := int32(load32(mem, uint64(uint32(v3))+84312))
+		t25 := int32(load32(mem, uint64(uint32(v3))+84320))
 		t26 := v17
 		v7 = t25
 		if uint32(t26) < uint32(v7) {
@@ -13807,13 +13805,13 @@ l9:
 		if t42 == 0 {
 			goto l10
 		}
-		t43 := m._rlk_mismatch_blame(v3 + i32(69832))
+		t43 := m._rlk_mismatch_blame(v3 + i32(69840))
 		mem = m.memory
 		v13 = t43
 		goto l11
 	}
 l10:
-	v13 = v3 + i32(75505)
+	v13 = v3 + i32(75513)
 l11:
 	store64(mem, uint64(uint32(v1))+104, uint64(i64(-1)))
 	v17 = i32(0)
@@ -13832,15 +13830,15 @@ l11:
 	store32(mem, uint64(uint32(v1))+12, uint32(v21))
 	store32(mem, uint64(uint32(v1))+4, uint32(i32(0)))
 	store32(mem, uint32(v1), uint32(v7))
-	store32(mem, uint64(uint32(v1))+92, uint32(v3+i32(85904)))
+	store32(mem, uint64(uint32(v1))+92, uint32(v3+i32(85912)))
 	t44 := int64(uint64(v5) / uint64(i64(1000)))
 	store64(mem, uint64(uint32(v1))+32, uint64(t44))
 	t45 := int64(uint64(v20) / uint64(i64(1000)))
 	store64(mem, uint64(uint32(v1))+24, uint64(t45))
-	store32(mem, uint64(uint32(v1))+8, uint32(v3+i32(84880)))
+	store32(mem, uint64(uint32(v1))+8, uint32(v3+i32(84888)))
 	{
-		t46 := int32(load32(mem, uint32(v3+i32(84264))))
-		t47 := int32(load32(mem, uint32(v3+i32(84260))))
+		t46 := int32(load32(mem, uint32(v3+i32(84272))))
+		t47 := int32(load32(mem, uint32(v3+i32(84268))))
 		v8 = t47
 		if t46|v8 == 0 {
 			goto l12
@@ -13848,7 +13846,7 @@ l11:
 		t48 := m._rlk_nodes_shown(v3, v8)
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+64, uint32(t48))
-		t49 := int32(load32(mem, uint64(uint32(v3))+84264))
+		t49 := int32(load32(mem, uint64(uint32(v3))+84272))
 		t50 := m._rlk_nodes_shown(v3, t49)
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+96, uint32(t50))
@@ -13856,10 +13854,10 @@ l11:
 l12:
 	v8 = v1 + i32(4)
 	t51 := int32(load32(mem, uint32(v0+i32(172))))
-	store32(mem, uint32(v3+i32(89144)), uint32(t51))
+	store32(mem, uint32(v3+i32(89152)), uint32(t51))
 	t52 := int32(load32(mem, uint32(v0+i32(308))))
 	t53 := int32(load32(mem, uint64(uint32(t52))+32))
-	store32(mem, uint32(v3+i32(89148)), uint32(t53))
+	store32(mem, uint32(v3+i32(89156)), uint32(t53))
 	{
 		t54 := int32(load32(mem, uint32(v0+i32(352))))
 		v7 = t54
@@ -13890,8 +13888,8 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 	v5 = t0 - i32(32)
 	m.___stack_pointer = v5
 	mem := m.memory
-	t1 := int32(load32(mem, uint64(uint32(v1))+84272))
-	v6 = t1 + v2*i32(13048)
+	t1 := int32(load32(mem, uint64(uint32(v1))+84280))
+	v6 = t1 + v2*i32(0x3300)
 	switch v3 + i32(-4) {
 	case 0:
 		t2 := int32(load32(mem, uint64(uint32(v6))+4))
@@ -13962,7 +13960,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		t17 := v0
 		t18 := v1
 		t19 := v2
-		v3 = v1 + v2*i32(2120) + i32(1992)
+		v3 = v1 + v2*i32(2120) + i32(2000)
 		t20 := m._rlk_clock_us()
 		mem = m.memory
 		t21 := v3
@@ -13992,14 +13990,14 @@ func (m *Module) _rlk_report_nodes(v0, v1 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint32(v0+i32(376))))
 	v2 = t0
-	t1 := int32(load32(mem, uint64(uint32(v0))+84312))
+	t1 := int32(load32(mem, uint64(uint32(v0))+84320))
 	v3 = t1
 	store64(mem, uint64(uint32(v1))+104, uint64(i64(-1)))
 	v4 = i32(0)
 	store32(mem, uint64(uint32(v1))+96, uint32(i32(0)))
-	store32(mem, uint64(uint32(v1))+92, uint32(v0+i32(85904)))
+	store32(mem, uint64(uint32(v1))+92, uint32(v0+i32(85912)))
 	store32(mem, uint64(uint32(v1))+88, uint32(i32(0)))
-	store32(mem, uint64(uint32(v1))+84, uint32(v0+i32(75505)))
+	store32(mem, uint64(uint32(v1))+84, uint32(v0+i32(75513)))
 	store32(mem, uint64(uint32(v1))+80, uint32(i32(0)))
 	store32(mem, uint64(uint32(v1))+72, uint32(i32(0)))
 	store64(mem, uint64(uint32(v1))+64, uint64(i64(0)))
@@ -14009,7 +14007,7 @@ func (m *Module) _rlk_report_nodes(v0, v1 int32) {
 	store64(mem, uint32(v1+i32(32)), uint64(i64(0)))
 	store64(mem, uint64(uint32(v1))+24, uint64(i64(0)))
 	store64(mem, uint64(uint32(v1))+12, uint64(i64(0)))
-	store32(mem, uint64(uint32(v1))+8, uint32(v0+i32(84880)))
+	store32(mem, uint64(uint32(v1))+8, uint32(v0+i32(84888)))
 	store32(mem, uint64(uint32(v1))+4, uint32(i32(0)))
 	store32(mem, uint32(v1), uint32(v3))
 	t3 := v1
@@ -14019,8 +14017,8 @@ func (m *Module) _rlk_report_nodes(v0, v1 int32) {
 	}
 	store32(mem, uint64(uint32(t3))+76, uint32(p2))
 	{
-		t4 := int32(load32(mem, uint32(v0+i32(84264))))
-		t5 := int32(load32(mem, uint32(v0+i32(84260))))
+		t4 := int32(load32(mem, uint32(v0+i32(84272))))
+		t5 := int32(load32(mem, uint32(v0+i32(84268))))
 		v2 = t5
 		if t4|v2 == 0 {
 			goto l0
@@ -14028,7 +14026,7 @@ func (m *Module) _rlk_report_nodes(v0, v1 int32) {
 		t6 := m._rlk_nodes_shown(v0, v2)
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+64, uint32(t6))
-		t7 := int32(load32(mem, uint64(uint32(v0))+84264))
+		t7 := int32(load32(mem, uint64(uint32(v0))+84272))
 		t8 := m._rlk_nodes_shown(v0, t7)
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+96, uint32(t8))
@@ -14037,26 +14035,26 @@ func (m *Module) _rlk_report_nodes(v0, v1 int32) {
 	}
 l0:
 	v5 = v1 + i32(4)
-	store32(mem, uint32(v0+i32(89144)), uint32(i32(0)))
+	store32(mem, uint32(v0+i32(89152)), uint32(i32(0)))
 	if v3 == 0 {
 		goto l1
 	}
-	v3 = i32(84280)
+	v3 = i32(84288)
 	v6 = i32(0)
 	v4 = i32(0)
 l2:
 	{
 		t10 := int32(mem[uint32(v0+v3)])
 		v2 = t10
-		t11 := int32(load32(mem, uint64(uint32(v0))+84272))
+		t11 := int32(load32(mem, uint64(uint32(v0))+84280))
 		v7 = t11
 		v8 = v0 + v6
-		store32(mem, uint32(v8+i32(84904)), uint32(i32(0)))
-		store64(mem, uint32(v8+i32(84896)), uint64(i64(-1)))
-		v9 = v8 + i32(84884)
+		store32(mem, uint32(v8+i32(84912)), uint32(i32(0)))
+		store64(mem, uint32(v8+i32(84904)), uint64(i64(-1)))
+		v9 = v8 + i32(84892)
 		store64(mem, uint32(v9), uint64(i64(0)))
-		v8 = v8 + i32(84880)
-		store32(mem, uint32(v8), uint32(v7+v2*i32(13048)+i32(1404)))
+		v8 = v8 + i32(84888)
+		store32(mem, uint32(v8), uint32(v7+v2*i32(0x3300)+i32(1404)))
 		t12 := m._rlk_clock_us()
 		mem = m.memory
 		m._bring_up_to_date(v0, v2, v8, i64(0), t12)
@@ -14068,7 +14066,7 @@ l2:
 		}
 		v4 = i32_shl(p14, v2) | v4
 		v6 = v6 + i32(32)
-		v2 = v3 + i32(-84279)
+		v2 = v3 + i32(-84287)
 		v3 = v3 + i32(1)
 		t15 := int32(load32(mem, uint32(v1)))
 		if uint32(v2) < uint32(t15) {
@@ -14101,31 +14099,31 @@ func (m *Module) _bring_up_to_date(v0, v1, v2 int32, v3, v4 int64) {
 		v6 = i32(6)
 		{
 			v7 = v0 + v1*i32(2120)
-			t3 := int32(load32(mem, uint32(v7+i32(2000))))
+			t3 := int32(load32(mem, uint32(v7+i32(2008))))
 			if t3 != i32(2) {
 				goto l1
 			}
 			v6 = i32(4)
-			t4 := int32(mem[uint32(v7+i32(2007))])
+			t4 := int32(mem[uint32(v7+i32(2015))])
 			if t4 != 0 {
 				goto l1
 			}
 			v8 = v0 + v1*i32(2120)
-			t5 := int32(mem[uint32(v8+i32(0xccc))])
+			t5 := int32(mem[uint32(v8+i32(3284))])
 			if t5 != 0 {
 				goto l1
 			}
 			v6 = i32(5)
-			t6 := int32(mem[uint32(v8+i32(2005))])
+			t6 := int32(mem[uint32(v8+i32(2013))])
 			if t6 != 0 {
 				goto l1
 			}
 			v6 = i32(0)
-			t7 := int64(load64(mem, uint32(v0+v1*i32(2120)+i32(2056))))
+			t7 := int64(load64(mem, uint32(v0+v1*i32(2120)+i32(2064))))
 			if uint64(t7) <= uint64(v4) {
 				goto l1
 			}
-			t8 := m._rlk_early_from_us(v7+i32(1992), v4)
+			t8 := m._rlk_early_from_us(v7+i32(2000), v4)
 			mem = m.memory
 			p9 := i32(0)
 			if uint64(t8) > uint64(v4) {
@@ -14139,7 +14137,7 @@ func (m *Module) _bring_up_to_date(v0, v1, v2 int32, v3, v4 int64) {
 		mem = m.memory
 		t10 := int32(load32(mem, uint64(uint32(v5))+12))
 		store32(mem, uint64(uint32(v2))+24, uint32(t10))
-		v6 = v0 + i32(84880)
+		v6 = v0 + i32(84888)
 		t11 := int32(load32(mem, uint64(uint32(v5))+8))
 		store32(mem, uint32(v6+(v2-v6)>>3+i32(1024)), uint32(t11))
 		t12 := int32(load32(mem, uint64(uint32(v2))+4))
@@ -14150,7 +14148,7 @@ l0:
 	default:
 		goto l3
 	case 5:
-		t13 := m._rlk_early_from_us(v0+v1*i32(2120)+i32(1992), v4)
+		t13 := m._rlk_early_from_us(v0+v1*i32(2120)+i32(2000), v4)
 		mem = m.memory
 		t14 := v2
 		v3 = t13
@@ -14187,7 +14185,7 @@ func (m *Module) _rlk_report_pending(v0, v1, v2 int32) int32 {
 	v3 = t0 - i32(16)
 	m.___stack_pointer = v3
 	mem := m.memory
-	t1 := int32(mem[uint32(v0+v1+i32(84280))])
+	t1 := int32(mem[uint32(v0+v1+i32(84288))])
 	v4 = t1
 	t2 := m._rlk_clock_us()
 	mem = m.memory
@@ -14196,32 +14194,32 @@ func (m *Module) _rlk_report_pending(v0, v1, v2 int32) int32 {
 	{
 		{
 			v7 = v0 + v4*i32(2120)
-			t3 := int32(load32(mem, uint32(v7+i32(2000))))
+			t3 := int32(load32(mem, uint32(v7+i32(2008))))
 			if t3 != i32(2) {
 				goto l0
 			}
 			v6 = i32(4)
-			t4 := int32(mem[uint32(v7+i32(2007))])
+			t4 := int32(mem[uint32(v7+i32(2015))])
 			if t4 != 0 {
 				goto l0
 			}
 			v8 = v0 + v4*i32(2120)
-			t5 := int32(mem[uint32(v8+i32(0xccc))])
+			t5 := int32(mem[uint32(v8+i32(3284))])
 			if t5 != 0 {
 				goto l0
 			}
 			v6 = i32(5)
-			t6 := int32(mem[uint32(v8+i32(2005))])
+			t6 := int32(mem[uint32(v8+i32(2013))])
 			if t6 != 0 {
 				goto l0
 			}
 			{
-				t7 := int64(load64(mem, uint32(v0+v4*i32(2120)+i32(2056))))
+				t7 := int64(load64(mem, uint32(v0+v4*i32(2120)+i32(2064))))
 				if uint64(t7) <= uint64(v5) {
 					goto l1
 				}
 				v6 = i32(7)
-				t8 := m._rlk_early_from_us(v7+i32(1992), v5)
+				t8 := m._rlk_early_from_us(v7+i32(2000), v5)
 				mem = m.memory
 				if uint64(t8) > uint64(v5) {
 					goto l0
@@ -14231,12 +14229,12 @@ func (m *Module) _rlk_report_pending(v0, v1, v2 int32) int32 {
 			v7 = i32(9)
 			v8 = i32(38242)
 			v9 = i32(0)
-			t9 := int32(load32(mem, uint32(v0+i32(89152))))
+			t9 := int32(load32(mem, uint32(v0+i32(89160))))
 			if t9 != i32(3) {
 				goto l2
 			}
 			v6 = i32(4)
-			t10 := int32(mem[uint32(v0+v4*i32(2120)+i32(2692))])
+			t10 := int32(mem[uint32(v0+v4*i32(2120)+i32(2700))])
 			if t10 == 0 {
 				goto l2
 			}
@@ -14254,13 +14252,13 @@ l2:
 	v6 = v2 + i32(24)
 	t13 := v6
 	v0 = v0 + v1<<5
-	t14 := int64(load64(mem, uint32(v0+i32(84904))))
+	t14 := int64(load64(mem, uint32(v0+i32(84912))))
 	store64(mem, uint32(t13), uint64(t14))
-	t15 := int64(load64(mem, uint32(v0+i32(84880))))
+	t15 := int64(load64(mem, uint32(v0+i32(84888))))
 	store64(mem, uint32(v2), uint64(t15))
-	t16 := int64(load64(mem, uint32(v0+i32(84896))))
+	t16 := int64(load64(mem, uint32(v0+i32(84904))))
 	store64(mem, uint32(v2+i32(16)), uint64(t16))
-	t17 := int64(load64(mem, uint32(v0+i32(84888))))
+	t17 := int64(load64(mem, uint32(v0+i32(84896))))
 	store64(mem, uint32(v2+i32(8)), uint64(t17))
 	store32(mem, uint32(v6), uint32(v8))
 	store32(mem, uint64(uint32(v2))+4, uint32(v9))
@@ -14384,18 +14382,18 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 	m.___stack_pointer = v5
 	v6 = v1 + v2*i32(2120)
 	mem := m.memory
-	t1 := int64(load64(mem, uint32(v6+i32(2032))))
+	t1 := int64(load64(mem, uint32(v6+i32(2040))))
 	v7 = t1
-	t2 := int64(load64(mem, uint32(v6+i32(2056))))
+	t2 := int64(load64(mem, uint32(v6+i32(2064))))
 	v8 = t2
 	t3 := int64(load32(mem, uint32(v1+i32(300))))
 	t4 := int64(load32(mem, uint32(v1+i32(296))))
 	v9 = t4
 	t5 := int64(uint64(t3*v9+i64(999)) / uint64(i64(1000)))
 	v10 = t5
-	t6 := int32(load32(mem, uint64(uint32(v1))+84272))
+	t6 := int32(load32(mem, uint64(uint32(v1))+84280))
 	v11 = t6
-	v6 = v11 + v2*i32(13048)
+	v6 = v11 + v2*i32(0x3300)
 	t7 := int64(load64(mem, uint32(v6+i32(10944))))
 	v12 = t7
 	t8 := int32(mem[uint32(v6+i32(10876))])
@@ -14421,7 +14419,7 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 							if uint64(t14) < uint64(i64(2)) {
 								goto l1
 							}
-							v14 = v11 + v2*i32(13048)
+							v14 = v11 + v2*i32(0x3300)
 							v16 = v14 + i32(1676)
 							t15 := int32(load32(mem, uint32(v16)))
 							if t15 != 0 {
@@ -14457,7 +14455,7 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 				if t21 != 0 {
 					goto l1
 				}
-				t22 := int64(load64(mem, uint32(v11+v2*i32(13048)+i32(9880))))
+				t22 := int64(load64(mem, uint32(v11+v2*i32(0x3300)+i32(9880))))
 				if t22 == 0 {
 					goto l1
 				}
@@ -14468,21 +14466,21 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			store32(mem, uint32(v5), uint32(v14))
 			t23 := int64(uint64(v3) / uint64(i64(1000000)))
 			store64(mem, uint64(uint32(v5))+8, uint64(t23+i64(1)))
-			v1 = v1 + v2*i32(96) + i32(86032)
+			v1 = v1 + v2*i32(96) + i32(86040)
 			_ = m._snprintf(v1, i32(96), i32(46202), v5)
 			mem = m.memory
 			goto l5
 		}
 	l1:
 		{
-			t25 := int32(load32(mem, uint64(uint32(v1))+84272))
-			t26 := int32(load32(mem, uint32(t25+v2*i32(13048)+i32(1676))))
+			t25 := int32(load32(mem, uint64(uint32(v1))+84280))
+			t26 := int32(load32(mem, uint32(t25+v2*i32(0x3300)+i32(1676))))
 			if t26 == 0 {
 				goto l6
 			}
 			t27 := int64(uint64(v3) / uint64(i64(1000000)))
 			store64(mem, uint64(uint32(v5))+64, uint64(t27+i64(1)))
-			v1 = v1 + v2*i32(96) + i32(86032)
+			v1 = v1 + v2*i32(96) + i32(86040)
 			_ = m._snprintf(v1, i32(96), i32(46222), v5+i32(64))
 			mem = m.memory
 			v6 = i32(62)
@@ -14492,13 +14490,13 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 		{
 			t29 := m._rlk_clock_us()
 			mem = m.memory
-			t30 := int64(load64(mem, uint32(v1+v2*i32(2120)+i32(3576))))
+			t30 := int64(load64(mem, uint32(v1+v2*i32(2120)+i32(3584))))
 			if uint64(t29) >= uint64(t30) {
 				goto l7
 			}
 			t31 := int64(uint64(v3) / uint64(i64(1000000)))
 			store64(mem, uint64(uint32(v5))+16, uint64(t31+i64(1)))
-			v1 = v1 + v2*i32(96) + i32(86032)
+			v1 = v1 + v2*i32(96) + i32(86040)
 			_ = m._snprintf(v1, i32(96), i32(76223), v5+i32(16))
 			mem = m.memory
 			v6 = i32(51)
@@ -14562,7 +14560,7 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			p40 = i32(87750)
 		}
 		store32(mem, uint64(uint32(t41))+32, uint32(p40))
-		v1 = v1 + v2*i32(96) + i32(86032)
+		v1 = v1 + v2*i32(96) + i32(86040)
 		_ = m._snprintf(v1, i32(96), i32(44762), v5+i32(32))
 		mem = m.memory
 	}
@@ -14584,9 +14582,9 @@ func (m *Module) _rlk_report_survey(v0, v1, v2 int32) {
 		if t1 == 0 {
 			goto l0
 		}
-		v4 = v0 + i32(85904)
-		v5 = v0 + i32(84884)
-		v6 = v0 + i32(84280)
+		v4 = v0 + i32(85912)
+		v5 = v0 + i32(84892)
+		v6 = v0 + i32(84288)
 		v7 = i32(0)
 	l9:
 		{
@@ -14713,23 +14711,23 @@ func (m *Module) _rlk_report_set(v0, v1, v2 int32) {
 	store64(mem, uint64(uint32(v2))+104, uint64(i64(-1)))
 	store64(mem, uint64(uint32(v2))+96, uint64(i64(0)))
 	store64(mem, uint64(uint32(v2))+84, uint64(i64(0)))
-	store32(mem, uint64(uint32(v2))+8, uint32(v0+i32(84880)))
+	store32(mem, uint64(uint32(v2))+8, uint32(v0+i32(84888)))
 	store64(mem, uint32(v2+i32(20)), uint64(i64(0)))
 	store64(mem, uint32(v2+i32(28)), uint64(i64(0)))
 	store64(mem, uint32(v2+i32(36)), uint64(i64(0)))
 	store64(mem, uint32(v2+i32(44)), uint64(i64(0)))
 	store32(mem, uint32(v2+i32(52)), uint32(i32(0)))
 	store64(mem, uint32(v2+i32(72)), uint64(i64(0)))
-	store32(mem, uint64(uint32(v2))+92, uint32(v0+i32(85904)))
-	store32(mem, uint64(uint32(v2))+80, uint32(v0+i32(89104)))
-	store32(mem, uint32(v0+i32(89144)), uint32(i32(0)))
+	store32(mem, uint64(uint32(v2))+92, uint32(v0+i32(85912)))
+	store32(mem, uint64(uint32(v2))+80, uint32(v0+i32(89112)))
+	store32(mem, uint32(v0+i32(89152)), uint32(i32(0)))
 	{
 		t1 := int32(load32(mem, uint32(v0+i32(352))))
 		v4 = t1
 		if v4 == 0 {
 			goto l0
 		}
-		v5 = v0 + i32(2056)
+		v5 = v0 + i32(2064)
 		v6 = i32(1404)
 		v7 = i32(0)
 	l5:
@@ -14747,14 +14745,14 @@ func (m *Module) _rlk_report_set(v0, v1, v2 int32) {
 			mem = m.memory
 			v10 = t5
 			v4 = v0 + v8<<5
-			v11 = v4 + i32(84904)
+			v11 = v4 + i32(84912)
 			store32(mem, uint32(v11), uint32(i32(0)))
-			v12 = v4 + i32(84896)
+			v12 = v4 + i32(84904)
 			store64(mem, uint32(v12), uint64(i64(-1)))
-			v13 = v4 + i32(84884)
+			v13 = v4 + i32(84892)
 			store64(mem, uint32(v13), uint64(i64(0)))
-			v4 = v4 + i32(84880)
-			t6 := int32(load32(mem, uint64(uint32(v0))+84272))
+			v4 = v4 + i32(84888)
+			t6 := int32(load32(mem, uint64(uint32(v0))+84280))
 			store32(mem, uint32(v4), uint32(t6+v6))
 			t7 := m._rlk_clock_us()
 			mem = m.memory
@@ -14795,14 +14793,14 @@ func (m *Module) _rlk_report_set(v0, v1, v2 int32) {
 				t12 := int32(load32(mem, uint64(uint32(v3))+12))
 				store32(mem, uint32(v11), uint32(t12))
 				t13 := int32(load32(mem, uint64(uint32(v3))+8))
-				store32(mem, uint32(v0+v8<<2+i32(85904)), uint32(t13))
+				store32(mem, uint32(v0+v8<<2+i32(85912)), uint32(t13))
 			}
 		l3:
 			t14 := int32(load32(mem, uint64(uint32(v0))+352))
 			v4 = t14
 		}
 	l1:
-		v6 = v6 + i32(13048)
+		v6 = v6 + i32(0x3300)
 		v5 = v5 + i32(2120)
 		v7 = v7 + i32(1)
 		if uint32(v7) < uint32(v4) {
@@ -15079,8 +15077,8 @@ func (m *Module) _report_wait(v0, v1, v2 int32) {
 		if t9 == 0 {
 			goto l0
 		}
-		v7 = i32(84896)
-		v4 = i32(84280)
+		v7 = i32(84904)
+		v4 = i32(84288)
 		var p10 int32
 		if v1 != i32(-5) {
 			p10 = 1
@@ -15093,14 +15091,14 @@ func (m *Module) _report_wait(v0, v1, v2 int32) {
 					goto l1
 				}
 				t11 := int32(load32(mem, uint64(uint32(v2))+8))
-				t12 := int32(load32(mem, uint32(t11+v7+i32(-84892))))
+				t12 := int32(load32(mem, uint32(t11+v7+i32(-84900))))
 				if t12 != i32(2) {
 					goto l1
 				}
 				t13 := int32(load32(mem, uint32(v0)))
 				v1 = t13
 				t14 := int32(mem[uint32(v1+v4)])
-				t15 := m._rlk_node_may_vote(v1+t14*i32(2120)+i32(1992), v6)
+				t15 := m._rlk_node_may_vote(v1+t14*i32(2120)+i32(2000), v6)
 				mem = m.memory
 				if t15 != 0 {
 					goto l1
@@ -15126,16 +15124,16 @@ func (m *Module) _report_wait(v0, v1, v2 int32) {
 			mem = m.memory
 			{
 				t23 := int32(load32(mem, uint64(uint32(v2))+8))
-				t24 := int32(load32(mem, uint32(t23+v7+i32(-84892))))
+				t24 := int32(load32(mem, uint32(t23+v7+i32(-84900))))
 				if t24 != i32(5) {
 					goto l2
 				}
-				m._rlk_short_ttl_explain(v0, v4+i32(-84280))
+				m._rlk_short_ttl_explain(v0, v4+i32(-84288))
 				mem = m.memory
 			}
 		l2:
 			v7 = v7 + i32(32)
-			v1 = v4 + i32(-84279)
+			v1 = v4 + i32(-84287)
 			v4 = v4 + i32(1)
 			t25 := int32(load32(mem, uint32(v2)))
 			if uint32(v1) < uint32(t25) {
@@ -15586,7 +15584,7 @@ func (m *Module) _rlk_set_nodes_check(v0 int32) int32 {
 		if uint64(v4) < uint64(t9) {
 			goto l0
 		}
-		m._rlk_warn(v0+i32(69832), i32(7), i64(0), i32(87750), i32(42406), i32(0))
+		m._rlk_warn(v0+i32(69840), i32(7), i64(0), i32(87750), i32(42406), i32(0))
 	}
 l0:
 	return v2
@@ -15726,12 +15724,12 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 					v2 = i32(8)
 				l7:
 					{
-						t11 := int32(load32(mem, uint64(uint32(v0))+84272))
+						t11 := int32(load32(mem, uint64(uint32(v0))+84280))
 						t12 := m._rlk_url_same(t11+v2, v12)
 						mem = m.memory
 						t13 := int32(load32(mem, uint32(v4)))
 						store32(mem, uint32(v4), uint32(i32_shl(t12, v1)|t13))
-						v2 = v2 + i32(13048)
+						v2 = v2 + i32(0x3300)
 						v1 = v1 + i32(1)
 						t14 := int32(load32(mem, uint64(uint32(v0))+352))
 						t15 := v1
@@ -15827,7 +15825,7 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				goto l2
 			}
 			{
-				v3 = v0 + i32(69832)
+				v3 = v0 + i32(69840)
 				t30 := int32(load32(mem, uint64(uint32(v10))+4))
 				t31 := m._rlk_groups_open(v3, v10+i32(16), t30)
 				mem = m.memory
@@ -15852,16 +15850,16 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				v2 = i32(0)
 			l19:
 				{
-					t34 := int32(load32(mem, uint64(uint32(v0))+84272))
+					t34 := int32(load32(mem, uint64(uint32(v0))+84280))
 					t35 := int32(load32(mem, uint32(v1)))
 					v11 = t35
-					v5 = t34 + v11*i32(13048)
+					v5 = t34 + v11*i32(0x3300)
 					{
 						t36 := int32(load32(mem, uint64(uint32(v7))+300))
 						if i32_shr_u(t36, v2)&i32(1) == 0 {
 							goto l17
 						}
-						m._rlk_link_move(v5, v3, v0+v11*i32(2120)+i32(1992), v4)
+						m._rlk_link_move(v5, v3, v0+v11*i32(2120)+i32(2000), v4)
 						mem = m.memory
 						goto l18
 					}
@@ -15907,7 +15905,7 @@ func (m *Module) _on_over(v0, v1, v2 int32) {
 		goto l0
 	}
 	m._rlk_nodes_show(v0)
-	m._rlk_mismatch_compare(v0 + i32(69832))
+	m._rlk_mismatch_compare(v0 + i32(69840))
 l0:
 	mem := m.memory
 	{
@@ -16013,10 +16011,10 @@ func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
 	mem := m.memory
 	t1 := int32(load32(mem, uint32(v0)))
 	v3 = t1
-	t2 := int32(mem[uint32(v3+v1+i32(84280))])
+	t2 := int32(mem[uint32(v3+v1+i32(84288))])
 	t3 := v3
 	v4 = t2
-	t4 := int32(load32(mem, uint32(t3+v4*i32(2120)+i32(2336))))
+	t4 := int32(load32(mem, uint32(t3+v4*i32(2120)+i32(2344))))
 	v5 = t4
 	v6 = int64(uint32(v5))
 	{
@@ -16057,7 +16055,7 @@ func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
 			store32(mem, uint32(v2), uint32(i32(62209)))
 			t13 := int64(uint64(v7+i64(999)) / uint64(i64(1000)))
 			store32(mem, uint64(uint32(v2))+8, uint32(t13))
-			v0 = v3 + v4*i32(96) + i32(86032)
+			v0 = v3 + v4*i32(96) + i32(86040)
 			_ = m._snprintf(v0, i32(96), i32(41117), v2)
 			mem = m.memory
 			goto l3
@@ -16079,12 +16077,12 @@ func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
 		store32(mem, uint64(uint32(v2))+24, uint32(t17))
 		store32(mem, uint64(uint32(v2))+20, uint32(v0))
 		store32(mem, uint64(uint32(v2))+16, uint32(i32(44133)))
-		v0 = v3 + v4*i32(96) + i32(86032)
+		v0 = v3 + v4*i32(96) + i32(86040)
 		_ = m._snprintf(v0, i32(96), i32(41117), v2+i32(16))
 		mem = m.memory
 	}
 l3:
-	v3 = v3 + i32(84880)
+	v3 = v3 + i32(84888)
 	store32(mem, uint64(uint32(v3+v1<<5))+24, uint32(v0))
 	store32(mem, uint32(v3+v1<<2+i32(1024)), uint32(i32(56)))
 l2:
@@ -16096,7 +16094,7 @@ func (m *Module) _rlk_short_ttl_slow_answer_us(v0, v1 int32) int32 {
 	var v7 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint32(v0+i32(89144))))
+		t0 := int32(load32(mem, uint32(v0+i32(89152))))
 		v2 = t0
 		if v2 != 0 {
 			t1 := int32(load32(mem, uint32(v1)))
@@ -16119,7 +16117,7 @@ func (m *Module) _rlk_short_ttl_slow_answer_us(v0, v1 int32) int32 {
 					p6 = i64(0)
 				}
 				v4 = p6
-				v7 = v0 + i32(84280)
+				v7 = v0 + i32(84288)
 				t7 := int32(load32(mem, uint64(uint32(v1))+8))
 				v1 = t7 + i32(8)
 			l4:
@@ -16131,7 +16129,7 @@ func (m *Module) _rlk_short_ttl_slow_answer_us(v0, v1 int32) int32 {
 							goto l2
 						}
 						t9 := int32(mem[uint32(v7)])
-						v2 = v0 + t9*i32(2120) + i32(2336)
+						v2 = v0 + t9*i32(2120) + i32(2344)
 					}
 				l2:
 					t10 := int32(load32(mem, uint32(v2)))
@@ -16170,33 +16168,33 @@ func (m *Module) _redlock_client_stats_sized(v0, v1, v2 int32) int32 {
 		if v1 == 0 {
 			goto l0
 		}
-		t1 := int64(load64(mem, uint32(v0+i32(1056))))
+		t1 := int64(load64(mem, uint32(v0+i32(1064))))
 		store64(mem, uint64(uint32(v3))+104, uint64(t1))
-		t2 := int64(load64(mem, uint32(v0+i32(1048))))
+		t2 := int64(load64(mem, uint32(v0+i32(1056))))
 		store64(mem, uint64(uint32(v3))+96, uint64(t2))
-		t3 := int64(load64(mem, uint32(v0+i32(1040))))
+		t3 := int64(load64(mem, uint32(v0+i32(1048))))
 		store64(mem, uint64(uint32(v3))+88, uint64(t3))
-		t4 := int64(load64(mem, uint32(v0+i32(1032))))
+		t4 := int64(load64(mem, uint32(v0+i32(1040))))
 		store64(mem, uint64(uint32(v3))+80, uint64(t4))
-		t5 := int64(load64(mem, uint32(v0+i32(1024))))
+		t5 := int64(load64(mem, uint32(v0+i32(1032))))
 		store64(mem, uint64(uint32(v3))+72, uint64(t5))
-		t6 := int64(load64(mem, uint32(v0+i32(1016))))
+		t6 := int64(load64(mem, uint32(v0+i32(1024))))
 		store64(mem, uint64(uint32(v3))+64, uint64(t6))
-		t7 := int64(load64(mem, uint32(v0+i32(1008))))
+		t7 := int64(load64(mem, uint32(v0+i32(1016))))
 		store64(mem, uint64(uint32(v3))+56, uint64(t7))
-		t8 := int64(load64(mem, uint32(v0+i32(1000))))
+		t8 := int64(load64(mem, uint32(v0+i32(1008))))
 		store64(mem, uint64(uint32(v3))+48, uint64(t8))
-		t9 := int64(load64(mem, uint32(v0+i32(992))))
+		t9 := int64(load64(mem, uint32(v0+i32(1000))))
 		store64(mem, uint64(uint32(v3))+40, uint64(t9))
-		t10 := int64(load64(mem, uint32(v0+i32(976))))
+		t10 := int64(load64(mem, uint32(v0+i32(984))))
 		store64(mem, uint64(uint32(v3))+32, uint64(t10))
-		t11 := int64(load64(mem, uint32(v0+i32(968))))
+		t11 := int64(load64(mem, uint32(v0+i32(976))))
 		store64(mem, uint64(uint32(v3))+24, uint64(t11))
-		t12 := int64(load64(mem, uint32(v0+i32(960))))
+		t12 := int64(load64(mem, uint32(v0+i32(968))))
 		store64(mem, uint64(uint32(v3))+16, uint64(t12))
-		t13 := int64(load64(mem, uint32(v0+i32(952))))
+		t13 := int64(load64(mem, uint32(v0+i32(960))))
 		store64(mem, uint64(uint32(v3))+8, uint64(t13))
-		t14 := int64(load64(mem, uint32(v0+i32(944))))
+		t14 := int64(load64(mem, uint32(v0+i32(952))))
 		store64(mem, uint32(v3), uint64(t14))
 		v5 = i64(0)
 		store64(mem, uint32(v3+i32(136)), uint64(i64(0)))
@@ -16262,7 +16260,7 @@ func (m *Module) _redlock_client_stats_sized(v0, v1, v2 int32) int32 {
 			v7 = i32(0)
 			goto l6
 		l5:
-			v4 = v0 + i32(8484)
+			v4 = v0 + i32(8492)
 			v9 = v7 & i32(-4)
 			v7 = i32(0)
 		l7:
@@ -16283,7 +16281,7 @@ func (m *Module) _redlock_client_stats_sized(v0, v1, v2 int32) int32 {
 			if v8 == 0 {
 				goto l4
 			}
-			v4 = v7*i32(2120) + v0 + i32(2124)
+			v4 = v7*i32(2120) + v0 + i32(2132)
 		l8:
 			{
 				t37 := int64(load32(mem, uint32(v4)))
@@ -16333,37 +16331,37 @@ func (m *Module) _redlock_client_node_stats_sized(v0, v1, v2, v3 int32) int32 {
 		if v2 == 0 {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint64(uint32(v0))+84312))
+		t1 := int32(load32(mem, uint64(uint32(v0))+84320))
 		if uint32(t1) <= uint32(v1) {
 			goto l0
 		}
-		t2 := int32(load32(mem, uint64(uint32(v0))+84272))
+		t2 := int32(load32(mem, uint64(uint32(v0))+84280))
 		v6 = t2
-		t3 := int32(mem[uint32(v0+v1+i32(84280))])
+		t3 := int32(mem[uint32(v0+v1+i32(84288))])
 		t4 := v0
 		v1 = t3
 		v0 = t4 + v1*i32(2120)
-		v5 = v0 + i32(1992)
+		v5 = v0 + i32(2000)
 		t5 := m._rlk_node_state_of(v5)
 		mem = m.memory
 		v7 = t5
-		t6 := int64(load64(mem, uint32(v0+i32(2056))))
+		t6 := int64(load64(mem, uint32(v0+i32(2064))))
 		v8 = t6
-		t7 := int64(load64(mem, uint32(v0+i32(2344))))
+		t7 := int64(load64(mem, uint32(v0+i32(2352))))
 		v9 = t7
-		t8 := int64(load64(mem, uint32(v0+i32(2352))))
+		t8 := int64(load64(mem, uint32(v0+i32(2360))))
 		v10 = t8
-		t9 := int64(load64(mem, uint32(v0+i32(2360))))
+		t9 := int64(load64(mem, uint32(v0+i32(2368))))
 		v11 = t9
-		t10 := int64(load64(mem, uint32(v0+i32(2368))))
+		t10 := int64(load64(mem, uint32(v0+i32(2376))))
 		v12 = t10
-		t11 := int64(load64(mem, uint32(v0+i32(2376))))
+		t11 := int64(load64(mem, uint32(v0+i32(2384))))
 		v13 = t11
-		t12 := int64(load64(mem, uint32(v0+i32(2384))))
+		t12 := int64(load64(mem, uint32(v0+i32(2392))))
 		v14 = t12
-		t13 := int64(load32(mem, uint32(v0+i32(2108))))
+		t13 := int64(load32(mem, uint32(v0+i32(2116))))
 		v15 = t13
-		t14 := int64(load32(mem, uint32(v0+i32(2124))))
+		t14 := int64(load32(mem, uint32(v0+i32(2132))))
 		v16 = t14
 		t15 := int32(load32(mem, uint32(v5)))
 		v17 = t15
@@ -16373,7 +16371,7 @@ func (m *Module) _redlock_client_node_stats_sized(v0, v1, v2, v3 int32) int32 {
 		t19 := m.t0[uint(t18)].(func(int32) int64)(t16)
 		mem = m.memory
 		v18 = t19
-		t20 := int64(load64(mem, uint32(v0+i32(2392))))
+		t20 := int64(load64(mem, uint32(v0+i32(2400))))
 		v19 = t20
 		t21 := m._rlk_node_can_vote(v5)
 		mem = m.memory
@@ -16388,7 +16386,7 @@ func (m *Module) _redlock_client_node_stats_sized(v0, v1, v2, v3 int32) int32 {
 		store64(mem, uint64(uint32(v4))+32, uint64(v10))
 		store64(mem, uint64(uint32(v4))+16, uint64(v9))
 		store32(mem, uint64(uint32(v4))+12, uint32(v7))
-		store32(mem, uint64(uint32(v4))+8, uint32(v6+v1*i32(13048)+i32(1404)))
+		store32(mem, uint64(uint32(v4))+8, uint32(v6+v1*i32(0x3300)+i32(1404)))
 		store64(mem, uint64(uint32(v4))+264, uint64(uint32(v5)))
 		t22 := v4
 		v9 = v8 - v18
@@ -16398,7 +16396,7 @@ func (m *Module) _redlock_client_node_stats_sized(v0, v1, v2, v3 int32) int32 {
 		}
 		t24 := int64(uint64(p23) / uint64(i64(1000)))
 		store64(mem, uint64(uint32(t22))+88, uint64(t24))
-		memory_copy(mem, uint32(v4+i32(104)), uint32(v0+i32(2400)), uint32(i32(160)))
+		memory_copy(mem, uint32(v4+i32(104)), uint32(v0+i32(2408)), uint32(i32(160)))
 		t25 := int64(load64(mem, uint64(uint32(v4))+104))
 		t26 := int64(load64(mem, uint32(v4+i32(112))))
 		t27 := int64(load64(mem, uint32(v4+i32(120))))
@@ -16648,9 +16646,9 @@ l0:
 				v6 = t27
 				v7 = i32(0)
 				{
-					t28 := int32(mem[uint32(v0+v2+i32(84280))])
+					t28 := int32(mem[uint32(v0+v2+i32(84288))])
 					v8 = v0 + t28*i32(2120)
-					v9 = v8 + i32(1992)
+					v9 = v8 + i32(2000)
 					t29 := m._rlk_node_state_of(v9)
 					mem = m.memory
 					if t29 != i32(2) {
@@ -16665,7 +16663,7 @@ l0:
 					mem = m.memory
 					v5 = t34
 					v7 = i32(1)
-					t35 := int64(load64(mem, uint32(v8+i32(2056))))
+					t35 := int64(load64(mem, uint32(v8+i32(2064))))
 					if uint64(t35) <= uint64(v5) {
 						goto l5
 					}
@@ -17574,11 +17572,11 @@ func (m *Module) _rlk_tls_warn_if_unused(v0, v1 int32) {
 	m.___stack_pointer = v2
 	mem := m.memory
 	{
-		t1 := int32(mem[uint64(uint32(v0))+84324])
+		t1 := int32(mem[uint64(uint32(v0))+84332])
 		if t1 != 0 {
 			goto l0
 		}
-		t2 := int32(load32(mem, uint64(uint32(v0))+84328))
+		t2 := int32(load32(mem, uint64(uint32(v0))+84336))
 		v3 = t2
 		if v3 == 0 {
 			goto l0
@@ -17593,7 +17591,7 @@ func (m *Module) _rlk_tls_warn_if_unused(v0, v1 int32) {
 		mem = m.memory
 	l1:
 		store32(mem, uint32(v2), uint32(v2+i32(24)|i32(4)))
-		m._rlk_warn(v0+i32(69832), i32(4), i64(0), v3, i32(46199), v2)
+		m._rlk_warn(v0+i32(69840), i32(4), i64(0), v3, i32(46199), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(1056)
@@ -17629,7 +17627,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 				}
 			}
 			v4 = i32(0)
-			mem[uint64(uint32(v0))+84324] = byte(i32(0))
+			mem[uint64(uint32(v0))+84332] = byte(i32(0))
 			goto l2
 		}
 	l0:
@@ -17638,12 +17636,12 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 		if uint32(v5) < uint32(v6) {
 			p5 = 1
 		}
-		mem[uint64(uint32(t4))+84324] = byte(p5)
+		mem[uint64(uint32(t4))+84332] = byte(p5)
 		if uint32(v5) >= uint32(v6) {
 			goto l2
 		}
 		{
-			t6 := v0 + i32(69952)
+			t6 := v0 + i32(69960)
 			v4 = v0 + i32(132)
 			t7 := m._rlk_tls_open(t6, v4, v3+i32(32), i32(1024))
 			mem = m.memory
@@ -17755,7 +17753,7 @@ func (m *Module) _rlk_tls_check_change(v0, v1, v2 int32) int32 {
 		if v5 == v6 {
 			goto l2
 		}
-		t4 := int32(mem[uint64(uint32(v0))+84324])
+		t4 := int32(mem[uint64(uint32(v0))+84332])
 		if t4 != 0 {
 			goto l2
 		}
@@ -21250,8 +21248,8 @@ func (m *Module) _rlk_acquire_ask(v0, v1, v2 int32) {
 	store32(mem, uint64(uint32(v1))+196, uint32(t0+i32(1)))
 	t1 := int32(load32(mem, uint64(uint32(v1))+224))
 	v3 = t1
-	t2 := int64(load64(mem, uint64(uint32(v3))+656))
-	store64(mem, uint64(uint32(v3))+656, uint64(t2+i64(1)))
+	t2 := int64(load64(mem, uint64(uint32(v3))+664))
+	store64(mem, uint64(uint32(v3))+664, uint64(t2+i64(1)))
 	t3 := int32(load32(mem, uint64(uint32(v3))+4))
 	t4 := int32(load32(mem, uint32(v3)))
 	t5 := int32(load32(mem, uint32(t4)))
@@ -21329,7 +21327,7 @@ l3:
 		if t21 == 0 {
 			goto l4
 		}
-		t22 := int32(mem[uint32(v1+i32(178))])
+		t22 := int32(mem[uint32(v1+i32(179))])
 		if t22 != i32(240) {
 			goto l4
 		}
@@ -21605,7 +21603,7 @@ func (m *Module) _rlk_acquire_decide(v0, v1 int32) {
 								goto l13
 							}
 							t53 := int32(load32(mem, uint64(uint32(v1))+224))
-							v3 = t53 + i32(728)
+							v3 = t53 + i32(736)
 							t54 := int64(load64(mem, uint32(v3)))
 							store64(mem, uint32(v3), uint64(t54+i64(1)))
 							v3 = v1 + i32(264)
@@ -22223,7 +22221,7 @@ l6:
 			goto l8
 		}
 	l12:
-		t33 := int32(mem[uint32(v1+i32(178))])
+		t33 := int32(mem[uint32(v1+i32(179))])
 		v1 = t33
 		p34 := i32(-7)
 		if v1 != 0 {
@@ -25538,7 +25536,7 @@ func (m *Module) _rlk_cluster_init(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 			panic("unreachable")
 		}
 		v8 = i32(0)
-		memory_zero(mem, uint32(v0+i32(8)), uint32(i32(1696)))
+		memory_zero(mem, uint32(v0+i32(8)), uint32(i32(1704)))
 		store32(mem, uint64(uint32(v0))+4, uint32(v2))
 		store32(mem, uint32(v0), uint32(v1))
 		t1 := int64(load64(mem, uint32(v3)))
@@ -25592,7 +25590,7 @@ func (m *Module) _rlk_cluster_init(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 		mem = m.memory
 		m._rlk_notices_init(v0)
 		mem = m.memory
-		store32(mem, uint32(v0+i32(648)), uint32(i32(57)))
+		store32(mem, uint32(v0+i32(656)), uint32(i32(57)))
 		m._rlk_pool_init(v0)
 		mem = m.memory
 		{
@@ -25624,7 +25622,7 @@ func (m *Module) _rlk_cluster_init(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 	}
 }
 func (m *Module) _on_patience(v0 int32, v1 int64) {
-	v0 = v0 + i32(-616)
+	v0 = v0 + i32(-624)
 	m._rlk_notices_give_up(v0)
 	m._rlk_locks_decide(v0)
 }
@@ -40238,7 +40236,7 @@ func (m *Module) _rlk_local_queue_next(v0 int32) int32 {
 		if t8 != i32(252) {
 			goto l0
 		}
-		mem[uint32(v1+i32(178))] = byte(i32(252))
+		mem[uint32(v1+i32(179))] = byte(i32(252))
 	}
 l0:
 	return v1
@@ -40375,7 +40373,7 @@ func (m *Module) _rlk_local_queue_follow(v0 int32) int32 {
 				goto l1
 			}
 			store32(mem, uint64(uint32(v2))+48, uint32(v0))
-			t3 := int32(mem[uint32(v0+i32(178))])
+			t3 := int32(mem[uint32(v0+i32(179))])
 			mem[uint64(uint32(v2))+25] = byte(t3)
 			return i32(0)
 		}
@@ -41112,7 +41110,7 @@ func (m *Module) _rlk_lock_hold_back(v0, v1 int32) {
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(16)
 	m.___stack_pointer = v2
-	v3 = v0 + i32(175)
+	v3 = v0 + i32(176)
 	mem := m.memory
 	t1 := int32(mem[uint32(v3)])
 	v4 = t1
@@ -42054,305 +42052,279 @@ func (m *Module) _rlk_names_free(v0 int32) {
 	}
 }
 func (m *Module) _rlk_neighbors_block(v0 int32, v1 int64) int32 {
-	var v2, v3, v4, v5, v6, v7 int32
+	var v2, v3, v4, v5, v6, v7, v8, v9, v10, v11, v12 int32
+	mem := m.memory
 	{
-		t0 := int32(load32(m.memory, uint64(uint32(v0))+784))
+		t0 := int32(load32(mem, uint64(uint32(v0))+792))
 		v2 = t0
-		if v2 != 0 {
-			v3 = i32(1)
+		if v2 < i32(1) {
+			goto l0
+		}
+		v3 = v0 + i32(792) + v2*i32(56) + i32(24)
+		v4 = v0 + i32(816)
+		t1 := int32(load32(mem, uint32(v0+i32(88))))
+		t2 := int32(load32(mem, uint64(uint32(v0))+84))
+		v5 = t1 | t2
+		t3 := int32(load32(mem, uint64(uint32(v0))+64))
+		v6 = t3
+	l9:
+		{
+			t4 := int32(load32(mem, uint64(uint32(v4))+24))
+			t5 := int32(load32(mem, uint64(uint32(v4))+20))
+			t6 := v5
+			v7 = t5
+			v8 = t6 & (t4 | v7)
 			{
-				t1 := v0
-				v4 = v0 + i32(84)
-				t2 := m._blocks(t1, v4, v0+i32(808), v1)
-				if t2 != 0 {
+				if v6 != 0 {
 					goto l1
 				}
-				v3 = v0 + i32(864)
-				v5 = i32(1)
-			l3:
+				v9 = i32(0)
+				goto l2
+			l1:
+				t7 := int32(load32(mem, uint64(uint32(v0))+60))
+				v2 = t7 + i32(15)
+				v10 = i32(0)
+				v9 = i32(0)
+			l4:
 				{
-					t3 := v2
-					v6 = v5
-					if t3 == v6 {
-						goto l2
+					t8 := int32(mem[uint32(v2)])
+					v11 = i32_shl(t8, v10) ^ i32(-1)
+					v12 = i32(0)
+					{
+						t9 := int32(load32(mem, uint32(v2+i32(-7))))
+						if t9 != i32(2) {
+							goto l3
+						}
+						t10 := int32(mem[uint32(v2+i32(-2))])
+						v12 = t10 ^ i32(1)
 					}
-					v5 = v6 + i32(1)
-					t4 := m._blocks(v0, v4, v3, v1)
-					v7 = t4
-					v3 = v3 + i32(56)
-					if v7 == 0 {
-						goto l3
+				l3:
+					v8 = v8 & v11
+					v2 = v2 + i32(2120)
+					v9 = i32_shl(v12&i32(1), v10) | v9
+					t11 := v6
+					v10 = v10 + i32(1)
+					if t11 != v10 {
+						goto l4
 					}
 				}
-			l2:
-				;
-				var p5 int32
-				if uint32(v6) < uint32(v2) {
-					p5 = 1
-				}
-				v3 = p5
-			}
-		l1:
-			return v3
-		}
-		return i32(0)
-	}
-}
-func (m *Module) _blocks(v0, v1, v2 int32, v3 int64) int32 {
-	var v4, v5, v6, v7, v8, v9, v10, v11 int32
-	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(v1))+4))
-	t1 := int32(load32(mem, uint32(v1)))
-	v4 = t0 | t1
-	t2 := int32(load32(mem, uint64(uint32(v2))+24))
-	t3 := int32(load32(mem, uint64(uint32(v2))+20))
-	t4 := v4
-	v5 = t3
-	v6 = t4 & (t2 | v5)
-	v7 = i32(0)
-	{
-		{
-			t5 := int32(load32(mem, uint64(uint32(v0))+64))
-			v8 = t5
-			if v8 != 0 {
-				goto l0
-			}
-			v9 = i32(0)
-			goto l1
-		}
-	l0:
-		t6 := int32(load32(mem, uint64(uint32(v0))+60))
-		v1 = t6 + i32(15)
-		v0 = i32(0)
-		v9 = i32(0)
-	l3:
-		{
-			t7 := int32(mem[uint32(v1)])
-			v10 = i32_shl(t7, v0) ^ i32(-1)
-			v11 = i32(0)
-			{
-				t8 := int32(load32(mem, uint32(v1+i32(-7))))
-				if t8 != i32(2) {
-					goto l2
-				}
-				t9 := int32(mem[uint32(v1+i32(-2))])
-				v11 = t9 ^ i32(1)
 			}
 		l2:
-			v6 = v6 & v10
-			v1 = v1 + i32(2120)
-			v9 = i32_shl(v11&i32(1), v0) | v9
-			t10 := v8
-			v0 = v0 + i32(1)
-			if t10 != v0 {
-				goto l3
+			{
+				p12 := i32(0)
+				if v8&v9 != 0 {
+					p12 = v8
+				}
+				t13 := int64(load64(mem, uint64(uint32(v4))+48))
+				p14 := v8
+				if uint64(t13) <= uint64(v1) {
+					p14 = p12
+				}
+				if p14&v7 == 0 {
+					goto l5
+				}
+				{
+					t15 := int32(mem[uint64(uint32(v4))+16])
+					v2 = t15
+					if v2 == 0 {
+						goto l6
+					}
+					t16 := int32(load32(mem, uint64(uint32(v4))+8))
+					t17 := int32(uint32(v2) >> 1)
+					v10 = t16 & v5
+					v10 = v10 - int32(uint32(v10)>>1)&i32(0x55555555)
+					v10 = int32(uint32(v10)>>2)&i32(0x33333333) + v10&i32(0x33333333)
+					if uint32(t17+int32(uint32((int32(uint32(v10)>>4)+v10)&i32(252645135)*i32(16843009))>>24)+i32(1)) > uint32(v2) {
+						goto l5
+					}
+				}
+			l6:
+				{
+					t18 := int32(mem[uint32(v4+i32(17))])
+					v2 = t18
+					if v2 != 0 {
+						goto l7
+					}
+					return i32(1)
+				}
+			l7:
+				v12 = i32(1)
+				t19 := int32(load32(mem, uint32(v4+i32(12))))
+				t20 := int32(uint32(v2) >> 1)
+				v10 = t19 & v5
+				v10 = v10 - int32(uint32(v10)>>1)&i32(0x55555555)
+				v10 = int32(uint32(v10)>>2)&i32(0x33333333) + v10&i32(0x33333333)
+				if uint32(t20+int32(uint32((int32(uint32(v10)>>4)+v10)&i32(252645135)*i32(16843009))>>24)+i32(1)) <= uint32(v2) {
+					goto l8
+				}
+			}
+		l5:
+			v4 = v4 + i32(56)
+			if uint32(v4) < uint32(v3) {
+				goto l9
 			}
 		}
 	}
-l1:
-	{
-		p11 := i32(0)
-		if v6&v9 != 0 {
-			p11 = v6
-		}
-		t12 := int64(load64(mem, uint64(uint32(v2))+48))
-		p13 := v6
-		if uint64(t12) <= uint64(v3) {
-			p13 = p11
-		}
-		if p13&v5 == 0 {
-			goto l4
-		}
-		{
-			t14 := int32(mem[uint64(uint32(v2))+16])
-			v1 = t14
-			if v1 == 0 {
-				goto l5
-			}
-			t15 := int32(load32(mem, uint64(uint32(v2))+8))
-			t16 := int32(uint32(v1) >> 1)
-			v0 = t15 & v4
-			v0 = v0 - int32(uint32(v0)>>1)&i32(0x55555555)
-			v0 = int32(uint32(v0)>>2)&i32(0x33333333) + v0&i32(0x33333333)
-			if uint32(t16+int32(uint32((int32(uint32(v0)>>4)+v0)&i32(252645135)*i32(16843009))>>24)+i32(1)) > uint32(v1) {
-				goto l4
-			}
-		}
-	l5:
-		{
-			t17 := int32(mem[uint32(v2+i32(17))])
-			v1 = t17
-			if v1 == 0 {
-				goto l6
-			}
-			t18 := int32(load32(mem, uint32(v2+i32(12))))
-			t19 := int32(uint32(v1) >> 1)
-			v0 = t18 & v4
-			v0 = v0 - int32(uint32(v0)>>1)&i32(0x55555555)
-			v0 = int32(uint32(v0)>>2)&i32(0x33333333) + v0&i32(0x33333333)
-			if uint32(t19+int32(uint32((int32(uint32(v0)>>4)+v0)&i32(252645135)*i32(16843009))>>24)+i32(1)) > uint32(v1) {
-				goto l4
-			}
-		}
-	l6:
-		v7 = i32(1)
+l0:
+	v12 = i32(0)
+l8:
+	return v12
+}
+func (m *Module) _rlk_neighbors_may_yield(v0 int32, v1 int64) int32 {
+	var v2, v3 int64
+	mem := m.memory
+	t0 := int64(load64(mem, uint32(v0+i32(808))))
+	v2 = t0
+	t1 := int64(load64(mem, uint32(v0+i32(488))))
+	var p2 int32
+	if v2 != i64(0) {
+		p2 = 1
 	}
-l4:
-	return v7
+	t3 := v2
+	v3 = t1
+	p4 := v3
+	if uint64(v2) > uint64(v3) {
+		p4 = t3
+	}
+	var p5 int32
+	if uint64(p4+i64(2300000)) > uint64(v1) {
+		p5 = 1
+	}
+	return p2 & p5
 }
 func (m *Module) _rlk_neighbors_set(v0, v1 int32) {
-	var v2 int64
-	var v3, v4, v5, v6, v7, v8, v9, v10, v11, v12, v13 int32
+	var v2, v3 int64
+	var v4, v5, v6, v7, v8, v9, v10, v11, v12, v13, v14 int32
+	v2 = i64(0)
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+4))
 	t1 := int32(load32(mem, uint32(v0)))
 	t2 := int32(load32(mem, uint32(t1)))
 	t3 := m.t0[uint(t2)].(func(int32) int64)(t0)
 	mem = m.memory
-	v2 = t3
-	store64(mem, uint32(v0+i32(496)), uint64(i64(0)))
-	store32(mem, uint64(uint32(v0))+784, uint32(v1))
+	v3 = t3
+	store64(mem, uint32(v0+i32(504)), uint64(i64(0)))
+	store32(mem, uint64(uint32(v0))+792, uint32(v1))
+	if v1 != 0 {
+		goto l0
+	}
+	v4 = i32(0)
+	goto l1
+l0:
+	v4 = i32(0)
+	v5 = i32(0)
+l8:
 	{
-		if v1 != 0 {
-			goto l0
+		v6 = v0 + v5*i32(56)
+		t4 := int32(mem[uint32(v6+i32(844))])
+		if t4 != 0 {
+			goto l2
 		}
-		v3 = i32(0)
-		goto l1
-	l0:
-		v3 = i32(0)
-		v4 = i32(0)
-	l8:
+		t5 := int32(load32(mem, uint64(uint32(v0))+84))
+		v7 = t5
+		t6 := int32(load32(mem, uint32(v6+i32(828))))
+		t7 := int32(load32(mem, uint32(v6+i32(824))))
+		t8 := v7
+		v8 = t6 | t7
+		v9 = v8 ^ i32(-1)
+		v10 = t8 & v9
+		v10 = v10 - int32(uint32(v10)>>1)&i32(0x55555555)
+		v10 = int32(uint32(v10)>>2)&i32(0x33333333) + v10&i32(0x33333333)
+		t9 := int32(mem[uint64(uint32(v0))+92])
+		if uint32(int32(uint32((int32(uint32(v10)>>4)+v10)&i32(252645135)*i32(16843009))>>24)) < uint32(t9) {
+			goto l2
+		}
 		{
-			v5 = v0 + v4*i32(56)
-			t4 := int32(mem[uint32(v5+i32(836))])
-			if t4 != 0 {
-				goto l2
+			t10 := int32(load32(mem, uint64(uint32(v0))+88))
+			v10 = t10
+			if v10 == 0 {
+				goto l3
 			}
-			t5 := int32(load32(mem, uint64(uint32(v0))+84))
-			v6 = t5
-			t6 := int32(load32(mem, uint32(v5+i32(820))))
-			t7 := int32(load32(mem, uint32(v5+i32(816))))
-			t8 := v6
-			v7 = t6 | t7
-			v8 = v7 ^ i32(-1)
-			v9 = t8 & v8
+			v9 = v10 & v9
 			v9 = v9 - int32(uint32(v9)>>1)&i32(0x55555555)
 			v9 = int32(uint32(v9)>>2)&i32(0x33333333) + v9&i32(0x33333333)
-			t9 := int32(mem[uint64(uint32(v0))+92])
-			if uint32(int32(uint32((int32(uint32(v9)>>4)+v9)&i32(252645135)*i32(16843009))>>24)) < uint32(t9) {
+			t11 := int32(mem[uint64(uint32(v0))+93])
+			if uint32(int32(uint32((int32(uint32(v9)>>4)+v9)&i32(252645135)*i32(16843009))>>24)) < uint32(t11) {
 				goto l2
 			}
-			{
-				t10 := int32(load32(mem, uint64(uint32(v0))+88))
-				v9 = t10
-				if v9 == 0 {
-					goto l3
-				}
-				v8 = v9 & v8
-				v8 = v8 - int32(uint32(v8)>>1)&i32(0x55555555)
-				v8 = int32(uint32(v8)>>2)&i32(0x33333333) + v8&i32(0x33333333)
-				t11 := int32(mem[uint64(uint32(v0))+93])
-				if uint32(int32(uint32((int32(uint32(v8)>>4)+v8)&i32(252645135)*i32(16843009))>>24)) < uint32(t11) {
-					goto l2
-				}
-			}
-		l3:
-			t12 := int32(load32(mem, uint32(v5+i32(832))))
-			t13 := int32(load32(mem, uint32(v5+i32(828))))
-			v10 = (v9 | v6) & (t12 | t13)
-			{
-				{
-					t14 := int32(load32(mem, uint64(uint32(v0))+64))
-					v11 = t14
-					if v11 != 0 {
-						goto l4
-					}
-					v12 = i32(0)
-					goto l5
-				}
-			l4:
-				t15 := int32(load32(mem, uint64(uint32(v0))+60))
-				v9 = t15 + i32(15)
-				v6 = i32(0)
-				v12 = i32(0)
-			l7:
-				{
-					t16 := int32(mem[uint32(v9)])
-					v13 = i32_shl(t16, v6) ^ i32(-1)
-					v8 = i32(0)
-					{
-						t17 := int32(load32(mem, uint32(v9+i32(-7))))
-						if t17 != i32(2) {
-							goto l6
-						}
-						t18 := int32(mem[uint32(v9+i32(-2))])
-						v8 = t18 ^ i32(1)
-					}
-				l6:
-					v10 = v10 & v13
-					v9 = v9 + i32(2120)
-					v12 = i32_shl(v8&i32(1), v6) | v12
-					t19 := v11
-					v6 = v6 + i32(1)
-					if t19 != v6 {
-						goto l7
-					}
-				}
-			}
-		l5:
-			p20 := i32(0)
-			if v10&v12 != 0 {
-				p20 = v10
-			}
-			t21 := int64(load64(mem, uint32(v5+i32(856))))
-			p22 := v10
-			if uint64(t21) <= uint64(v2) {
-				p22 = p20
-			}
-			v3 = p22&v7 | v3
 		}
-	l2:
-		v4 = v4 + i32(1)
-		if v4 != v1 {
-			goto l8
-		}
-		if v1 == 0 {
-			goto l1
-		}
-		t23 := v0
-		v12 = v0 + i32(84)
-		t24 := m._blocks(t23, v12, v0+i32(808), v2)
-		mem = m.memory
-		if t24 != 0 {
-			goto l9
-		}
-		v9 = v0 + i32(864)
-		v6 = i32(1)
-	l11:
+	l3:
+		t12 := int32(load32(mem, uint32(v6+i32(840))))
+		t13 := int32(load32(mem, uint32(v6+i32(836))))
+		v11 = (v10 | v7) & (t12 | t13)
 		{
-			t25 := v1
-			v8 = v6
-			if t25 == v8 {
-				goto l10
+			{
+				t14 := int32(load32(mem, uint64(uint32(v0))+64))
+				v12 = t14
+				if v12 != 0 {
+					goto l4
+				}
+				v13 = i32(0)
+				goto l5
 			}
-			v6 = v8 + i32(1)
-			t26 := m._blocks(v0, v12, v9, v2)
-			mem = m.memory
-			v10 = t26
-			v9 = v9 + i32(56)
-			if v10 == 0 {
-				goto l11
+		l4:
+			t15 := int32(load32(mem, uint64(uint32(v0))+60))
+			v10 = t15 + i32(15)
+			v7 = i32(0)
+			v13 = i32(0)
+		l7:
+			{
+				t16 := int32(mem[uint32(v10)])
+				v14 = i32_shl(t16, v7) ^ i32(-1)
+				v9 = i32(0)
+				{
+					t17 := int32(load32(mem, uint32(v10+i32(-7))))
+					if t17 != i32(2) {
+						goto l6
+					}
+					t18 := int32(mem[uint32(v10+i32(-2))])
+					v9 = t18 ^ i32(1)
+				}
+			l6:
+				v11 = v11 & v14
+				v10 = v10 + i32(2120)
+				v13 = i32_shl(v9&i32(1), v7) | v13
+				t19 := v12
+				v7 = v7 + i32(1)
+				if t19 != v7 {
+					goto l7
+				}
 			}
 		}
-	l10:
-		if uint32(v8) < uint32(v1) {
-			goto l9
+	l5:
+		p20 := i32(0)
+		if v11&v13 != 0 {
+			p20 = v11
 		}
+		t21 := int64(load64(mem, uint32(v6+i32(864))))
+		p22 := v11
+		if uint64(t21) <= uint64(v3) {
+			p22 = p20
+		}
+		v4 = p22&v8 | v4
+	}
+l2:
+	v5 = v5 + i32(1)
+	if v5 != v1 {
+		goto l8
 	}
 l1:
-	store64(mem, uint32(v0+i32(800)), uint64(i64(0)))
+	{
+		t23 := m._rlk_neighbors_block(v0, v3)
+		mem = m.memory
+		if t23 == 0 {
+			goto l9
+		}
+		v2 = v3
+		t24 := int64(load64(mem, uint64(uint32(v0))+808))
+		if t24 != i64(0) {
+			goto l10
+		}
+	}
 l9:
-	m._rlk_notices_bind(v0, v3)
+	store64(mem, uint64(uint32(v0))+808, uint64(v2))
+l10:
+	m._rlk_notices_bind(v0, v4)
 }
 func (m *Module) _rlk_neighbors_judge(v0 int32) int32 {
 	var v1 int32
@@ -42375,7 +42347,7 @@ func (m *Module) _rlk_neighbors_judge(v0 int32) int32 {
 			t2 := int32(load32(mem, uint64(uint32(v0))+224))
 			t3 := v2
 			v3 = t2
-			t4 := int64(load64(mem, uint32(v3+i32(496))))
+			t4 := int64(load64(mem, uint32(v3+i32(504))))
 			if uint64(t3) > uint64(t4) {
 				goto l0
 			}
@@ -42482,28 +42454,29 @@ func (m *Module) _rlk_neighbors_judge(v0 int32) int32 {
 		store32(mem, uint64(uint32(t33))+76, uint32(t34&v12))
 		{
 			{
-				t35 := int32(load32(mem, uint64(uint32(v7))+784))
+				t35 := int32(load32(mem, uint64(uint32(v7))+792))
 				v13 = t35
 				if v13 != 0 {
 					goto l7
 				}
 				v14 = i32(0)
-				v7 = i32(0)
+				v15 = i32(0)
 				goto l8
 			}
 		l7:
 			t36 := int32(load32(mem, uint64(uint32(v7))+64))
-			v15 = t36
+			v16 = t36
 			v14 = i32(0)
-			v16 = i32(0)
-		l21:
+			v11 = i32(0)
+			v15 = i32(0)
+		l26:
 			{
-				v17 = v7 + v16*i32(56)
-				t37 := int32(load32(mem, uint32(v17+i32(832))))
-				t38 := int32(load32(mem, uint32(v17+i32(828))))
+				v17 = v7 + v15*i32(56)
+				t37 := int32(load32(mem, uint32(v17+i32(840))))
+				t38 := int32(load32(mem, uint32(v17+i32(836))))
 				v18 = (t37 | t38) & v12
 				{
-					if v15 != 0 {
+					if v16 != 0 {
 						goto l9
 					}
 					v19 = i32(0)
@@ -42530,7 +42503,7 @@ func (m *Module) _rlk_neighbors_judge(v0 int32) int32 {
 						v18 = v18 & v20
 						v4 = v4 + i32(2120)
 						v19 = i32_shl(v5&i32(1), v6) | v19
-						t43 := v15
+						t43 := v16
 						v6 = v6 + i32(1)
 						if t43 != v6 {
 							goto l12
@@ -42538,540 +42511,591 @@ func (m *Module) _rlk_neighbors_judge(v0 int32) int32 {
 					}
 				}
 			l10:
-				v4 = v1 + i32(8) + v16<<2
-				t45 := v4
+				t45 := v1 + i32(8) + v15<<2
 				p44 := i32(0)
 				if v18&v19 != 0 {
 					p44 = v18
 				}
-				t46 := int64(load64(mem, uint32(v17+i32(856))))
+				t46 := int64(load64(mem, uint32(v17+i32(864))))
 				p47 := v18
 				if uint64(t46) <= uint64(v8) {
 					p47 = p44
 				}
-				v6 = p47
-				store32(mem, uint32(t45), uint32(v6))
-				t48 := int32(load32(mem, uint64(uint32(v1))+72))
-				t49 := v1
-				v11 = v6 | t48
-				store32(mem, uint64(uint32(t49))+72, uint32(v11))
+				v4 = p47
+				store32(mem, uint32(t45), uint32(v4))
 				{
-					t50 := int32(load32(mem, uint32(v4)))
-					if t50 == 0 {
+					if v4 == 0 {
 						goto l13
 					}
-					t51 := int32(load32(mem, uint32(v17+i32(840))))
-					v6 = t51
-					t52 := int32(load32(mem, uint64(uint32(v7))+8))
-					if uint32(v6) <= uint32(t52) {
+					t48 := int32(load32(mem, uint32(v17+i32(824))))
+					v18 = t48 ^ i32(-1)
+					{
+						{
+							t49 := int32(mem[uint32(v17+i32(832))])
+							v4 = t49
+							if v4 == 0 {
+								goto l14
+							}
+							v6 = i32(0)
+							t50 := int32(mem[uint64(uint32(v0))+284])
+							t51 := int32(uint32(v4)>>1) + t50 + i32(1)
+							v5 = v10 & v18
+							v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
+							v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
+							if uint32(t51) > uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)+v4) {
+								goto l15
+							}
+						}
+					l14:
+						t52 := int32(load32(mem, uint32(v17+i32(828))))
+						v19 = t52 ^ i32(-1)
+						{
+							t53 := int32(mem[uint32(v17+i32(833))])
+							v5 = t53
+							if v5 == 0 {
+								goto l16
+							}
+							v6 = i32(0)
+							t54 := int32(mem[uint64(uint32(v0))+284])
+							t55 := int32(uint32(v5)>>1) + t54 + i32(1)
+							v20 = v10 & v19
+							v20 = v20 - int32(uint32(v20)>>1)&i32(0x55555555)
+							v20 = int32(uint32(v20)>>2)&i32(0x33333333) + v20&i32(0x33333333)
+							if uint32(t55) > uint32(int32(uint32((int32(uint32(v20)>>4)+v20)&i32(252645135)*i32(16843009))>>24)+v5) {
+								goto l15
+							}
+						}
+					l16:
+						{
+							if v4 == 0 {
+								goto l17
+							}
+							v6 = i32(0)
+							t56 := int32(mem[uint64(uint32(v0))+285])
+							t57 := int32(uint32(v4)>>1) + t56 + i32(1)
+							v18 = v9 & v18
+							v18 = v18 - int32(uint32(v18)>>1)&i32(0x55555555)
+							v18 = int32(uint32(v18)>>2)&i32(0x33333333) + v18&i32(0x33333333)
+							if uint32(t57) > uint32(int32(uint32((int32(uint32(v18)>>4)+v18)&i32(252645135)*i32(16843009))>>24)+v4) {
+								goto l15
+							}
+						}
+					l17:
+						{
+							if v5 == 0 {
+								goto l18
+							}
+							v6 = i32(0)
+							t58 := int32(mem[uint64(uint32(v0))+285])
+							t59 := int32(uint32(v5)>>1) + t58 + i32(1)
+							v4 = v9 & v19
+							v4 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
+							v4 = int32(uint32(v4)>>2)&i32(0x33333333) + v4&i32(0x33333333)
+							if uint32(t59) > uint32(int32(uint32((int32(uint32(v4)>>4)+v4)&i32(252645135)*i32(16843009))>>24)+v5) {
+								goto l15
+							}
+						}
+					l18:
+						v6 = i32(1)
+					}
+				l15:
+					v11 = v11 | v6
+					t60 := int32(load32(mem, uint32(v17+i32(848))))
+					v6 = t60
+					t61 := int32(load32(mem, uint64(uint32(v7))+8))
+					if uint32(v6) <= uint32(t61) {
 						goto l13
 					}
-					t53 := int32(load32(mem, uint64(uint32(v0))+224))
-					v4 = t53
-					t54 := int32(load32(mem, uint64(uint32(v4))+64))
-					v19 = t54
+					t62 := int32(load32(mem, uint64(uint32(v0))+224))
+					v4 = t62
+					t63 := int32(load32(mem, uint64(uint32(v4))+64))
+					v19 = t63
 					if v19 == 0 {
 						goto l13
 					}
-					v21 = v17 + i32(808)
-					t55 := int64(load64(mem, uint64(uint32(v0))+240))
-					v22 = t55
-					t56 := int32(load32(mem, uint64(uint32(v4))+60))
-					v4 = t56 + i32(1624)
+					v21 = v17 + i32(816)
+					t64 := int64(load64(mem, uint64(uint32(v0))+240))
+					v22 = t64
+					t65 := int32(load32(mem, uint64(uint32(v4))+60))
+					v4 = t65 + i32(1624)
 					v23 = int64(uint32(v6))
 					v24 = v23*i64(1000) + i64(2000)
-					v17 = v17 + i32(848)
+					v17 = v17 + i32(856)
 					v6 = i32(0)
-					t57 := int32(load32(mem, uint64(uint32(v1))+84))
-					v25 = t57
-					t58 := int32(load32(mem, uint64(uint32(v1))+80))
-					v20 = t58
-				l20:
+					t66 := int32(load32(mem, uint64(uint32(v1))+84))
+					v25 = t66
+					t67 := int32(load32(mem, uint64(uint32(v1))+80))
+					v20 = t67
+				l25:
 					{
 						{
 							{
-								t59 := v10
+								t68 := v10
 								v5 = i32_shl(i32(1), v6)
-								if t59 == v5 {
-									goto l14
+								if t68 == v5 {
+									goto l19
 								}
 								v18 = i32(0)
 								if v9 != v5 {
-									goto l15
+									goto l20
 								}
 							}
-						l14:
-							t60 := int32(mem[uint32(v4+i32(-1599))])
-							var p61 int32
-							if t60 == 0 {
-								p61 = 1
+						l19:
+							t69 := int32(mem[uint32(v4+i32(-1599))])
+							var p70 int32
+							if t69 == 0 {
+								p70 = 1
 							}
-							v18 = p61
+							v18 = p70
 						}
-					l15:
+					l20:
 						{
-							t62 := int64(load64(mem, uint32(v4+i32(-24))))
-							v2 = t62
+							t71 := int64(load64(mem, uint32(v4+i32(-24))))
+							v2 = t71
 							if v2 == 0 {
-								goto l16
+								goto l21
 							}
-							t63 := int32(load32(mem, uint64(uint32(v0))+232))
-							t64 := int32(load32(mem, uint64(uint32(t63))+60))
-							if t64&v5 != 0 {
-								goto l16
+							t72 := int32(load32(mem, uint64(uint32(v0))+232))
+							t73 := int32(load32(mem, uint64(uint32(t72))+60))
+							if t73&v5 != 0 {
+								goto l21
 							}
-							t65 := int64(load64(mem, uint32(v4)))
-							t66 := v22
-							v26 = t65
-							v27 = t66 - v26
-							p67 := v27
+							t74 := int64(load64(mem, uint32(v4)))
+							t75 := v22
+							v26 = t74
+							v27 = t75 - v26
+							p76 := v27
 							if uint64(v27) > uint64(v22) {
-								p67 = i64(0)
-							}
-							v27 = p67
-							t68 := int64(load64(mem, uint32(v4+i32(-8))))
-							v28 = v27<<1 + t68
-							t69 := v28
-							t70 := v27
-							v29 = v26 - v22
-							p71 := v29
-							if uint64(v29) > uint64(v26) {
-								p71 = i64(0)
-							}
-							v26 = t70 + p71
-							t72 := int64(uint64(v26) / uint64(i64(1000)))
-							t73 := int32(load32(mem, uint32(v4+i32(-1624))))
-							t74 := int64(load32(mem, uint32(t73+i32(12))))
-							v29 = t74
-							t75 := int64(uint64(t72*v29) / uint64(i64(1000)))
-							v26 = t69 - (t75 + v26)
-							p76 := v26
-							if uint64(v26) > uint64(v28) {
 								p76 = i64(0)
 							}
-							v26 = p76
-							t77 := int64(load64(mem, uint32(v4+i32(-32))))
-							t78 := v26
-							t79 := v2
-							v27 = t77
-							p80 := v27
+							v27 = p76
+							t77 := int64(load64(mem, uint32(v4+i32(-8))))
+							v28 = v27<<1 + t77
+							t78 := v28
+							t79 := v27
+							v29 = v26 - v22
+							p80 := v29
+							if uint64(v29) > uint64(v26) {
+								p80 = i64(0)
+							}
+							v26 = t79 + p80
+							t81 := int64(uint64(v26) / uint64(i64(1000)))
+							t82 := int32(load32(mem, uint32(v4+i32(-1624))))
+							t83 := int64(load32(mem, uint32(t82+i32(12))))
+							v29 = t83
+							t84 := int64(uint64(t81*v29) / uint64(i64(1000)))
+							v26 = t78 - (t84 + v26)
+							p85 := v26
+							if uint64(v26) > uint64(v28) {
+								p85 = i64(0)
+							}
+							v26 = p85
+							t86 := int64(load64(mem, uint32(v4+i32(-32))))
+							t87 := v26
+							t88 := v2
+							v27 = t86
+							p89 := v27
 							if uint64(v2) > uint64(v27) {
-								p80 = t79
+								p89 = t88
 							}
-							v2 = t78 - p80
-							p81 := v2
+							v2 = t87 - p89
+							p90 := v2
 							if uint64(v2) > uint64(v26) {
-								p81 = i64(0)
+								p90 = i64(0)
 							}
-							v2 = p81
-							t82 := int64(uint64(v29*v23+i64(999)) / uint64(i64(1000)))
-							t83 := v2
-							v28 = v24 + t82
-							if uint64(t83) >= uint64(v28) {
-								goto l16
+							v2 = p90
+							t91 := int64(uint64(v29*v23+i64(999)) / uint64(i64(1000)))
+							t92 := v2
+							v28 = v24 + t91
+							if uint64(t92) >= uint64(v28) {
+								goto l21
 							}
-							t84 := int64(load64(mem, uint32(v4+i32(-16))))
-							v30 = t84
-							t85 := int64(load64(mem, uint32(v17)))
-							t86 := v22
-							v29 = t85
-							v31 = t86 - v29
-							p87 := v31
+							t93 := int64(load64(mem, uint32(v4+i32(-16))))
+							v30 = t93
+							t94 := int64(load64(mem, uint32(v17)))
+							t95 := v22
+							v29 = t94
+							v31 = t95 - v29
+							p96 := v31
 							if uint64(v31) > uint64(v22) {
-								p87 = i64(0)
+								p96 = i64(0)
 							}
-							v31 = p87
+							v31 = p96
 							{
-								var p88 int32
+								var p97 int32
 								if v29 == 0 {
-									p88 = 1
+									p97 = 1
 								}
-								v32 = p88
+								v32 = p97
 								if v32 != 0 {
-									goto l17
+									goto l22
 								}
 								if uint64(v2) >= uint64(v31) {
-									goto l16
+									goto l21
 								}
 							}
-						l17:
+						l22:
 							v20 = v5 | v20
 							{
 								if v18 != 0 {
-									goto l18
+									goto l23
 								}
-								t90 := v26
-								p89 := v27
+								t99 := v26
+								p98 := v27
 								if uint64(v30) > uint64(v27) {
-									p89 = v30
+									p98 = v30
 								}
-								v2 = t90 - p89
-								p91 := v2
+								v2 = t99 - p98
+								p100 := v2
 								if uint64(v2) > uint64(v26) {
-									p91 = i64(0)
+									p100 = i64(0)
 								}
-								v2 = p91
+								v2 = p100
 								if uint64(v2) >= uint64(v28) {
-									goto l19
+									goto l24
 								}
 								if v32 != 0 {
-									goto l18
+									goto l23
 								}
 								if uint64(v2) >= uint64(v31) {
-									goto l19
+									goto l24
 								}
 							}
-						l18:
+						l23:
 							v25 = v5 | v25
-						l19:
+						l24:
 							v14 = v21
 						}
-					l16:
+					l21:
 						v4 = v4 + i32(2120)
-						t92 := v19
+						t101 := v19
 						v6 = v6 + i32(1)
-						if t92 != v6 {
-							goto l20
+						if t101 != v6 {
+							goto l25
 						}
 					}
 					store32(mem, uint64(uint32(v1))+84, uint32(v25))
 					store32(mem, uint64(uint32(v1))+80, uint32(v20))
 				}
 			l13:
-				v16 = v16 + i32(1)
-				if v16 != v13 {
-					goto l21
+				v15 = v15 + i32(1)
+				if v15 != v13 {
+					goto l26
 				}
 			}
 			store32(mem, uint64(uint32(v1))+88, uint32(v14))
-			t93 := int32(load32(mem, uint64(uint32(v1))+80))
-			v7 = t93
+			mem[uint64(uint32(v1))+72] = byte(v11)
+			t102 := int32(load32(mem, uint64(uint32(v1))+80))
+			v15 = t102
 		}
 	l8:
-		t94 := int32(mem[uint32(v0+i32(285))])
-		v20 = t94
-		t95 := int32(mem[uint32(v0+i32(284))])
-		v6 = t95
-		t96 := int32(load32(mem, uint64(uint32(v0))+260))
-		v25 = t96
+		t103 := int32(mem[uint32(v0+i32(285))])
+		v20 = t103
+		t104 := int32(mem[uint32(v0+i32(284))])
+		v5 = t104
+		t105 := int32(load32(mem, uint64(uint32(v0))+260))
+		v13 = t105
 		{
-			t97 := int32(load32(mem, uint64(uint32(v0))+272))
-			v4 = t97 | v7
+			t106 := int32(load32(mem, uint64(uint32(v0))+272))
+			v4 = t106 | v15
 			if v4 != 0 {
-				goto l22
-			}
-			v18 = v9
-			v4 = v10
-			goto l23
-		}
-	l22:
-		{
-			t98 := v10
-			v5 = v4 ^ i32(-1)
-			v4 = t98 & v5
-			v18 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
-			v18 = int32(uint32(v18)>>2)&i32(0x33333333) + v18&i32(0x33333333)
-			if uint32(int32(uint32((int32(uint32(v18)>>4)+v18)&i32(252645135)*i32(16843009))>>24)) >= uint32(v6) {
-				goto l24
-			}
-			v4 = v10 - int32(uint32(v10)>>1)&i32(0x55555555)
-			v4 = int32(uint32(v4)>>2)&i32(0x33333333) + v4&i32(0x33333333)
-			v6 = int32(uint32((int32(uint32(v4)>>4)+v4)&i32(252645135)*i32(16843009)) >> 24)
-			v4 = v10
-		}
-	l24:
-		v18 = v9 & v5
-		v5 = v18 - int32(uint32(v18)>>1)&i32(0x55555555)
-		v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
-		if uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) >= uint32(v20) {
-			goto l23
-		}
-		v5 = v9 - int32(uint32(v9)>>1)&i32(0x55555555)
-		v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
-		v20 = int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009)) >> 24)
-		v18 = v9
-	l23:
-		t99 := int32(load32(mem, uint64(uint32(v0))+224))
-		v32 = t99
-		t100 := int32(load32(mem, uint64(uint32(v1))+84))
-		v19 = v25 & (t100 ^ i32(-1))
-		{
-			if v7 == 0 {
-				goto l25
-			}
-			v5 = v19 & v4
-			v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
-			v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
-			if uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) >= uint32(v6) {
-				goto l26
-			}
-			v5 = v12
-			goto l27
-		l26:
-			if v18 == 0 {
-				goto l25
-			}
-			v5 = v12
-			v6 = v19 & v18
-			v6 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
-			v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
-			if uint32(int32(uint32((int32(uint32(v6)>>4)+v6)&i32(252645135)*i32(16843009))>>24)) < uint32(v20) {
 				goto l27
 			}
-		l25:
-			{
-				t101 := int32(load32(mem, uint64(uint32(v32))+784))
-				v6 = t101
-				if v6 == 0 {
-					goto l28
-				}
-				v14 = v32 + i32(808)
-				v20 = v19 & (v4 | v18)
-				v17 = v20 ^ i32(-1)
-				t102 := int32(load32(mem, uint64(uint32(v0))+232))
-				v16 = t102
-				v4 = v1 + i32(8)
-				t103 := int32(mem[uint64(uint32(v0))+236])
-				var p104 int32
-				if t103&i32(255) == i32(2) {
-					p104 = 1
-				}
-				v19 = p104
-			l37:
-				{
-					{
-						{
-							if v19 != 0 {
-								goto l29
-							}
-							{
-								t105 := int32(mem[uint64(uint32(v16))+37])
-								if t105&i32(36) != 0 {
-									goto l30
-								}
-								t106 := int32(load32(mem, uint64(uint32(v16))+72))
-								if t106 != v10 {
-									goto l30
-								}
-								t107 := int32(load32(mem, uint64(uint32(v16))+76))
-								if t107 == v9 {
-									goto l28
-								}
-							}
-						l30:
-							t108 := int32(load32(mem, uint32(v4)))
-							v5 = t108
-							goto l31
-						}
-					l29:
-						t109 := int32(load32(mem, uint32(v14+i32(20))))
-						t110 := int32(load32(mem, uint32(v4)))
-						v5 = t110
-						if t109&v5 != 0 {
-							goto l32
-						}
-					}
-				l31:
-					if v5&v17 == 0 {
-						goto l33
-					}
-				l32:
-					{
-						t111 := int32(mem[uint32(v14+i32(16))])
-						v18 = t111
-						if v18 == 0 {
-							goto l34
-						}
-						t112 := int32(load32(mem, uint32(v14+i32(8))))
-						t113 := int32(uint32(v18) >> 1)
-						v15 = t112 & v20
-						v15 = v15 - int32(uint32(v15)>>1)&i32(0x55555555)
-						v15 = int32(uint32(v15)>>2)&i32(0x33333333) + v15&i32(0x33333333)
-						if uint32(t113+int32(uint32((int32(uint32(v15)>>4)+v15)&i32(252645135)*i32(16843009))>>24)+i32(1)) > uint32(v18) {
-							goto l33
-						}
-					}
-				l34:
-					{
-						{
-							t114 := int32(mem[uint32(v14+i32(17))])
-							v18 = t114
-							if v18 != 0 {
-								goto l35
-							}
-							t115 := int32(load32(mem, uint32(v14+i32(12))))
-							v13 = t115
-							goto l36
-						}
-					l35:
-						t116 := int32(load32(mem, uint32(v14+i32(12))))
-						t117 := int32(uint32(v18) >> 1)
-						v13 = t116
-						v15 = v13 & v20
-						v15 = v15 - int32(uint32(v15)>>1)&i32(0x55555555)
-						v15 = int32(uint32(v15)>>2)&i32(0x33333333) + v15&i32(0x33333333)
-						if uint32(t117+int32(uint32((int32(uint32(v15)>>4)+v15)&i32(252645135)*i32(16843009))>>24)+i32(1)) > uint32(v18) {
-							goto l33
-						}
-					}
-				l36:
-					t118 := int32(load32(mem, uint32(v14+i32(8))))
-					v5 = v13 | v5 | t118
-					goto l27
-				}
-			l33:
-				v4 = v4 + i32(4)
-				v14 = v14 + i32(56)
-				v6 = v6 + i32(-1)
-				if v6 != 0 {
-					goto l37
-				}
-			}
-		l28:
-			t119 := int32(load32(mem, uint64(uint32(v1))+76))
-			v5 = t119 & (v25 ^ i32(-1))
-			v14 = i32(0)
+			v6 = v9
+			v4 = v10
+			goto l28
 		}
 	l27:
 		{
-			if v5 == 0 {
-				goto l38
+			t107 := v10
+			v6 = v4 ^ i32(-1)
+			v4 = t107 & v6
+			v18 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
+			v18 = int32(uint32(v18)>>2)&i32(0x33333333) + v18&i32(0x33333333)
+			if uint32(int32(uint32((int32(uint32(v18)>>4)+v18)&i32(252645135)*i32(16843009))>>24)) >= uint32(v5) {
+				goto l29
 			}
-			v4 = i32(1)
-			t120 := int32(load32(mem, uint32(v0+i32(264))))
-			t121 := int32(load32(mem, uint32(v0+i32(268))))
-			if v5&v12&(t120|v25|t121^i32(-1)) != 0 {
-				goto l3
+			v4 = v10 - int32(uint32(v10)>>1)&i32(0x55555555)
+			v4 = int32(uint32(v4)>>2)&i32(0x33333333) + v4&i32(0x33333333)
+			v5 = int32(uint32((int32(uint32(v4)>>4)+v4)&i32(252645135)*i32(16843009)) >> 24)
+			v4 = v10
+		}
+	l29:
+		v6 = v9 & v6
+		v18 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
+		v18 = int32(uint32(v18)>>2)&i32(0x33333333) + v18&i32(0x33333333)
+		if uint32(int32(uint32((int32(uint32(v18)>>4)+v18)&i32(252645135)*i32(16843009))>>24)) >= uint32(v20) {
+			goto l28
+		}
+		v6 = v9 - int32(uint32(v9)>>1)&i32(0x55555555)
+		v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
+		v20 = int32(uint32((int32(uint32(v6)>>4)+v6)&i32(252645135)*i32(16843009)) >> 24)
+		v6 = v9
+	l28:
+		t108 := int32(load32(mem, uint64(uint32(v0))+224))
+		v32 = t108
+		t109 := int32(load32(mem, uint64(uint32(v1))+84))
+		v19 = v13 & (t109 ^ i32(-1))
+		{
+			if v15 == 0 {
+				goto l30
 			}
-			t122 := int32(load32(mem, uint64(uint32(v32))+4))
-			t123 := int32(load32(mem, uint32(v32)))
-			t124 := int32(load32(mem, uint32(t123)))
-			t125 := m.t0[uint(t124)].(func(int32) int64)(t122)
-			mem = m.memory
-			v2 = t125
-			mem[uint64(uint32(v0))+189] = byte(i32(1))
-			v4 = v32 + i32(792)
-			t127 := v4
-			p126 := v4
-			if v14 != 0 {
-				p126 = v14
+			v18 = v19 & v4
+			v18 = v18 - int32(uint32(v18)>>1)&i32(0x55555555)
+			v18 = int32(uint32(v18)>>2)&i32(0x33333333) + v18&i32(0x33333333)
+			if uint32(int32(uint32((int32(uint32(v18)>>4)+v18)&i32(252645135)*i32(16843009))>>24)) >= uint32(v5) {
+				goto l31
 			}
-			t128 := int64(load64(mem, uint32(p126)))
-			store64(mem, uint32(t127), uint64(t128))
+			v18 = v12
+			goto l32
+		l31:
+			if v6 == 0 {
+				goto l30
+			}
+			v18 = v12
+			v5 = v19 & v6
+			v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
+			v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
+			if uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) < uint32(v20) {
+				goto l32
+			}
+		l30:
 			{
-				t129 := int32(load32(mem, uint64(uint32(v0))+224))
-				v19 = t129
-				t130 := int32(load32(mem, uint64(uint32(v19))+64))
-				v18 = t130
-				if v18 == 0 {
-					goto l39
+				t110 := int32(load32(mem, uint64(uint32(v32))+792))
+				v5 = t110
+				if v5 == 0 {
+					goto l33
 				}
-				v6 = v0 + i32(296)
-				v4 = i32(0)
-			l41:
+				v14 = v32 + i32(816)
+				v19 = v19 & (v4 | v6)
+				v25 = v19 ^ i32(-1)
+				t111 := int32(load32(mem, uint64(uint32(v0))+232))
+				v17 = t111
+				v4 = v1 + i32(8)
+				t112 := int32(mem[uint64(uint32(v0))+236])
+				var p113 int32
+				if t112&i32(255) == i32(2) {
+					p113 = 1
+				}
+				v16 = p113
+			l43:
 				{
 					{
-						if i32_shr_u(v5, v4)&i32(1) == 0 {
+						{
+							{
+								if v16 != 0 {
+									goto l34
+								}
+								t114 := int32(mem[uint64(uint32(v17))+37])
+								v6 = t114
+								if v6&i32(4) != 0 {
+									goto l34
+								}
+								t115 := int32(load32(mem, uint64(uint32(v17))+72))
+								if t115 != v10 {
+									goto l34
+								}
+								{
+									t116 := int32(load32(mem, uint64(uint32(v17))+76))
+									v18 = t116
+									if v18 != v9 {
+										goto l35
+									}
+									if v6&i32(32) == 0 {
+										goto l33
+									}
+								}
+							l35:
+								t117 := int32(load32(mem, uint32(v4)))
+								v6 = t117
+								if v18 != v9 {
+									goto l36
+								}
+								goto l37
+							}
+						l34:
+							t118 := int32(load32(mem, uint32(v4)))
+							v6 = t118
+						}
+					l36:
+						t119 := int32(load32(mem, uint32(v14+i32(20))))
+						if t119&v6 != 0 {
+							goto l38
+						}
+					}
+				l37:
+					if v6&v25 == 0 {
+						goto l39
+					}
+				l38:
+					{
+						t120 := int32(mem[uint32(v14+i32(16))])
+						v18 = t120
+						if v18 == 0 {
 							goto l40
 						}
-						t131 := int32(mem[uint32(v6)])
-						if t131 != i32(2) {
-							goto l40
+						t121 := int32(load32(mem, uint32(v14+i32(8))))
+						t122 := int32(uint32(v18) >> 1)
+						v20 = t121 & v19
+						v20 = v20 - int32(uint32(v20)>>1)&i32(0x55555555)
+						v20 = int32(uint32(v20)>>2)&i32(0x33333333) + v20&i32(0x33333333)
+						if uint32(t122+int32(uint32((int32(uint32(v20)>>4)+v20)&i32(252645135)*i32(16843009))>>24)+i32(1)) > uint32(v18) {
+							goto l39
 						}
-						v4 = i32(-4)
-						goto l3
 					}
 				l40:
-					v6 = v6 + i32(16)
-					t132 := v18
-					v4 = v4 + i32(1)
-					if t132 != v4 {
-						goto l41
+					{
+						{
+							t123 := int32(mem[uint32(v14+i32(17))])
+							v18 = t123
+							if v18 != 0 {
+								goto l41
+							}
+							t124 := int32(load32(mem, uint32(v14+i32(12))))
+							v7 = t124
+							goto l42
+						}
+					l41:
+						t125 := int32(load32(mem, uint32(v14+i32(12))))
+						t126 := int32(uint32(v18) >> 1)
+						v7 = t125
+						v20 = v7 & v19
+						v20 = v20 - int32(uint32(v20)>>1)&i32(0x55555555)
+						v20 = int32(uint32(v20)>>2)&i32(0x33333333) + v20&i32(0x33333333)
+						if uint32(t126+int32(uint32((int32(uint32(v20)>>4)+v20)&i32(252645135)*i32(16843009))>>24)+i32(1)) > uint32(v18) {
+							goto l39
+						}
 					}
+				l42:
+					t127 := int32(load32(mem, uint32(v14+i32(8))))
+					v18 = v7 | v6 | t127
+					goto l32
+				}
+			l39:
+				v4 = v4 + i32(4)
+				v14 = v14 + i32(56)
+				v5 = v5 + i32(-1)
+				if v5 != 0 {
+					goto l43
 				}
 			}
-		l39:
+		l33:
+			t128 := int32(load32(mem, uint64(uint32(v1))+76))
+			v18 = t128 & (v13 ^ i32(-1))
+			v14 = i32(0)
+		}
+	l32:
+		{
+			if v18 == 0 {
+				goto l44
+			}
+			v4 = i32(1)
+			t129 := int32(load32(mem, uint32(v0+i32(264))))
+			t130 := int32(load32(mem, uint32(v0+i32(268))))
+			if v18&v12&(t129|v13|t130^i32(-1)) != 0 {
+				goto l3
+			}
+			mem[uint64(uint32(v0))+189] = byte(i32(1))
+			v4 = v32 + i32(800)
+			t132 := v4
+			p131 := v4
+			if v14 != 0 {
+				p131 = v14
+			}
+			t133 := int64(load64(mem, uint32(p131)))
+			store64(mem, uint32(t132), uint64(t133))
 			v4 = i32(-16)
-			if v14 == 0 {
+			t134 := int32(load32(mem, uint64(uint32(v32))+64))
+			v19 = t134
+			if v19 == 0 {
 				goto l3
 			}
-			t133 := int32(mem[uint64(uint32(v14))+28])
-			if t133 != 0 {
+			v5 = v0 + i32(296)
+			v6 = i32(0)
+		l46:
+			{
+				{
+					if i32_shr_u(v18, v6)&i32(1) == 0 {
+						goto l45
+					}
+					t135 := int32(mem[uint32(v5)])
+					if t135 != i32(2) {
+						goto l45
+					}
+					v4 = i32(-4)
+					goto l3
+				}
+			l45:
+				v5 = v5 + i32(16)
+				t136 := v19
+				v6 = v6 + i32(1)
+				if t136 != v6 {
+					goto l46
+				}
 				goto l3
 			}
-			t134 := int64(load64(mem, uint32(v32+i32(800))))
-			if t134 != i64(0) {
-				goto l3
-			}
-			t135 := m._blocks(v19, v0+i32(276), v14, v2)
-			mem = m.memory
-			if t135 == 0 {
-				goto l3
-			}
-			store64(mem, uint64(uint32(v32))+800, uint64(v2+i64(2300000)))
-			goto l3
 		}
-	l38:
+	l44:
 		{
-			t136 := int32(load32(mem, uint64(uint32(v3))+784))
-			if t136 != 0 {
-				goto l42
-			}
-			t137 := int32(load32(mem, uint32(v3+i32(556))))
+			t137 := int32(load32(mem, uint64(uint32(v3))+792))
 			if t137 != 0 {
-				goto l42
+				goto l47
 			}
-			t138 := int32(load32(mem, uint32(v3+i32(88))))
-			t139 := int32(load32(mem, uint64(uint32(v3))+84))
-			t140 := m._rlk_notices_heard_us(v3, t138|t139)
+			t138 := int32(load32(mem, uint32(v3+i32(564))))
+			if t138 != 0 {
+				goto l47
+			}
+			t139 := int32(load32(mem, uint32(v3+i32(88))))
+			t140 := int32(load32(mem, uint64(uint32(v3))+84))
+			t141 := m._rlk_notices_heard_us(v3, t139|t140)
 			mem = m.memory
-			store64(mem, uint64(uint32(v3))+496, uint64(t140))
+			store64(mem, uint64(uint32(v3))+504, uint64(t141))
 		}
-	l42:
-		t141 := int32(load32(mem, uint64(uint32(v0))+232))
-		v6 = t141
-		t142 := int32(mem[uint64(uint32(v6))+37])
+	l47:
+		t142 := int32(load32(mem, uint64(uint32(v0))+232))
 		v4 = t142
-		v5 = i32(1)
+		t143 := int32(mem[uint64(uint32(v4))+37])
+		v6 = t143
 		{
-			t143 := int32(mem[uint64(uint32(v0))+236])
-			if t143 == i32(2) {
-				goto l43
+			{
+				t144 := int32(mem[uint64(uint32(v0))+236])
+				if t144 == i32(2) {
+					goto l48
+				}
+				if v6&i32(4) != 0 {
+					goto l48
+				}
+				t145 := int32(load32(mem, uint64(uint32(v4))+72))
+				t146 := int32(load32(mem, uint64(uint32(v0))+276))
+				if t145 != t146 {
+					goto l48
+				}
+				v5 = i32(0)
+				t147 := int32(load32(mem, uint32(v4+i32(76))))
+				t148 := int32(load32(mem, uint64(uint32(v0))+280))
+				if t147 == t148 {
+					goto l49
+				}
 			}
-			if v4&i32(36) != 0 {
-				goto l43
+		l48:
+			t149 := int32(load32(mem, uint64(uint32(v1))+76))
+			var p150 int32
+			if t149 != i32(0) {
+				p150 = 1
 			}
-			t144 := int32(load32(mem, uint64(uint32(v6))+72))
-			t145 := int32(load32(mem, uint64(uint32(v0))+276))
-			if t144 != t145 {
-				goto l43
+			p151 := p150 << 5
+			if v11&i32(255) != 0 {
+				p151 = i32(32)
 			}
-			t146 := int32(load32(mem, uint32(v6+i32(76))))
-			t147 := int32(load32(mem, uint64(uint32(v0))+280))
-			var p148 int32
-			if t146 != t147 {
-				p148 = 1
-			}
-			v5 = p148
+			v5 = p151
 		}
-	l43:
-		t149 := v6
-		v18 = v4 & i32(32)
-		t150 := int32(load32(mem, uint64(uint32(v1))+76))
-		p151 := v18
-		if t150|v11 != 0 {
-			p151 = i32(32)
-		}
-		p152 := v18
-		if v5 != 0 {
-			p152 = p151
-		}
-		mem[uint64(uint32(t149))+37] = byte(p152 | v4&i32(223))
+	l49:
+		mem[uint64(uint32(v4))+37] = byte(v6 | v5)
 		v4 = i32(0)
 		mem[uint64(uint32(v0))+189] = byte(i32(0))
-		t153 := int32(load32(mem, uint64(uint32(v0))+232))
-		t154 := int32(load32(mem, uint64(uint32(v0))+260))
-		store32(mem, uint64(uint32(t153))+60, uint32(t154&(v7^i32(-1))))
+		t152 := int32(load32(mem, uint64(uint32(v0))+232))
+		t153 := int32(load32(mem, uint64(uint32(v0))+260))
+		store32(mem, uint64(uint32(t152))+60, uint32(t153&(v15^i32(-1))))
 	}
 l3:
 	m.___stack_pointer = v1 + i32(96)
@@ -49009,7 +49033,7 @@ l1:
 				if t12&i32(8) == 0 {
 					goto l3
 				}
-				t13 := int32(mem[uint32(v2+i32(174))])
+				t13 := int32(mem[uint32(v2+i32(175))])
 				if t13 != 0 {
 					goto l3
 				}
@@ -50766,9 +50790,9 @@ func (m *Module) _rlk_notices_bind(v0, v1 int32) {
 		if t4 != 0 {
 			return
 		}
-		t5 := int32(load32(mem, uint32(v0+i32(552))))
+		t5 := int32(load32(mem, uint32(v0+i32(560))))
 		v3 = t5
-		store32(mem, uint32(v0+i32(548)), uint32(v1))
+		store32(mem, uint32(v0+i32(556)), uint32(v1))
 		m._choose_bound(v0, v2)
 		mem = m.memory
 		t6 := int32(load32(mem, uint64(uint32(v0))+64))
@@ -50785,7 +50809,7 @@ func (m *Module) _rlk_notices_bind(v0, v1 int32) {
 				return
 			}
 			{
-				t8 := int32(load32(mem, uint64(uint32(v0))+552))
+				t8 := int32(load32(mem, uint64(uint32(v0))+560))
 				if i32_shr_u(t8^v3, v1)&i32(1) == 0 {
 					goto l1
 				}
@@ -50808,15 +50832,15 @@ func (m *Module) _choose_bound(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7, v8 int32
 	v2 = i32(-1)
 	mem := m.memory
-	t0 := int32(load32(mem, uint32(v0+i32(548))))
-	t1 := int32(load32(mem, uint32(v0+i32(552))))
+	t0 := int32(load32(mem, uint32(v0+i32(556))))
+	t1 := int32(load32(mem, uint32(v0+i32(560))))
 	v3 = t0 & (t1 ^ i32(-1))
 	{
-		t2 := int64(load64(mem, uint32(v0+i32(536))))
+		t2 := int64(load64(mem, uint32(v0+i32(544))))
 		if uint64(t2) <= uint64(v1) {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint32(v0+i32(544))))
+		t3 := int32(load32(mem, uint32(v0+i32(552))))
 		v2 = t3 ^ i32(-1)
 	}
 l0:
@@ -50939,9 +50963,9 @@ l9:
 		}
 	}
 l7:
-	t26 := int32(load32(mem, uint64(uint32(v0))+548))
-	t27 := int32(load32(mem, uint64(uint32(v0))+552))
-	store32(mem, uint64(uint32(v0))+552, uint32(t26&t27|v4))
+	t26 := int32(load32(mem, uint64(uint32(v0))+556))
+	t27 := int32(load32(mem, uint64(uint32(v0))+560))
+	store32(mem, uint64(uint32(v0))+560, uint32(t26&t27|v4))
 }
 func (m *Module) _post_on(v0 int32, v1 int64) {
 	var v2, v3 int32
@@ -50959,7 +50983,7 @@ func (m *Module) _post_on(v0 int32, v1 int64) {
 			if t2 == 0 {
 				goto l0
 			}
-			t3 := int64(load64(mem, uint32(v3+i32(536))))
+			t3 := int64(load64(mem, uint32(v3+i32(544))))
 			v4 = t3
 			v5 = v4 - v1
 			p4 := v5
@@ -51006,7 +51030,7 @@ l1:
 		t13 := int32(load32(mem, uint64(uint32(v0))+4))
 		v7 = t13
 		v8 = i32_shl(i32(1), v7)
-		t14 := int32(load32(mem, uint32(v3+i32(552))))
+		t14 := int32(load32(mem, uint32(v3+i32(560))))
 		p15 := i32(1)
 		if v8&t14 != 0 {
 			p15 = i32(2)
@@ -51083,8 +51107,8 @@ l3:
 		if v6 != i32(2) {
 			goto l4
 		}
-		store64(mem, uint32(v3+i32(496)), uint64(i64(0)))
-		v6 = v3 + i32(556)
+		store64(mem, uint32(v3+i32(504)), uint64(i64(0)))
+		v6 = v3 + i32(564)
 		t35 := int32(load32(mem, uint32(v6)))
 		t36 := int32(load32(mem, uint64(uint32(v0))+4))
 		store32(mem, uint32(v6), uint32(t35|i32_shl(i32(1), t36)))
@@ -51108,7 +51132,7 @@ func (m *Module) _rlk_notices_promised(v0 int32, v1 int64) int32 {
 		t0 := int32(load32(mem, uint64(uint32(v0))+64))
 		v2 = t0
 		if v2 != 0 {
-			t2 := int32(load32(mem, uint64(uint32(v0))+556))
+			t2 := int32(load32(mem, uint64(uint32(v0))+564))
 			v3 = t2
 			v4 = i32(1672)
 			v5 = i32(0)
@@ -51128,7 +51152,7 @@ func (m *Module) _rlk_notices_promised(v0 int32, v1 int64) int32 {
 					p7 = 1
 				}
 				v3 = t6 & (i32_shl(p7, v5) ^ i32(-1))
-				store32(mem, uint64(uint32(t5))+556, uint32(v3))
+				store32(mem, uint64(uint32(t5))+564, uint32(v3))
 				v4 = v4 + i32(2120)
 				t8 := v2
 				v5 = v5 + i32(1)
@@ -51138,7 +51162,7 @@ func (m *Module) _rlk_notices_promised(v0 int32, v1 int64) int32 {
 			}
 			return v3
 		}
-		t1 := int32(load32(mem, uint64(uint32(v0))+556))
+		t1 := int32(load32(mem, uint64(uint32(v0))+564))
 		return t1
 	}
 }
@@ -51166,7 +51190,7 @@ func (m *Module) _rlk_notices_cover(v0 int32) {
 		if t2 == 0 {
 			return
 		}
-		t3 := int64(load64(mem, uint32(v1+i32(520))))
+		t3 := int64(load64(mem, uint32(v1+i32(528))))
 		v2 = t3
 		t4 := int64(load64(mem, uint64(uint32(v0))+240))
 		v3 = t4
@@ -51184,7 +51208,7 @@ func (m *Module) _rlk_notices_cover(v0 int32) {
 				if t7 == 0 {
 					goto l2
 				}
-				t8 := int32(mem[uint32(v0+i32(178))])
+				t8 := int32(mem[uint32(v0+i32(179))])
 				if t8 != i32(251) {
 					goto l1
 				}
@@ -51228,7 +51252,7 @@ func (m *Module) _rlk_notices_cover(v0 int32) {
 			if v5 != 0 {
 				goto l3
 			}
-			t18 := int64(load64(mem, uint64(uint32(v1))+520))
+			t18 := int64(load64(mem, uint64(uint32(v1))+528))
 			if t18 == 0 {
 				goto l3
 			}
@@ -51241,7 +51265,7 @@ func (m *Module) _rlk_notices_cover(v0 int32) {
 			if uint64(v2) > uint64(i64(19999999)) {
 				goto l3
 			}
-			t20 := v1 + i32(528)
+			t20 := v1 + i32(536)
 			v2 = v2 << 2
 			p21 := i64(19990000)
 			if uint64(v2) < uint64(i64(19990000)) {
@@ -51306,14 +51330,14 @@ func (m *Module) _rlk_notices_cover(v0 int32) {
 				}
 			l5:
 				store32(mem, uint64(uint32(v1))+480, uint32(v6))
-				store64(mem, uint32(v1+i32(800)), uint64(i64(0)))
-				store64(mem, uint32(v1+i32(496)), uint64(i64(0)))
+				store64(mem, uint32(v1+i32(504)), uint64(i64(0)))
+				store64(mem, uint32(v1+i32(488)), uint64(v3))
 				m._choose_bound(v1, v3)
 				mem = m.memory
 				goto l9
 			}
 		l4:
-			t26 := int64(load64(mem, uint32(v1+i32(488))))
+			t26 := int64(load64(mem, uint32(v1+i32(496))))
 			if uint64(v3) > uint64(t26) {
 				goto l9
 			}
@@ -51321,7 +51345,7 @@ func (m *Module) _rlk_notices_cover(v0 int32) {
 			if t27 == 0 {
 				return
 			}
-			t28 := int64(load64(mem, uint32(v1+i32(504))))
+			t28 := int64(load64(mem, uint32(v1+i32(512))))
 			if uint64(v3) < uint64(t28+i64(5000)) {
 				return
 			}
@@ -51336,7 +51360,7 @@ func (m *Module) _post(v0 int32, v1 int64) {
 	var v4 int32
 	var v5 int64
 	mem := m.memory
-	store64(mem, uint32(v0+i32(504)), uint64(v1))
+	store64(mem, uint32(v0+i32(512)), uint64(v1))
 	{
 		{
 			t0 := int32(load32(mem, uint32(v0+i32(480))))
@@ -51363,7 +51387,7 @@ func (m *Module) _post(v0 int32, v1 int64) {
 		v3 = p4<<1 + v1
 	}
 l1:
-	store64(mem, uint32(v0+i32(488)), uint64(v3))
+	store64(mem, uint32(v0+i32(496)), uint64(v3))
 	{
 		t5 := int32(load32(mem, uint64(uint32(v0))+64))
 		if t5 == 0 {
@@ -51399,13 +51423,13 @@ l2:
 	if uint64(v3) < uint64(i64(20000000)) {
 		p12 = v3
 	}
-	t13 := int64(load64(mem, uint32(v0+i32(512))))
+	t13 := int64(load64(mem, uint32(v0+i32(520))))
 	v1 = p12 + t13
 	{
 		if v2 == 0 {
 			goto l4
 		}
-		t14 := int64(load64(mem, uint64(uint32(v0))+504))
+		t14 := int64(load64(mem, uint64(uint32(v0))+512))
 		t16 := v1
 		p15 := i64(2000000)
 		if uint64(v3) < uint64(i64(2000000)) {
@@ -51423,10 +51447,10 @@ l2:
 			if t18 != 0 {
 				goto l5
 			}
-			t19 := int64(load64(mem, uint32(v0+i32(528))))
-			t20 := int64(load64(mem, uint32(v0+i32(520))))
+			t19 := int64(load64(mem, uint32(v0+i32(536))))
+			t20 := int64(load64(mem, uint32(v0+i32(528))))
 			v1 = t19 + t20
-			t21 := int64(load64(mem, uint32(v0+i32(536))))
+			t21 := int64(load64(mem, uint32(v0+i32(544))))
 			t22 := v1
 			v5 = t21
 			p23 := v5
@@ -51445,7 +51469,7 @@ l2:
 l4:
 	t25 := int32(mem[uint64(uint32(v0))+465])
 	t27 := v0 + i32(96)
-	t28 := v0 + i32(576)
+	t28 := v0 + i32(584)
 	p26 := v1
 	if t25 != 0 {
 		p26 = i64(-1)
@@ -51467,9 +51491,9 @@ func (m *Module) _rlk_notices_leave(v0 int32) {
 	mem = m.memory
 	v2 = t4
 	v3 = i32(0)
-	v4 = v1 + i32(544)
+	v4 = v1 + i32(552)
 	t5 := int32(load32(mem, uint32(v4)))
-	t6 := int64(load64(mem, uint32(v1+i32(536))))
+	t6 := int64(load64(mem, uint32(v1+i32(544))))
 	t8 := v4
 	p7 := i32(0)
 	if uint64(v2) < uint64(t6) {
@@ -51540,9 +51564,9 @@ func (m *Module) _rlk_notices_leave(v0 int32) {
 		v3 = v5 ^ i32(-1)
 	}
 l0:
-	t22 := int32(load32(mem, uint64(uint32(v1))+544))
-	store32(mem, uint64(uint32(v1))+544, uint32(t22|v3))
-	t23 := int64(load64(mem, uint64(uint32(v1))+536))
+	t22 := int32(load32(mem, uint64(uint32(v1))+552))
+	store32(mem, uint64(uint32(v1))+552, uint32(t22|v3))
+	t23 := int64(load64(mem, uint64(uint32(v1))+544))
 	t24 := v1
 	v2 = t23
 	t25 := int64(load64(mem, uint64(uint32(v0))+216))
@@ -51552,7 +51576,7 @@ l0:
 	if uint64(v2) > uint64(v9) {
 		p27 = t26
 	}
-	store64(mem, uint64(uint32(t24))+536, uint64(p27))
+	store64(mem, uint64(uint32(t24))+544, uint64(p27))
 }
 func (m *Module) _rlk_notices_drop(v0 int32) {
 	var v1 int32
@@ -51588,13 +51612,13 @@ func (m *Module) _rlk_notices_drop(v0 int32) {
 		t8 := int32(load32(mem, uint32(t7)))
 		t9 := m.t0[uint(t8)].(func(int32) int64)(t6)
 		mem = m.memory
-		t10 := v1 + i32(520)
+		t10 := v1 + i32(528)
 		v2 = t9
 		store64(mem, uint32(t10), uint64(v2))
 		{
-			t11 := int64(load64(mem, uint32(v1+i32(528))))
+			t11 := int64(load64(mem, uint32(v1+i32(536))))
 			v3 = v2 + t11
-			t12 := int64(load64(mem, uint32(v1+i32(536))))
+			t12 := int64(load64(mem, uint32(v1+i32(544))))
 			t13 := v3
 			v4 = t12
 			p14 := v4
@@ -51654,8 +51678,8 @@ func (m *Module) _rlk_notices_drop(v0 int32) {
 			}
 		l2:
 			store32(mem, uint64(uint32(v1))+480, uint32(i32(0)))
-			store64(mem, uint32(v1+i32(800)), uint64(i64(0)))
-			store64(mem, uint32(v1+i32(496)), uint64(i64(0)))
+			store64(mem, uint32(v1+i32(504)), uint64(i64(0)))
+			store64(mem, uint32(v1+i32(488)), uint64(v2))
 			m._choose_bound(v1, v2)
 			mem = m.memory
 			m._post(v1, v2)
@@ -51663,7 +51687,7 @@ func (m *Module) _rlk_notices_drop(v0 int32) {
 			return
 		}
 	l1:
-		t18 := int64(load64(mem, uint32(v1+i32(592))))
+		t18 := int64(load64(mem, uint32(v1+i32(600))))
 		if uint64(v3) >= uint64(t18) {
 			return
 		}
@@ -51685,14 +51709,14 @@ func (m *Module) _rearm(v0 int32) {
 	if uint64(v2) < uint64(i64(20000000)) {
 		p3 = v2
 	}
-	t4 := int64(load64(mem, uint32(v0+i32(512))))
+	t4 := int64(load64(mem, uint32(v0+i32(520))))
 	v1 = p3 + t4
 	{
 		t5 := int32(load32(mem, uint32(v0+i32(480))))
 		if t5 == 0 {
 			goto l0
 		}
-		t6 := int64(load64(mem, uint32(v0+i32(504))))
+		t6 := int64(load64(mem, uint32(v0+i32(512))))
 		t8 := v1
 		p7 := i64(2000000)
 		if uint64(v2) < uint64(i64(2000000)) {
@@ -51710,10 +51734,10 @@ func (m *Module) _rearm(v0 int32) {
 			if t10 != 0 {
 				goto l1
 			}
-			t11 := int64(load64(mem, uint32(v0+i32(528))))
-			t12 := int64(load64(mem, uint32(v0+i32(520))))
+			t11 := int64(load64(mem, uint32(v0+i32(536))))
+			t12 := int64(load64(mem, uint32(v0+i32(528))))
 			v1 = t11 + t12
-			t13 := int64(load64(mem, uint32(v0+i32(536))))
+			t13 := int64(load64(mem, uint32(v0+i32(544))))
 			t14 := v1
 			v3 = t13
 			p15 := v3
@@ -51732,7 +51756,7 @@ func (m *Module) _rearm(v0 int32) {
 l0:
 	t17 := int32(mem[uint64(uint32(v0))+465])
 	t19 := v0 + i32(96)
-	t20 := v0 + i32(576)
+	t20 := v0 + i32(584)
 	p18 := v1
 	if t17 != 0 {
 		p18 = i64(-1)
@@ -51791,7 +51815,7 @@ func (m *Module) _rlk_notices_heard_us(v0, v1 int32) int64 {
 						goto l1
 					}
 					t9 := int32(load32(mem, uint32(v6+i32(-1664))))
-					t10 := int32(load32(mem, uint32(t9+i32(560))))
+					t10 := int32(load32(mem, uint32(t9+i32(568))))
 					t11 := int32(load32(mem, uint32(v6+i32(-1660))))
 					if i32_shr_u(t10, t11)&i32(1) != 0 {
 						goto l1
@@ -51878,7 +51902,7 @@ func (m *Module) _rlk_notices_are_awaited(v0 int32) int32 {
 						goto l1
 					}
 					t14 := int32(load32(mem, uint32(v7+i32(-1664))))
-					t15 := int32(load32(mem, uint32(t14+i32(560))))
+					t15 := int32(load32(mem, uint32(t14+i32(568))))
 					t16 := int32(load32(mem, uint32(v7+i32(-1660))))
 					if i32_shr_u(t15, t16)&i32(1) != 0 {
 						goto l1
@@ -51907,8 +51931,8 @@ func (m *Module) _rlk_notices_are_awaited(v0 int32) int32 {
 			goto l0
 		}
 		v1 = i32(1)
-		mem[uint32(v2+i32(564))] = byte(i32(1))
-		t22 := int32(mem[uint32(v2+i32(640))])
+		mem[uint32(v2+i32(572))] = byte(i32(1))
+		t22 := int32(mem[uint32(v2+i32(648))])
 		if t22 != 0 {
 			goto l0
 		}
@@ -51920,10 +51944,10 @@ func (m *Module) _rlk_notices_are_awaited(v0 int32) int32 {
 		t26 := int32(load32(mem, uint32(t25)))
 		t27 := m.t0[uint(t26)].(func(int32) int64)(t24)
 		mem = m.memory
-		t28 := v2 + i32(568)
+		t28 := v2 + i32(576)
 		v8 = t27
 		store64(mem, uint32(t28), uint64(v8))
-		m._rlk_timer_set_timeout(v2+i32(96), v2+i32(616), v8, v5, int32(int64(uint64(v5)>>2)))
+		m._rlk_timer_set_timeout(v2+i32(96), v2+i32(624), v8, v5, int32(int64(uint64(v5)>>2)))
 	}
 l0:
 	return v1
@@ -51939,7 +51963,7 @@ func (m *Module) _rlk_notices_give_up(v0 int32) {
 		}
 		t1 := int32(load32(mem, uint64(uint32(v0))+60))
 		v2 = t1 + i32(1636)
-		t2 := int32(load32(mem, uint32(v0+i32(560))))
+		t2 := int32(load32(mem, uint32(v0+i32(568))))
 		v3 = t2
 		v4 = i32(0)
 	l5:
@@ -51951,7 +51975,7 @@ func (m *Module) _rlk_notices_give_up(v0 int32) {
 					goto l1
 				}
 				t4 := int64(load64(mem, uint32(v2+i32(4))))
-				t5 := int64(load64(mem, uint64(uint32(v0))+568))
+				t5 := int64(load64(mem, uint64(uint32(v0))+576))
 				var p6 int32
 				if uint64(t4) <= uint64(t5) {
 					p6 = 1
@@ -51985,7 +52009,7 @@ func (m *Module) _rlk_notices_give_up(v0 int32) {
 				goto l5
 			}
 		}
-		store32(mem, uint64(uint32(v0))+560, uint32(v3))
+		store32(mem, uint64(uint32(v0))+568, uint32(v3))
 	}
 }
 func (m *Module) _rlk_notices_answered(v0, v1 int32, v2 int64) int64 {
@@ -51997,7 +52021,7 @@ func (m *Module) _rlk_notices_answered(v0, v1 int32, v2 int64) int64 {
 	mem := m.memory
 	t0 := int32(load32(mem, uint32(v0)))
 	v4 = t0
-	store64(mem, uint32(v4+i32(496)), uint64(i64(0)))
+	store64(mem, uint32(v4+i32(504)), uint64(i64(0)))
 	t1 := int32(load32(mem, uint64(uint32(v0))+1632))
 	t2 := v0
 	v5 = t1 + i32(-1)
@@ -52019,7 +52043,7 @@ func (m *Module) _rlk_notices_answered(v0, v1 int32, v2 int64) int64 {
 			p6 = 1
 		}
 		mem[uint32(t5)] = byte(p6)
-		v7 = v4 + i32(556)
+		v7 = v4 + i32(564)
 		t7 := int32(load32(mem, uint32(v7)))
 		t8 := int32(load32(mem, uint64(uint32(v0))+4))
 		t9 := v7
@@ -52065,7 +52089,7 @@ l0:
 			if uint64(t19+v6) < uint64(v2) {
 				goto l2
 			}
-			v5 = v4 + i32(560)
+			v5 = v4 + i32(568)
 			t20 := int32(load32(mem, uint32(v5)))
 			t21 := int32(load32(mem, uint64(uint32(v0))+4))
 			store32(mem, uint32(v5), uint32(t20&i32_rotl(i32(-2), t21)))
@@ -52077,7 +52101,7 @@ l1:
 	return v3
 }
 func (m *Module) _rlk_notices_init(v0 int32) {
-	store32(m.memory, uint32(v0+i32(608)), uint32(i32(64)))
+	store32(m.memory, uint32(v0+i32(616)), uint32(i32(64)))
 }
 func (m *Module) fn524(v0 int32, v1 int64) {
 	var v2 int32
@@ -52085,13 +52109,13 @@ func (m *Module) fn524(v0 int32, v1 int64) {
 	var v4 int32
 	var v5, v6 int64
 	var v7, v8, v9, v10 int32
-	v2 = v0 + i32(-576)
+	v2 = v0 + i32(-584)
 	mem := m.memory
 	{
 		{
 			{
 				{
-					t0 := int64(load32(mem, uint32(v0+i32(-568))))
+					t0 := int64(load32(mem, uint32(v0+i32(-576))))
 					t1 := int64(uint64(t0*i64(1000)) / uint64(i64(3)))
 					v3 = t1
 					p2 := i64(10000)
@@ -52112,7 +52136,7 @@ func (m *Module) fn524(v0 int32, v1 int64) {
 					if v4 != 0 {
 						goto l0
 					}
-					store64(mem, uint64(uint32(v2))+512, uint64(v1))
+					store64(mem, uint64(uint32(v2))+520, uint64(v1))
 					t6 := int32(load32(mem, uint64(uint32(v2))+480))
 					if t6 != 0 {
 						goto l1
@@ -52131,10 +52155,10 @@ func (m *Module) fn524(v0 int32, v1 int64) {
 				if t8 != 0 {
 					goto l4
 				}
-				t9 := int64(load64(mem, uint64(uint32(v2))+528))
-				t10 := int64(load64(mem, uint64(uint32(v2))+520))
+				t9 := int64(load64(mem, uint64(uint32(v2))+536))
+				t10 := int64(load64(mem, uint64(uint32(v2))+528))
 				v5 = t9 + t10
-				t11 := int64(load64(mem, uint64(uint32(v2))+536))
+				t11 := int64(load64(mem, uint64(uint32(v2))+544))
 				t12 := v5
 				v6 = t11
 				p13 := v6
@@ -52192,15 +52216,15 @@ func (m *Module) fn524(v0 int32, v1 int64) {
 					}
 				}
 			l5:
-				store64(mem, uint64(uint32(v2))+800, uint64(i64(0)))
+				store64(mem, uint64(uint32(v2))+504, uint64(i64(0)))
 				store32(mem, uint64(uint32(v2))+480, uint32(i32(0)))
-				store64(mem, uint64(uint32(v2))+496, uint64(i64(0)))
+				store64(mem, uint64(uint32(v2))+488, uint64(v1))
 				m._choose_bound(v2, v1)
 				mem = m.memory
 				goto l2
 			}
 		l4:
-			t17 := int64(load64(mem, uint64(uint32(v2))+504))
+			t17 := int64(load64(mem, uint64(uint32(v2))+512))
 			p18 := i64(2000000)
 			if uint64(v3) < uint64(i64(2000000)) {
 				p18 = v3
@@ -52248,14 +52272,14 @@ l3:
 	if uint64(v3) < uint64(i64(20000000)) {
 		p25 = v3
 	}
-	t26 := int64(load64(mem, uint64(uint32(v2))+512))
+	t26 := int64(load64(mem, uint64(uint32(v2))+520))
 	v1 = p25 + t26
 	{
 		t27 := int32(load32(mem, uint64(uint32(v2))+480))
 		if t27 == 0 {
 			goto l11
 		}
-		t28 := int64(load64(mem, uint64(uint32(v2))+504))
+		t28 := int64(load64(mem, uint64(uint32(v2))+512))
 		t30 := v1
 		p29 := i64(2000000)
 		if uint64(v3) < uint64(i64(2000000)) {
@@ -52269,14 +52293,14 @@ l3:
 		v3 = p31
 		v1 = i64(-1)
 		{
-			t32 := int32(load32(mem, uint64(uint32(v2))+476))
+			t32 := int32(load32(mem, uint32(v2+i32(476))))
 			if t32 != 0 {
 				goto l12
 			}
-			t33 := int64(load64(mem, uint64(uint32(v2))+528))
-			t34 := int64(load64(mem, uint64(uint32(v2))+520))
+			t33 := int64(load64(mem, uint64(uint32(v2))+536))
+			t34 := int64(load64(mem, uint64(uint32(v2))+528))
 			v1 = t33 + t34
-			t35 := int64(load64(mem, uint64(uint32(v2))+536))
+			t35 := int64(load64(mem, uint64(uint32(v2))+544))
 			t36 := v1
 			v5 = t35
 			p37 := v5
@@ -52295,7 +52319,7 @@ l3:
 l11:
 	t39 := int32(mem[uint64(uint32(v2))+465])
 	t41 := v2 + i32(96)
-	t42 := v2 + i32(576)
+	t42 := v2 + i32(584)
 	p40 := v1
 	if t39 != 0 {
 		p40 = i64(-1)
@@ -52323,9 +52347,9 @@ func (m *Module) _rlk_notices_up(v0 int32) {
 			return
 		}
 		store64(mem, uint64(uint32(v0))+1632, uint64(i64(0)))
-		store64(mem, uint32(v1+i32(496)), uint64(i64(0)))
+		store64(mem, uint32(v1+i32(504)), uint64(i64(0)))
 		store64(mem, uint32(v0+i32(1664)), uint64(i64(0)))
-		v3 = v1 + i32(552)
+		v3 = v1 + i32(560)
 		t7 := int32(load32(mem, uint32(v3)))
 		t8 := int32(load32(mem, uint64(uint32(v0))+4))
 		store32(mem, uint32(v3), uint32(t7&i32_rotl(i32(-2), t8)))
@@ -52346,17 +52370,17 @@ func (m *Module) _rlk_notices_up(v0 int32) {
 		mem = m.memory
 	l2:
 		{
-			t11 := int32(mem[uint32(v1+i32(600))])
+			t11 := int32(mem[uint32(v1+i32(608))])
 			if t11 == 0 {
 				goto l3
 			}
-			t12 := int64(load64(mem, uint32(v1+i32(512))))
+			t12 := int64(load64(mem, uint32(v1+i32(520))))
 			if t12 != i64(0) {
 				return
 			}
 		}
 	l3:
-		store64(mem, uint32(v1+i32(512)), uint64(v2))
+		store64(mem, uint32(v1+i32(520)), uint64(v2))
 		t13 := int64(load32(mem, uint64(uint32(v1))+8))
 		t14 := int64(uint64(t13*i64(1000)) / uint64(i64(3)))
 		v4 = t14
@@ -52375,7 +52399,7 @@ func (m *Module) _rlk_notices_up(v0 int32) {
 			if t17 == 0 {
 				goto l4
 			}
-			t18 := int64(load64(mem, uint32(v1+i32(504))))
+			t18 := int64(load64(mem, uint32(v1+i32(512))))
 			t20 := v2
 			p19 := i64(2000000)
 			if uint64(v4) < uint64(i64(2000000)) {
@@ -52393,10 +52417,10 @@ func (m *Module) _rlk_notices_up(v0 int32) {
 				if t22 != 0 {
 					goto l5
 				}
-				t23 := int64(load64(mem, uint32(v1+i32(528))))
-				t24 := int64(load64(mem, uint32(v1+i32(520))))
+				t23 := int64(load64(mem, uint32(v1+i32(536))))
+				t24 := int64(load64(mem, uint32(v1+i32(528))))
 				v2 = t23 + t24
-				t25 := int64(load64(mem, uint32(v1+i32(536))))
+				t25 := int64(load64(mem, uint32(v1+i32(544))))
 				t26 := v2
 				v5 = t25
 				p27 := v5
@@ -52415,7 +52439,7 @@ func (m *Module) _rlk_notices_up(v0 int32) {
 	l4:
 		t29 := int32(mem[uint64(uint32(v1))+465])
 		t31 := v1 + i32(96)
-		t32 := v1 + i32(576)
+		t32 := v1 + i32(584)
 		p30 := v2
 		if t29 != 0 {
 			p30 = i64(-1)
@@ -52436,7 +52460,7 @@ func (m *Module) _rlk_notices_move(v0 int32) {
 			return
 		}
 		v2 = i32(0)
-		store32(mem, uint32(v0+i32(552)), uint32(i32(0)))
+		store32(mem, uint32(v0+i32(560)), uint32(i32(0)))
 		t2 := int32(load32(mem, uint32(v0+i32(480))))
 		v3 = t2
 		t3 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -52492,8 +52516,8 @@ func (m *Module) _rlk_notices_move(v0 int32) {
 		}
 	l1:
 		store32(mem, uint64(uint32(v0))+480, uint32(v3))
-		store64(mem, uint32(v0+i32(800)), uint64(i64(0)))
-		store64(mem, uint32(v0+i32(496)), uint64(i64(0)))
+		store64(mem, uint32(v0+i32(504)), uint64(i64(0)))
+		store64(mem, uint32(v0+i32(488)), uint64(v4))
 		m._choose_bound(v0, v4)
 		m._post(v0, v4)
 	}
@@ -52512,7 +52536,7 @@ func (m *Module) _rlk_notices_close(v0 int32) {
 		t3 := m.t0[uint(t2)].(func(int32) int64)(t0)
 		mem = m.memory
 		v2 = t3
-		t4 := int64(load64(mem, uint32(v0+i32(536))))
+		t4 := int64(load64(mem, uint32(v0+i32(544))))
 		if uint64(v2) >= uint64(t4) {
 			goto l0
 		}
@@ -52521,10 +52545,10 @@ func (m *Module) _rlk_notices_close(v0 int32) {
 	}
 l0:
 	v3 = v0 + i32(96)
-	m._rlk_timer_stop(v3, v0+i32(576))
+	m._rlk_timer_stop(v3, v0+i32(584))
 	mem = m.memory
 	t6 := v3
-	v4 = v0 + i32(616)
+	v4 = v0 + i32(624)
 	m._rlk_timer_stop(t6, v4)
 	mem = m.memory
 	{
@@ -52532,7 +52556,7 @@ l0:
 		if t7 == 0 {
 			return
 		}
-		store32(mem, uint32(v0+i32(548)), uint32(i32(-1)))
+		store32(mem, uint32(v0+i32(556)), uint32(i32(-1)))
 		{
 			t8 := int32(load32(mem, uint64(uint32(v0))+64))
 			v5 = t8
@@ -52582,8 +52606,8 @@ l0:
 		}
 	l2:
 		store32(mem, uint64(uint32(v0))+480, uint32(v1))
-		store64(mem, uint32(v0+i32(800)), uint64(i64(0)))
-		store64(mem, uint32(v0+i32(496)), uint64(i64(0)))
+		store64(mem, uint32(v0+i32(504)), uint64(i64(0)))
+		store64(mem, uint32(v0+i32(488)), uint64(v2))
 		m._choose_bound(v0, v2)
 		mem = m.memory
 		m._post(v0, v2)
@@ -52596,7 +52620,7 @@ l0:
 		t14 := int32(load32(mem, uint32(t13)))
 		t15 := m.t0[uint(t14)].(func(int32) int64)(t12)
 		mem = m.memory
-		t16 := v0 + i32(568)
+		t16 := v0 + i32(576)
 		v10 = t15
 		store64(mem, uint32(t16), uint64(v10))
 		m._rlk_timer_set_timeout(v3, v4, v10, v2, int32(int64(uint64(v2)>>2)))
@@ -52605,8 +52629,8 @@ l0:
 func (m *Module) _rlk_notices_stop(v0 int32) {
 	var v1 int32
 	v1 = v0 + i32(96)
-	m._rlk_timer_stop(v1, v0+i32(576))
-	m._rlk_timer_stop(v1, v0+i32(616))
+	m._rlk_timer_stop(v1, v0+i32(584))
+	m._rlk_timer_stop(v1, v0+i32(624))
 }
 func (m *Module) _rlk_notices_are_owed(v0 int32) int32 {
 	var v1 int32
@@ -52617,7 +52641,7 @@ func (m *Module) _rlk_notices_are_owed(v0 int32) int32 {
 		if v1 == 0 {
 			goto l0
 		}
-		t1 := int32(mem[uint32(v0+i32(640))])
+		t1 := int32(mem[uint32(v0+i32(648))])
 		if t1 == 0 {
 			goto l0
 		}
@@ -52638,7 +52662,7 @@ func (m *Module) _rlk_notices_are_owed(v0 int32) int32 {
 				goto l1
 			}
 			t6 := int32(load32(mem, uint32(v0)))
-			t7 := int32(load32(mem, uint32(t6+i32(560))))
+			t7 := int32(load32(mem, uint32(t6+i32(568))))
 			t8 := int32(load32(mem, uint32(v0+i32(4))))
 			if i32_shr_u(t7, t8)&i32(1) != 0 {
 				goto l1
@@ -54073,272 +54097,286 @@ func (m *Module) _rlk_retries_repeat(v0, v1, v2 int32, v3 int64) int32 {
 		default:
 			goto l0
 		case 12:
-			t3 := m._may_be_split(v0, i32(0), v3)
-			mem = m.memory
-			if t3 == 0 {
-				goto l3
+			v5 = i32(0)
+			{
+				t3 := m._may_be_split(v0, i32(0), v3)
+				mem = m.memory
+				v6 = t3
+				if v6 == 0 {
+					goto l3
+				}
+				t4 := int32(mem[uint32(v0+i32(173))])
+				v5 = t4 + i32(1)
 			}
-			t4 := int32(mem[uint32(v0+i32(173))])
-			v5 = t4
+		l3:
+			mem[uint32(v0+i32(173))] = byte(v5)
 			goto l4
 		case 0:
-			t5 := int32(mem[uint32(v0+i32(173))])
-			v5 = t5
-			if uint32(v5) < uint32(i32(3)) {
-				goto l5
+			{
+				{
+					t5 := int32(mem[uint32(v0+i32(174))])
+					if uint32(t5) < uint32(i32(3)) {
+						goto l5
+					}
+					v6 = i32(0)
+					t6 := int32(load32(mem, uint64(uint32(v0))+224))
+					t7 := m._rlk_neighbors_may_yield(t6, v3)
+					mem = m.memory
+					if t7 == 0 {
+						goto l6
+					}
+				}
+			l5:
+				v6 = i32(1)
+				t8 := int32(mem[uint32(v0+i32(173))])
+				if t8 != 0 {
+					goto l7
+				}
 			}
-			t6 := int32(load32(mem, uint64(uint32(v0))+224))
-			t7 := int64(load64(mem, uint32(t6+i32(800))))
-			if uint64(t7) > uint64(v3) {
+		l6:
+			mem[uint32(v0+i32(173))] = byte(v6)
+		l7:
+			t9 := int32(mem[uint32(v0+i32(174))])
+			v5 = t9
+			if uint32(v5) > uint32(i32(5)) {
 				goto l4
 			}
+			mem[uint64(uint32(v0))+174] = byte(v5 + i32(1))
+			goto l4
 		}
-	l3:
-		v6 = i32(0)
-		mem[uint32(v0+i32(173))] = byte(i32(0))
-		goto l6
 	}
 l0:
 	{
 		{
-			t8 := int32(load32(mem, uint64(uint32(v0))+224))
-			v7 = t8
-			t9 := int32(load32(mem, uint64(uint32(v7))+64))
-			if t9 != 0 {
-				goto l7
+			t10 := int32(load32(mem, uint64(uint32(v0))+224))
+			v7 = t10
+			t11 := int32(load32(mem, uint64(uint32(v7))+64))
+			if t11 != 0 {
+				goto l8
 			}
 			v8 = i32(0)
-			goto l8
+			goto l9
 		}
-	l7:
+	l8:
 		v9 = v0 + i32(297)
 		v6 = i32(0)
 		v10 = v0 + i32(240)
-		var p10 int32
+		var p12 int32
 		if v1 != i32(-5) {
-			p10 = 1
+			p12 = 1
 		}
-		v11 = p10
+		v11 = p12
 		v5 = i32(0)
 		v8 = i32(0)
-	l16:
+	l17:
 		{
-			t11 := int32(mem[uint64(uint32(v0))+100])
-			v12 = t11
+			t13 := int32(mem[uint64(uint32(v0))+100])
+			v12 = t13
 			{
-				t12 := int32(load32(mem, uint64(uint32(v7))+60))
-				v13 = t12 + v6
-				t13 := m._rlk_node_may_vote(v13, v3)
+				t14 := int32(load32(mem, uint64(uint32(v7))+60))
+				v13 = t14 + v6
+				t15 := m._rlk_node_may_vote(v13, v3)
 				mem = m.memory
-				if t13 != 0 {
-					goto l9
+				if t15 != 0 {
+					goto l10
 				}
 				v7 = i32(0)
 				if v11 != 0 {
-					goto l10
+					goto l11
 				}
 				if v12&i32(255) != 0 {
-					goto l10
+					goto l11
 				}
-				t14 := int64(load64(mem, uint64(uint32(v0))+200))
-				t15 := m._rlk_node_is_stale(v13, t14, v3)
+				t16 := int64(load64(mem, uint64(uint32(v0))+200))
+				t17 := m._rlk_node_is_stale(v13, t16, v3)
 				mem = m.memory
-				v7 = t15
-				goto l10
+				v7 = t17
+				goto l11
 			}
-		l9:
+		l10:
 			{
 				{
-					t16 := int32(mem[uint32(v9)])
-					v14 = t16
+					t18 := int32(mem[uint32(v9)])
+					v14 = t18
 					if v14&i32(3) == 0 {
 						v7 = i32(1)
 						{
-							t23 := int32(mem[uint32(v9+i32(-1))])
-							switch t23 + i32(-4) {
+							t25 := int32(mem[uint32(v9+i32(-1))])
+							switch t25 + i32(-4) {
 							default:
-								goto l10
+								goto l11
 							case 1, 2:
-								t24 := int64(load64(mem, uint32(v13+i32(1576))))
-								t25 := int64(load64(mem, uint64(uint32(v0))+240))
-								var p26 int32
-								if uint64(t24) >= uint64(t25) {
-									p26 = 1
+								t26 := int64(load64(mem, uint32(v13+i32(1576))))
+								t27 := int64(load64(mem, uint64(uint32(v0))+240))
+								var p28 int32
+								if uint64(t26) >= uint64(t27) {
+									p28 = 1
 								}
-								v7 = p26
-								goto l10
+								v7 = p28
+								goto l11
 							case 0:
 								v7 = i32(0)
 								if v1 != i32(-4) {
-									goto l10
+									goto l11
 								}
 								if v12&i32(255) == 0 {
-									goto l10
+									goto l11
 								}
-								var p27 int32
+								var p29 int32
 								if v14&i32(16) == 0 {
-									p27 = 1
+									p29 = 1
 								}
-								v7 = p27
-								goto l10
+								v7 = p29
+								goto l11
 							}
 						}
 					}
-					t17 := int32(load32(mem, uint64(uint32(v0))+268))
-					v12 = t17 ^ i32(-1)
-					t18 := int32(load32(mem, uint64(uint32(v0))+272))
-					if t18 != 0 {
-						goto l12
+					t19 := int32(load32(mem, uint64(uint32(v0))+268))
+					v12 = t19 ^ i32(-1)
+					t20 := int32(load32(mem, uint64(uint32(v0))+272))
+					if t20 != 0 {
+						goto l13
 					}
 					v7 = i32(1)
-					t19 := int32(load32(mem, uint64(uint32(v0))+276))
-					v13 = t19 & v12
+					t21 := int32(load32(mem, uint64(uint32(v0))+276))
+					v13 = t21 & v12
 					v13 = v13 - int32(uint32(v13)>>1)&i32(0x55555555)
 					v13 = int32(uint32(v13)>>2)&i32(0x33333333) + v13&i32(0x33333333)
-					t20 := int32(mem[uint64(uint32(v0))+284])
-					if uint32(int32(uint32((int32(uint32(v13)>>4)+v13)&i32(252645135)*i32(16843009))>>24)) < uint32(t20) {
-						goto l10
+					t22 := int32(mem[uint64(uint32(v0))+284])
+					if uint32(int32(uint32((int32(uint32(v13)>>4)+v13)&i32(252645135)*i32(16843009))>>24)) < uint32(t22) {
+						goto l11
 					}
-					t21 := int32(load32(mem, uint64(uint32(v0))+280))
-					v13 = t21
+					t23 := int32(load32(mem, uint64(uint32(v0))+280))
+					v13 = t23
 					if v13 == 0 {
-						goto l13
+						goto l14
 					}
 					v7 = i32(1)
 					v12 = v13 & v12
 					v12 = v12 - int32(uint32(v12)>>1)&i32(0x55555555)
 					v12 = int32(uint32(v12)>>2)&i32(0x33333333) + v12&i32(0x33333333)
-					t22 := int32(mem[uint64(uint32(v0))+285])
-					if uint32(int32(uint32((int32(uint32(v12)>>4)+v12)&i32(252645135)*i32(16843009))>>24)) < uint32(t22) {
-						goto l10
+					t24 := int32(mem[uint64(uint32(v0))+285])
+					if uint32(int32(uint32((int32(uint32(v12)>>4)+v12)&i32(252645135)*i32(16843009))>>24)) < uint32(t24) {
+						goto l11
 					}
-					goto l13
+					goto l14
 				}
-			l12:
+			l13:
 				v7 = i32(1)
-				t28 := m.fn549(v10, v12)
+				t30 := m.fn549(v10, v12)
 				mem = m.memory
-				if t28 == 0 {
-					goto l10
+				if t30 == 0 {
+					goto l11
 				}
 			}
-		l13:
+		l14:
 			v7 = i32(0)
-		l10:
+		l11:
 			v9 = v9 + i32(16)
 			v6 = v6 + i32(2120)
 			v8 = i32_shl(v7, v5) | v8
 			v5 = v5 + i32(1)
-			t29 := int32(load32(mem, uint64(uint32(v0))+224))
-			t30 := v5
-			v7 = t29
-			t31 := int32(load32(mem, uint64(uint32(v7))+64))
-			if uint32(t30) < uint32(t31) {
-				goto l16
+			t31 := int32(load32(mem, uint64(uint32(v0))+224))
+			t32 := v5
+			v7 = t31
+			t33 := int32(load32(mem, uint64(uint32(v7))+64))
+			if uint32(t32) < uint32(t33) {
+				goto l17
 			}
 		}
 	}
-l8:
+l9:
 	{
 		{
 			if v1 != i32(-4) {
-				goto l17
-			}
-			t32 := m._may_be_split(v0, v2, v3)
-			mem = m.memory
-			if t32 != 0 {
 				goto l18
 			}
-			t33 := int32(load32(mem, uint32(v0+i32(160))))
-			v8 = v8 & (t33 ^ i32(-1))
-			goto l18
-		}
-	l17:
-		if uint32(v1+i32(3)) < uint32(i32(-2)) {
+			t34 := m._may_be_split(v0, v2, v3)
+			mem = m.memory
+			if t34 != 0 {
+				goto l19
+			}
+			t35 := int32(load32(mem, uint32(v0+i32(160))))
+			v8 = v8 & (t35 ^ i32(-1))
 			goto l19
 		}
 	l18:
-		t34 := int32(mem[uint32(v0+i32(173))])
-		v5 = t34
-		if v5 == i32(6) {
-			goto l19
+		if uint32(v1+i32(3)) < uint32(i32(-2)) {
+			goto l20
 		}
-		t35 := int32(load32(mem, uint32(v4)))
-		v6 = t35 & v8
+	l19:
+		t36 := int32(mem[uint32(v0+i32(173))])
+		v5 = t36
+		if v5 == i32(6) {
+			goto l20
+		}
+		t37 := int32(load32(mem, uint32(v4)))
+		v6 = t37 & v8
 		v6 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
 		v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
-		t36 := int32(mem[uint64(uint32(v4))+8])
-		if uint32(int32(uint32((int32(uint32(v6)>>4)+v6)&i32(252645135)*i32(16843009))>>24)) < uint32(t36) {
-			goto l19
-		}
-		t37 := int32(load32(mem, uint64(uint32(v4))+4))
-		v6 = t37
-		if v6 == 0 {
+		t38 := int32(mem[uint64(uint32(v4))+8])
+		if uint32(int32(uint32((int32(uint32(v6)>>4)+v6)&i32(252645135)*i32(16843009))>>24)) < uint32(t38) {
 			goto l20
+		}
+		t39 := int32(load32(mem, uint64(uint32(v4))+4))
+		v6 = t39
+		if v6 == 0 {
+			goto l21
 		}
 		v6 = v6 & v8
 		v6 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
 		v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
-		t38 := int32(mem[uint32(v4+i32(9))])
-		if uint32(int32(uint32((int32(uint32(v6)>>4)+v6)&i32(252645135)*i32(16843009))>>24)) >= uint32(t38) {
-			goto l20
+		t40 := int32(mem[uint32(v4+i32(9))])
+		if uint32(int32(uint32((int32(uint32(v6)>>4)+v6)&i32(252645135)*i32(16843009))>>24)) >= uint32(t40) {
+			goto l21
 		}
 	}
-l19:
+l20:
 	v6 = i32(0)
 	mem[uint32(v0+i32(173))] = byte(i32(0))
-	goto l6
-l20:
+	goto l4
+l21:
 	{
-		t39 := int32(load32(mem, uint64(uint32(v0))+224))
-		v9 = t39
-		t40 := int32(load32(mem, uint64(uint32(v9))+64))
-		if t40 == 0 {
-			goto l21
+		t41 := int32(load32(mem, uint64(uint32(v0))+224))
+		v9 = t41
+		t42 := int32(load32(mem, uint64(uint32(v9))+64))
+		if t42 == 0 {
+			goto l22
 		}
 		v5 = i32(0)
 		v6 = i32(0)
-	l23:
+	l24:
 		{
 			{
 				if i32_shr_u(v8, v6)&i32(1) == 0 {
-					goto l22
+					goto l23
 				}
-				t41 := int32(load32(mem, uint64(uint32(v9))+60))
-				v7 = t41 + v5
-				t42 := int32(mem[uint32(v7+i32(13))])
-				if t42 == 0 {
-					goto l22
+				t43 := int32(load32(mem, uint64(uint32(v9))+60))
+				v7 = t43 + v5
+				t44 := int32(mem[uint32(v7+i32(13))])
+				if t44 == 0 {
+					goto l23
 				}
 				m._rlk_node_replace_connection(v7, v3)
 				mem = m.memory
-				t43 := int32(load32(mem, uint64(uint32(v0))+224))
-				v9 = t43
+				t45 := int32(load32(mem, uint64(uint32(v0))+224))
+				v9 = t45
 			}
-		l22:
+		l23:
 			v5 = v5 + i32(2120)
 			v6 = v6 + i32(1)
-			t44 := int32(load32(mem, uint64(uint32(v9))+64))
-			if uint32(v6) < uint32(t44) {
-				goto l23
+			t46 := int32(load32(mem, uint64(uint32(v9))+64))
+			if uint32(v6) < uint32(t46) {
+				goto l24
 			}
 		}
-		t45 := int32(mem[uint64(uint32(v0))+173])
-		v5 = t45
+		t47 := int32(mem[uint64(uint32(v0))+173])
+		v5 = t47
 	}
-l21:
+l22:
 	v6 = i32(1)
 	mem[uint64(uint32(v0))+173] = byte(v5 + i32(1))
-	goto l6
 l4:
-	v6 = i32(1)
-	if uint32(v5&i32(255)) > uint32(i32(4)) {
-		goto l6
-	}
-l5:
-	v6 = i32(1)
-	mem[uint32(v0+i32(173))] = byte(v5 + i32(1))
-l6:
 	m.___stack_pointer = v4 + i32(16)
 	return v6
 }
@@ -54544,32 +54582,38 @@ l4:
 	return v5
 }
 func (m *Module) _rlk_retries_pause_us(v0, v1 int32) int64 {
-	var v2 int64
-	var v3 int32
-	var v4 int64
+	var v2, v3 int64
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+224))
 	t1 := m._rlk_nodes_patience_us(t0)
 	mem = m.memory
 	v2 = t1
-	t2 := int32(mem[uint32(v0+i32(173))])
-	v3 = t2
 	{
-		if v1 != i32(-4) {
-			goto l0
-		}
-		v4 = i64(0)
-		if v3&i32(255) == i32(1) {
-			goto l1
+		{
+			if v1 != i32(-4) {
+				goto l0
+			}
+			v3 = i64(0)
+			t2 := int32(mem[uint32(v0+i32(173))])
+			if t2&i32(255) == i32(1) {
+				goto l1
+			}
 		}
 	l0:
-		v4 = i64_shr_u(v2<<1, (i64(6)-int64(uint32(v3))&i64(255))&i64(0xffffffff))
-		t3 := int32(load32(mem, uint64(uint32(v0))+224))
-		t4 := m._rlk_pause_us(v4, v4, i32(0), t3+i32(416))
-		v4 = t4
+		t4 := v2 << 1
+		t5 := v0
+		p3 := i32(173)
+		if v1 == i32(-16) {
+			p3 = i32(174)
+		}
+		t6 := int64(mem[uint32(t5+p3)])
+		v3 = i64_shr_u(t4, (i64(6)-t6)&i64(0xffffffff))
+		t7 := int32(load32(mem, uint64(uint32(v0))+224))
+		t8 := m._rlk_pause_us(v3, v3, i32(0), t7+i32(416))
+		v3 = t8
 	}
 l1:
-	return v4
+	return v3
 }
 func (m *Module) _rlk_retries_is_patient(v0 int32) int32 {
 	var v1, v2, v3, v4, v5 int32
@@ -55047,7 +55091,7 @@ func (m *Module) _rlk_retries_came_too_soon(v0 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := int32(mem[uint32(v0+i32(178))])
+		t1 := int32(mem[uint32(v0+i32(179))])
 		if t1 != i32(252) {
 			goto l0
 		}
@@ -55474,14 +55518,14 @@ l2:
 			return
 		}
 		t8 := int32(load32(mem, uint32(v0)))
-		t9 := int32(load32(mem, uint64(uint32(t8))+776))
+		t9 := int32(load32(mem, uint64(uint32(t8))+784))
 		store32(mem, uint64(uint32(v3))+96, uint32(t9))
 		t10 := int32(load32(mem, uint32(v0)))
-		store32(mem, uint64(uint32(v3))+100, uint32(t10+i32(776)))
+		store32(mem, uint64(uint32(v3))+100, uint32(t10+i32(784)))
 		{
 			t11 := int32(load32(mem, uint32(v0)))
 			v1 = t11
-			t12 := int32(load32(mem, uint64(uint32(v1))+776))
+			t12 := int32(load32(mem, uint64(uint32(v1))+784))
 			v2 = t12
 			if v2 == 0 {
 				goto l4
@@ -55491,7 +55535,7 @@ l2:
 			v1 = t13
 		}
 	l4:
-		store32(mem, uint64(uint32(v1))+776, uint32(v3))
+		store32(mem, uint64(uint32(v1))+784, uint32(v3))
 	}
 }
 func (m *Module) _rlk_reuse_broken(v0, v1 int32) {
@@ -55637,7 +55681,7 @@ func (m *Module) _rlk_reuse_excludes(v0, v1 int32) int32 {
 			goto l0
 		}
 		t1 := int32(load32(mem, uint64(uint32(v0))+40))
-		t2 := int32(load32(mem, uint64(uint32(t1))+776))
+		t2 := int32(load32(mem, uint64(uint32(t1))+784))
 		v2 = t2
 		if v2 == 0 {
 			goto l0
@@ -55833,7 +55877,7 @@ func (m *Module) _rlk_reuse_begin(v0, v1 int32) int32 {
 		if v3 != 0 {
 			goto l0
 		}
-		t2 := int32(load32(mem, uint64(uint32(v2))+776))
+		t2 := int32(load32(mem, uint64(uint32(v2))+784))
 		v4 = t2
 		if v4 == 0 {
 			goto l0
@@ -58345,7 +58389,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 					v7 = p35
 				}
 			l25:
-				t36 := int32(mem[uint32(v1+i32(178))])
+				t36 := int32(mem[uint32(v1+i32(179))])
 				v8 = t36
 				t37 := int32(load32(mem, uint64(uint32(v1))+224))
 				v9 = t37
@@ -58359,7 +58403,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 				mem = m.memory
 				t40 := int32(load32(mem, uint64(uint32(v1))+224))
 				v9 = t40
-				v10 = v9 + i32(672)
+				v10 = v9 + i32(680)
 				t41 := int64(load64(mem, uint32(v10)))
 				t42 := v10
 				var p43 int32
@@ -58367,7 +58411,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 					p43 = 1
 				}
 				store64(mem, uint32(t42), uint64(t41+int64(uint32(p43))))
-				v10 = v9 + i32(680)
+				v10 = v9 + i32(688)
 				t44 := int64(load64(mem, uint32(v10)))
 				t45 := v10
 				var p46 int32
@@ -58375,7 +58419,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 					p46 = 1
 				}
 				store64(mem, uint32(t45), uint64(t44+int64(uint32(p46))))
-				v9 = v9 + i32(688)
+				v9 = v9 + i32(696)
 				t47 := int64(load64(mem, uint32(v9)))
 				t48 := v9
 				var p49 int32
@@ -58466,7 +58510,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 				store64(mem, uint64(uint32(t61))+208, uint64(t65))
 				if v9 == 0 {
 					{
-						t66 := int32(mem[uint32(v1+i32(177))])
+						t66 := int32(mem[uint32(v1+i32(178))])
 						if t66 == 0 {
 							goto l32
 						}
@@ -58480,7 +58524,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 						t68 := int32(load32(mem, uint64(uint32(v1))+224))
 						t69 := int64(load32(mem, uint32(t68+i32(16))))
 						v11 = t69
-						mem[uint32(v1+i32(175))] = byte(i32(1))
+						mem[uint32(v1+i32(176))] = byte(i32(1))
 						t70 := v1
 						v11 = v5 + v11*i64(4000)
 						p71 := v11
@@ -58521,7 +58565,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 						goto l15
 					}
 					{
-						t75 := int32(int8(mem[uint64(uint32(v1))+178]))
+						t75 := int32(int8(mem[uint64(uint32(v1))+179]))
 						v4 = t75
 						if v4 != i32(-4) {
 							goto l36
@@ -58595,11 +58639,11 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 				store64(mem, uint32(v1+i32(136)), uint64(i64(0)))
 				t86 := int32(load32(mem, uint64(uint32(v1))+224))
 				v2 = t86
-				v4 = v2 + i32(664)
+				v4 = v2 + i32(672)
 				t87 := int64(load64(mem, uint32(v4)))
 				store64(mem, uint32(v4), uint64(t87+i64(1)))
 				t88 := int32(mem[uint64(uint32(v1))+192])
-				v2 = v2 + t88<<3 + i32(696)
+				v2 = v2 + t88<<3 + i32(704)
 				t89 := int64(load64(mem, uint32(v2)))
 				store64(mem, uint32(v2), uint64(t89+i64(1)))
 				store64(mem, uint64(uint32(v1))+208, uint64(v5))
@@ -58798,7 +58842,7 @@ func (m *Module) _new_round(v0, v1 int32) {
 	m._rlk_retries_drop_query(v1)
 	mem := m.memory
 	{
-		t0 := int32(mem[uint32(v1+i32(175))])
+		t0 := int32(mem[uint32(v1+i32(176))])
 		if t0 == 0 {
 			goto l0
 		}
@@ -58909,7 +58953,7 @@ l1:
 			}
 		}
 	l4:
-		t20 := int32(mem[uint32(v1+i32(178))])
+		t20 := int32(mem[uint32(v1+i32(179))])
 		if t20 == 0 {
 			goto l3
 		}
@@ -58950,7 +58994,7 @@ func (m *Module) _join_node_queue(v0 int32) int32 {
 l0:
 	v1 = i32(0)
 	{
-		t2 := int32(mem[uint32(v0+i32(175))])
+		t2 := int32(mem[uint32(v0+i32(176))])
 		if t2 != 0 {
 			goto l1
 		}
@@ -59039,7 +59083,7 @@ func (m *Module) _finish_acquire(v0, v1 int32, v2 int64) {
 l5:
 	t4 := int32(load32(mem, uint64(uint32(v0))+224))
 	v3 = t4
-	v4 = v3 + i32(664)
+	v4 = v3 + i32(672)
 	t5 := int64(load64(mem, uint32(v4)))
 	t6 := v4
 	var p7 int32
@@ -59048,7 +59092,7 @@ l5:
 	}
 	store64(mem, uint32(t6), uint64(t5+int64(uint32(p7))))
 	t8 := int32(mem[uint64(uint32(v0))+192])
-	v3 = v3 + t8<<3 + i32(696)
+	v3 = v3 + t8<<3 + i32(704)
 	t9 := int64(load64(mem, uint32(v3)))
 	store64(mem, uint32(v3), uint64(t9+i64(1)))
 	store64(mem, uint64(uint32(v0))+208, uint64(v2))
@@ -59112,7 +59156,7 @@ func (m *Module) _start_readers(v0 int32, v1 int64) {
 				t6 := m._rlk_local_queue_next(v3)
 				mem = m.memory
 				v4 = t6
-				t7 := int32(mem[uint32(v4+i32(175))])
+				t7 := int32(mem[uint32(v4+i32(176))])
 				if t7 != 0 {
 					goto l2
 				}
@@ -59488,7 +59532,7 @@ l0:
 		}
 	l3:
 		t14 := int32(load32(mem, uint64(uint32(v1))+224))
-		v7 = t14 + i32(744)
+		v7 = t14 + i32(752)
 		t15 := int64(load64(mem, uint32(v7)))
 		store64(mem, uint32(v7), uint64(t15+i64(1)))
 		{
@@ -59569,7 +59613,7 @@ func (m *Module) _not_renewed(v0, v1 int32) {
 	mem := m.memory
 	t1 := int32(load32(mem, uint64(uint32(v0))+224))
 	v3 = t1
-	v4 = v3 + i32(752)
+	v4 = v3 + i32(760)
 	t2 := int64(load64(mem, uint32(v4)))
 	store64(mem, uint32(v4), uint64(t2+i64(1)))
 	t3 := m._redlock_strerror(v1)
@@ -59640,7 +59684,7 @@ func (m *Module) _lose_lease(v0, v1 int32) {
 	mem := m.memory
 	t1 := int32(load32(mem, uint64(uint32(v0))+224))
 	v3 = t1
-	v4 = v3 + i32(768)
+	v4 = v3 + i32(776)
 	t2 := int64(load64(mem, uint32(v4)))
 	store64(mem, uint32(v4), uint64(t2+i64(1)))
 	t3 := int32(mem[uint32(v0+i32(100))])
@@ -59912,7 +59956,7 @@ func (m *Module) fn598(v0, v1 int32) {
 							if v6 == 0 {
 								goto l1
 							}
-							t13 := int32(mem[uint32(v6+i32(175))])
+							t13 := int32(mem[uint32(v6+i32(176))])
 							if t13 != 0 {
 								goto l0
 							}
@@ -59979,11 +60023,11 @@ func (m *Module) fn598(v0, v1 int32) {
 								store64(mem, uint32(v6+i32(136)), uint64(i64(0)))
 								t27 := int32(load32(mem, uint64(uint32(v6))+224))
 								v7 = t27
-								v8 = v7 + i32(664)
+								v8 = v7 + i32(672)
 								t28 := int64(load64(mem, uint32(v8)))
 								store64(mem, uint32(v8), uint64(t28+i64(1)))
 								t29 := int32(mem[uint64(uint32(v6))+192])
-								v7 = v7 + t29<<3 + i32(696)
+								v7 = v7 + t29<<3 + i32(704)
 								t30 := int64(load64(mem, uint32(v7)))
 								store64(mem, uint32(v7), uint64(t30+i64(1)))
 								store64(mem, uint64(uint32(v6))+208, uint64(v4))
@@ -60056,7 +60100,7 @@ func (m *Module) fn598(v0, v1 int32) {
 				l10:
 					mem[uint64(uint32(v1))+236] = byte(i32(7))
 					t44 := int32(load32(mem, uint64(uint32(v1))+224))
-					v6 = t44 + i32(760)
+					v6 = t44 + i32(768)
 					t45 := int64(load64(mem, uint32(v6)))
 					store64(mem, uint32(v6), uint64(t45+i64(1)))
 					m._rlk_lease_release(v1)
@@ -60190,7 +60234,7 @@ func (m *Module) fn598(v0, v1 int32) {
 		}
 	l7:
 		t73 := int32(load32(mem, uint64(uint32(v1))+224))
-		v6 = t73 + i32(736)
+		v6 = t73 + i32(744)
 		t74 := int64(load64(mem, uint32(v6)))
 		store64(mem, uint32(v6), uint64(t74+i64(1)))
 		m._rlk_votes_clear(v1)
@@ -60423,7 +60467,7 @@ func (m *Module) fn601(v0, v1 int32) {
 l1:
 	mem[uint64(uint32(v1))+236] = byte(i32(8))
 	t8 := int32(load32(mem, uint64(uint32(v1))+224))
-	v2 = t8 + i32(760)
+	v2 = t8 + i32(768)
 	t9 := int64(load64(mem, uint32(v2)))
 	store64(mem, uint32(v2), uint64(t9+i64(1)))
 	mem[uint64(uint32(v1))+191] = byte(i32(0))
@@ -60586,15 +60630,15 @@ func (m *Module) _rlk_locks_decide(v0 int32) {
 	{
 		{
 			{
-				t1 := int32(mem[uint32(v0+i32(564))])
+				t1 := int32(mem[uint32(v0+i32(572))])
 				if t1 != 0 {
 					goto l0
 				}
-				mem[uint64(uint32(v0))+564] = byte(i32(0))
+				mem[uint64(uint32(v0))+572] = byte(i32(0))
 				goto l1
 			}
 		l0:
-			mem[uint64(uint32(v0))+564] = byte(i32(0))
+			mem[uint64(uint32(v0))+572] = byte(i32(0))
 			t2 := int32(load32(mem, uint64(uint32(v0))+344))
 			v2 = t2
 			if v2 == 0 {
@@ -60656,7 +60700,7 @@ func (m *Module) _rlk_locks_decide(v0 int32) {
 					goto l9
 				}
 			}
-			t11 := int32(mem[uint64(uint32(v0))+564])
+			t11 := int32(mem[uint64(uint32(v0))+572])
 			if t11 != 0 {
 				goto l10
 			}
@@ -60666,7 +60710,7 @@ func (m *Module) _rlk_locks_decide(v0 int32) {
 		if t12 != 0 {
 			goto l10
 		}
-		m._rlk_timer_stop(v0+i32(96), v0+i32(616))
+		m._rlk_timer_stop(v0+i32(96), v0+i32(624))
 	}
 l10:
 	m.___stack_pointer = v1 + i32(32)
@@ -60832,10 +60876,10 @@ func (m *Module) fn609(v0 int32, v1 int64) {
 						if v4 != 0 {
 							goto l9
 						}
-						t6 := int32(int8(mem[uint32(v3+i32(178))]))
+						t6 := int32(int8(mem[uint32(v3+i32(179))]))
 						v4 = t6
 						if v4 == 0 {
-							t8 := int32(mem[uint32(v3+i32(174))])
+							t8 := int32(mem[uint32(v3+i32(175))])
 							if t8 != 0 {
 								goto l13
 							}
@@ -62376,13 +62420,13 @@ func (m *Module) _rlk_throttle_leave(v0 int32) {
 	var v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(mem[uint32(v0+i32(174))])
+		t0 := int32(mem[uint32(v0+i32(175))])
 		if t0 == 0 {
 			return
 		}
 		t1 := int32(load32(mem, uint64(uint32(v0))+224))
 		v1 = t1
-		mem[uint64(uint32(v0))+174] = byte(i32(0))
+		mem[uint64(uint32(v0))+175] = byte(i32(0))
 		t2 := int32(load32(mem, uint64(uint32(v0))+28))
 		v2 = t2
 		p3 := v1 + i32(356)
@@ -62432,7 +62476,7 @@ func (m *Module) _rlk_throttle_wait(v0 int32) int32 {
 	var v4 int64
 	mem := m.memory
 	{
-		t0 := int32(mem[uint32(v0+i32(174))])
+		t0 := int32(mem[uint32(v0+i32(175))])
 		if t0 != 0 {
 			goto l0
 		}
@@ -62451,7 +62495,7 @@ func (m *Module) _rlk_throttle_wait(v0 int32) int32 {
 			}
 		}
 	l1:
-		mem[uint64(uint32(v0))+174] = byte(i32(1))
+		mem[uint64(uint32(v0))+175] = byte(i32(1))
 		t4 := v0
 		v3 = v1 + i32(360)
 		t5 := int32(load32(mem, uint32(v3)))
@@ -63237,11 +63281,11 @@ func (m *Module) fn637(v0 int32, v1 int64) {
 				if v3&i32(255) == i32(1) {
 					goto l3
 				}
-				t4 := int32(mem[uint32(v2+i32(178))])
+				t4 := int32(mem[uint32(v2+i32(179))])
 				if t4 != 0 {
 					goto l3
 				}
-				t5 := int32(mem[uint32(v2+i32(175))])
+				t5 := int32(mem[uint32(v2+i32(176))])
 				if t5 == 0 {
 					goto l2
 				}
@@ -63943,7 +63987,7 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 				if v10|v16 != 0 {
 					goto l36
 				}
-				t105 := int32(mem[uint32(v4+i32(176))])
+				t105 := int32(mem[uint32(v4+i32(177))])
 				var p106 int32
 				if t105 != i32(0) {
 					p106 = 1
@@ -63958,7 +64002,7 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 				if t108 != i32(3) {
 					goto l37
 				}
-				t109 := int32(mem[uint32(v7+i32(178))])
+				t109 := int32(mem[uint32(v7+i32(179))])
 				if t109 != i32(251) {
 					goto l37
 				}
@@ -64011,7 +64055,7 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 				goto l40
 			l41:
 				{
-					t116 := int32(mem[uint32(v4+i32(177))])
+					t116 := int32(mem[uint32(v4+i32(178))])
 					if t116 == 0 {
 						goto l42
 					}
@@ -64032,7 +64076,7 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 				}
 				v15 = p119
 				mem[uint32(t118)] = byte(t117 & v15)
-				mem[uint32(v4+i32(176))] = byte(v16)
+				mem[uint32(v4+i32(177))] = byte(v16)
 				m._rlk_lock_hold_back(v4, v15)
 				mem = m.memory
 			}
@@ -64347,7 +64391,7 @@ func (m *Module) _rlk_unless_held_begin(v0 int32) {
 	mem[uint64(uint32(v0))+88] = byte(i32(0))
 	store32(mem, uint64(uint32(v0))+64, uint32(i32(0)))
 	t1 := int64(load64(mem, uint64(uint32(v1))+112))
-	t2 := v1 + i32(177)
+	t2 := v1 + i32(178)
 	var p3 int32
 	if t1 == 0 {
 		p3 = 1
@@ -66497,7 +66541,7 @@ l1:
 		}
 	}
 l3:
-	mem[uint32(v0+i32(178))] = byte(v1)
+	mem[uint32(v0+i32(179))] = byte(v1)
 	{
 		t16 := int32(load32(mem, uint64(uint32(v0))+228))
 		v2 = t16
@@ -66566,103 +66610,96 @@ func (m *Module) _rlk_votes_why_waiting(v0 int32) int32 {
 			}
 		l3:
 			t14 := int32(load32(mem, uint64(uint32(v0))+228))
-			t15 := int32(int8(mem[uint64(uint32(t14))+25]))
-			v2 = t15
-			goto l2
+			v1 = t14 + i32(25)
+			goto l4
 		}
 	l0:
-		t16 := int32(int8(mem[uint32(v0+i32(178))]))
-		v2 = t16
+		v1 = v0 + i32(179)
+	l4:
+		t15 := int32(int8(mem[uint32(v1)]))
+		v2 = t15
 	}
 l2:
 	v1 = i32(-5)
 	{
-		t17 := int32(mem[uint32(v0+i32(176))])
-		if t17 != 0 {
-			goto l4
+		t16 := int32(mem[uint32(v0+i32(177))])
+		if t16 != 0 {
+			goto l5
 		}
 		{
-			t18 := int32(mem[uint64(uint32(v0))+236])
-			if t18 != i32(4) {
-				goto l5
+			t17 := int32(mem[uint64(uint32(v0))+236])
+			if t17 != i32(4) {
+				goto l6
 			}
-			t19 := int32(load32(mem, uint64(uint32(v0))+224))
-			v4 = t19
-			t20 := int32(load32(mem, uint64(uint32(v4))+4))
-			t21 := int32(load32(mem, uint32(v4)))
-			t22 := int32(load32(mem, uint32(t21)))
-			t23 := m.t0[uint(t22)].(func(int32) int64)(t20)
+			t18 := int32(load32(mem, uint64(uint32(v0))+224))
+			v4 = t18
+			t19 := int32(load32(mem, uint64(uint32(v4))+4))
+			t20 := int32(load32(mem, uint32(v4)))
+			t21 := int32(load32(mem, uint32(t20)))
+			t22 := m.t0[uint(t21)].(func(int32) int64)(t19)
 			mem = m.memory
-			t24 := m._rlk_nodes_voters(v4, t23)
+			t23 := m._rlk_nodes_voters(v4, t22)
 			mem = m.memory
-			v5 = t24
-			t25 := int32(load32(mem, uint64(uint32(v4))+84))
-			v3 = v5 & t25
+			v5 = t23
+			t24 := int32(load32(mem, uint64(uint32(v4))+84))
+			v3 = v5 & t24
 			v3 = v3 - int32(uint32(v3)>>1)&i32(0x55555555)
 			v3 = int32(uint32(v3)>>2)&i32(0x33333333) + v3&i32(0x33333333)
-			t26 := int32(mem[uint32(v4+i32(92))])
-			if uint32(int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24)) < uint32(t26) {
-				goto l4
-			}
-			t27 := int32(load32(mem, uint32(v4+i32(88))))
-			v3 = t27
-			if v3 == 0 {
+			t25 := int32(mem[uint32(v4+i32(92))])
+			if uint32(int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24)) < uint32(t25) {
 				goto l5
+			}
+			t26 := int32(load32(mem, uint32(v4+i32(88))))
+			v3 = t26
+			if v3 == 0 {
+				goto l6
 			}
 			v3 = v3 & v5
 			v3 = v3 - int32(uint32(v3)>>1)&i32(0x55555555)
 			v3 = int32(uint32(v3)>>2)&i32(0x33333333) + v3&i32(0x33333333)
-			t28 := int32(mem[uint32(v4+i32(93))])
-			if uint32(int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24)) < uint32(t28) {
-				goto l4
-			}
-		}
-	l5:
-		{
-			if v2 != 0 {
-				goto l6
-			}
-			v1 = i32(-4)
-			t29 := int32(mem[uint32(v0+i32(175))])
-			if t29 != 0 {
-				goto l4
+			t27 := int32(mem[uint32(v4+i32(93))])
+			if uint32(int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24)) < uint32(t27) {
+				goto l5
 			}
 		}
 	l6:
+		{
+			if v2 != 0 {
+				goto l7
+			}
+			v1 = i32(-4)
+			t28 := int32(mem[uint32(v0+i32(176))])
+			if t28 != 0 {
+				goto l5
+			}
+		}
+	l7:
 		v1 = v2
 	}
-l4:
+l5:
 	return v1
 }
 func (m *Module) _rlk_votes_why_not_yet(v0 int32) int32 {
-	var v1, v2, v3 int32
+	var v1, v2, v3, v4 int32
 	mem := m.memory
 	{
 		t0 := m._rlk_votes_why_waiting(v0)
 		mem = m.memory
 		v1 = t0
-		if v1 != i32(-5) {
-			goto l0
-		}
-		{
+		switch v1 + i32(16) {
+		default:
+			goto l1
+		case 11:
 			t1 := int32(mem[uint64(uint32(v0))+236])
-			if t1 == i32(1) {
+			if t1 != i32(1) {
 				goto l1
 			}
-			return i32(-5)
-		}
-	l1:
-		{
-			t2 := int32(mem[uint32(v0+i32(175))])
-			if t2 == 0 {
-				goto l2
+			t2 := int32(mem[uint32(v0+i32(176))])
+			if t2 != 0 {
+				goto l1
 			}
-			return i32(-5)
-		}
-	l2:
-		t3 := int32(load32(mem, uint64(uint32(v0))+224))
-		v0 = t3
-		{
+			t3 := int32(load32(mem, uint64(uint32(v0))+224))
+			v0 = t3
 			t4 := int32(load32(mem, uint64(uint32(v0))+4))
 			t5 := int32(load32(mem, uint32(v0)))
 			t6 := int32(load32(mem, uint32(t5)))
@@ -66672,36 +66709,39 @@ func (m *Module) _rlk_votes_why_not_yet(v0 int32) int32 {
 			mem = m.memory
 			v2 = t8
 			t9 := int32(load32(mem, uint64(uint32(v0))+84))
-			v1 = v2 & t9
-			v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
-			v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
+			v3 = v2 & t9
+			v3 = v3 - int32(uint32(v3)>>1)&i32(0x55555555)
+			v3 = int32(uint32(v3)>>2)&i32(0x33333333) + v3&i32(0x33333333)
 			t10 := int32(mem[uint32(v0+i32(92))])
-			if uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)) >= uint32(t10) {
+			if uint32(int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24)) < uint32(t10) {
+				goto l1
+			}
+			v3 = i32(0)
+			t11 := int32(load32(mem, uint32(v0+i32(88))))
+			v4 = t11
+			if v4 == 0 {
 				goto l3
 			}
-			return i32(-5)
-		}
-	l3:
-		{
-			t11 := int32(load32(mem, uint32(v0+i32(88))))
-			v3 = t11
-			if v3 == 0 {
-				goto l4
-			}
-			v1 = i32(-5)
-			v2 = v3 & v2
+			v2 = v4 & v2
 			v2 = v2 - int32(uint32(v2)>>1)&i32(0x55555555)
 			v2 = int32(uint32(v2)>>2)&i32(0x33333333) + v2&i32(0x33333333)
 			t12 := int32(mem[uint32(v0+i32(93))])
 			if uint32(int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009))>>24)) < uint32(t12) {
-				goto l0
+				goto l1
+			}
+			goto l3
+		case 0:
+			v3 = i32(0)
+			t13 := int32(mem[uint64(uint32(v0))+236])
+			if t13 == i32(1) {
+				goto l3
 			}
 		}
-	l4:
-		v1 = i32(0)
 	}
-l0:
-	return v1
+l1:
+	v3 = v1
+l3:
+	return v3
 }
 func (m *Module) _rlk_votes_wait_for_rest(v0 int32) int32 {
 	var v1 int32
@@ -69076,7 +69116,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 									}
 								}
 							l20:
-								t41 := int32(mem[uint64(uint32(v1))+89232])
+								t41 := int32(mem[uint64(uint32(v1))+89240])
 								if t41 == 0 {
 									goto l23
 								}
@@ -69108,7 +69148,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 					}
 				}
 			l25:
-				t47 := int32(mem[uint64(uint32(v1))+89232])
+				t47 := int32(mem[uint64(uint32(v1))+89240])
 				p48 := i32(0)
 				if t47 != 0 {
 					p48 = i32(-10)
@@ -69519,8 +69559,8 @@ func (m *Module) _rlk_plain_register(v0 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint32(v0)))
 	v0 = t0
-	t1 := int32(load32(mem, uint64(uint32(v0))+84332))
-	store32(mem, uint64(uint32(v0))+84332, uint32(t1+i32(1)))
+	t1 := int32(load32(mem, uint64(uint32(v0))+84340))
+	store32(mem, uint64(uint32(v0))+84340, uint32(t1+i32(1)))
 }
 func (m *Module) _rlk_plain_free(v0 int32) {
 	var v1, v2, v3 int32
@@ -69554,11 +69594,11 @@ func (m *Module) _rlk_plain_free(v0 int32) {
 			}
 		}
 	l1:
-		t6 := int32(mem[uint32(v1+i32(89235))])
+		t6 := int32(mem[uint32(v1+i32(89243))])
 		if t6 != 0 {
 			goto l2
 		}
-		t7 := int32(mem[uint32(v1+i32(89233))])
+		t7 := int32(mem[uint32(v1+i32(89241))])
 		if t7 != 0 {
 			goto l2
 		}
@@ -69613,7 +69653,7 @@ func (m *Module) _on_event(v0, v1, v2 int32) {
 		t5 := int32(load32(mem, uint32(v4)))
 		t6 := int32(load32(mem, uint64(uint32(v4))+28))
 		t7 := int32(load32(mem, uint64(uint32(v4))+32))
-		m._rlk_warn_of_max_hold(t5+i32(69832), t6, t7)
+		m._rlk_warn_of_max_hold(t5+i32(69840), t6, t7)
 		mem = m.memory
 	}
 l1:
@@ -69677,7 +69717,7 @@ l1:
 				}
 			}
 		l6:
-			t18 := int32(mem[uint64(uint32(v7))+89232])
+			t18 := int32(mem[uint64(uint32(v7))+89240])
 			p19 := i32(0)
 			if t18 != 0 {
 				p19 = i32(-10)
@@ -69759,7 +69799,7 @@ l1:
 			t27 := int32(int8(mem[uint64(uint32(v0))+190]))
 			v1 = t27
 			t28 := int32(load32(mem, uint32(v4)))
-			v2 = t28 + i32(89152)
+			v2 = t28 + i32(89160)
 			t29 := int32(mem[uint64(uint32(v0))+191])
 			store32(mem, uint32(v2), uint32(t29))
 			store32(mem, uint64(uint32(v3))+88, uint32(v1))
@@ -69848,7 +69888,7 @@ l1:
 				v5 = p38 << 3
 			}
 		l20:
-			v2 = v2 + i32(89152)
+			v2 = v2 + i32(89160)
 			store32(mem, uint32(v2), uint32(v5))
 			t40 := v4
 			t41 := v7
@@ -69924,8 +69964,8 @@ l1:
 	mem = m.memory
 	m._rlk_free(v2, v1)
 	mem = m.memory
-	t11 := int32(load32(mem, uint64(uint32(v2))+84332))
-	store32(mem, uint64(uint32(v2))+84332, uint32(t11+i32(-1)))
+	t11 := int32(load32(mem, uint64(uint32(v2))+84340))
+	store32(mem, uint64(uint32(v2))+84340, uint32(t11+i32(-1)))
 	m._rlk_client_gone(v2)
 }
 func (m *Module) _rlk_permit_why(v0, v1 int32) int32 {
@@ -71568,7 +71608,7 @@ func (m *Module) _decide(v0 int32) {
 				p9 = v3
 			}
 			v5 = p9
-			v3 = v3 + i32(13048)
+			v3 = v3 + i32(0x3300)
 			v6 = v6 + v7
 			v4 = v4 + i32(-1)
 			if v4 != 0 {
@@ -71650,7 +71690,7 @@ func (m *Module) _decide(v0 int32) {
 			mem = m.memory
 		}
 	l3:
-		v3 = v3 + i32(13048)
+		v3 = v3 + i32(0x3300)
 		v2 = v2 + i32(-1)
 		if v2 != 0 {
 			goto l5
@@ -71821,12 +71861,12 @@ func (m *Module) _scan_for_locks(v0, v1 int32) {
 	v3 = t4
 	{
 		{
-			t5 := int32(load32(mem, uint64(uint32(v0))+11968))
+			t5 := int32(load32(mem, uint64(uint32(v0))+11976))
 			v5 = t5
 			if v5 == 0 {
 				goto l0
 			}
-			v6 = v0 + i32(11976)
+			v6 = v0 + i32(11984)
 			t6 := m._strlen(v5)
 			mem = m.memory
 			v3 = t6 + v3
@@ -72227,11 +72267,11 @@ l5:
 	v1 = t9
 	{
 		{
-			t10 := int32(load32(mem, uint64(uint32(v0))+11968))
+			t10 := int32(load32(mem, uint64(uint32(v0))+11976))
 			if t10 == 0 {
 				goto l7
 			}
-			v2 = v0 + i32(11976)
+			v2 = v0 + i32(11984)
 			goto l8
 		}
 	l7:
@@ -72991,7 +73031,7 @@ func (m *Module) _connect_to_host(v0 int32) {
 	t2 := m._rlk_routes_hurry(v0+i32(9356), t1)
 	mem = m.memory
 	mem[uint32(v0+i32(9564))] = byte(t2)
-	v2 = v0 + i32(11640)
+	v2 = v0 + i32(11648)
 	memory_zero(mem, uint32(v2), uint32(i32(196)))
 	{
 		{
@@ -73067,8 +73107,8 @@ func (m *Module) _connect_to_host(v0 int32) {
 						store32(mem, uint64(uint32(v1))+16, uint32(v3))
 						m._rlk_node_error_set(v2, i32(7), i32(45939), v1+i32(16))
 						mem = m.memory
-						t18 := int32(load32(mem, uint64(uint32(v0))+11640))
-						m._rlk_link_fail(v0, t18, v0+i32(11644))
+						t18 := int32(load32(mem, uint64(uint32(v0))+11648))
+						m._rlk_link_fail(v0, t18, v0+i32(11652))
 						mem = m.memory
 						goto l7
 					}
@@ -73258,10 +73298,10 @@ l1:
 	l3:
 		store32(mem, uint32(v0+i32(9292)), uint32(v1))
 		store32(mem, uint32(v2), uint32(v2+i32(48)))
-		m._rlk_node_error_set(v0+i32(11640), i32(7), i32(45939), v2)
+		m._rlk_node_error_set(v0+i32(11648), i32(7), i32(45939), v2)
 		mem = m.memory
-		t12 := int32(load32(mem, uint64(uint32(v0))+11640))
-		m._rlk_link_fail(v0, t12, v0+i32(11644))
+		t12 := int32(load32(mem, uint64(uint32(v0))+11648))
+		m._rlk_link_fail(v0, t12, v0+i32(11652))
 		mem = m.memory
 		goto l5
 	}
@@ -73304,13 +73344,13 @@ l0:
 	mem[uint32(v0+i32(9572))] = byte(i32(0))
 	mem[uint32(v0+i32(9296))] = byte(v1)
 	{
-		t6 := m._rlk_io_open(v0+i32(6940), i32(91004), v0, v0+i32(7232), v0+i32(11640))
+		t6 := m._rlk_io_open(v0+i32(6940), i32(91004), v0, v0+i32(7232), v0+i32(11648))
 		mem = m.memory
 		if t6 != 0 {
 			goto l1
 		}
-		t7 := int32(load32(mem, uint64(uint32(v0))+11640))
-		m._rlk_link_fail(v0, t7, v0+i32(11644))
+		t7 := int32(load32(mem, uint64(uint32(v0))+11648))
+		m._rlk_link_fail(v0, t7, v0+i32(11652))
 		mem = m.memory
 		return
 	}
@@ -73320,14 +73360,14 @@ l1:
 	store64(mem, uint32(v0+i32(10992)), uint64(i64(0)))
 	store16(mem, uint32(v0+i32(11000)), uint16(i32(0)))
 	mem[uint32(v0+i32(11007))] = byte(i32(0))
-	t8 := int32(load32(mem, uint64(uint32(v0))+11968))
+	t8 := int32(load32(mem, uint64(uint32(v0))+11976))
 	t9 := v0 + i32(11002)
 	var p10 int32
 	if t8 != i32(0) {
 		p10 = 1
 	}
 	mem[uint32(t9)] = byte(p10)
-	memory_zero(mem, uint32(v0+i32(11840)), uint32(i32(128)))
+	memory_zero(mem, uint32(v0+i32(11848)), uint32(i32(128)))
 	memory_zero(mem, uint32(v0+i32(11096)), uint32(i32(392)))
 	t11 := int32(load32(mem, uint32(v0)))
 	t12 := int32(load32(mem, uint64(uint32(t11))+40))
@@ -73419,7 +73459,7 @@ func (m *Module) _on_lookups_answered(v0 int32) {
 				mem = m.memory
 			}
 		l1:
-			v1 = v1 + i32(13048)
+			v1 = v1 + i32(0x3300)
 			v2 = v2 + i32(1)
 			t8 := int32(load32(mem, uint64(uint32(v0))+40))
 			t9 := int32(load32(mem, uint64(uint32(t8))+64))
@@ -73491,10 +73531,10 @@ func (m *Module) fn748(v0 int32, v1 int64) {
 			l4:
 				store32(mem, uint32(v3+i32(9292)), uint32(v0))
 				store32(mem, uint32(v2), uint32(i32(38320)))
-				m._rlk_node_error_set(v3+i32(11640), i32(7), i32(45939), v2)
+				m._rlk_node_error_set(v3+i32(11648), i32(7), i32(45939), v2)
 				mem = m.memory
-				t11 := int32(load32(mem, uint64(uint32(v3))+11640))
-				m._rlk_link_fail(v3, t11, v3+i32(11644))
+				t11 := int32(load32(mem, uint64(uint32(v3))+11648))
+				m._rlk_link_fail(v3, t11, v3+i32(11652))
 				mem = m.memory
 				goto l1
 			}
@@ -73509,7 +73549,7 @@ func (m *Module) fn748(v0 int32, v1 int64) {
 					if t12 == 0 {
 						goto l5
 					}
-					m._rlk_node_error_set(v3+i32(11640), i32(1), i32(53771), i32(0))
+					m._rlk_node_error_set(v3+i32(11648), i32(1), i32(53771), i32(0))
 					mem = m.memory
 					goto l6
 				}
@@ -73519,7 +73559,7 @@ func (m *Module) fn748(v0 int32, v1 int64) {
 				if t13 != i32(0) {
 					p14 = 1
 				}
-				m._rlk_dial_silence(p14, v3+i32(7232), v3+i32(11640))
+				m._rlk_dial_silence(p14, v3+i32(7232), v3+i32(11648))
 				mem = m.memory
 			}
 		l6:
@@ -73574,7 +73614,7 @@ func (m *Module) fn748(v0 int32, v1 int64) {
 				goto l9
 			}
 			v5 = v3 + i32(8)
-			v0 = v3 + i32(11640)
+			v0 = v3 + i32(11648)
 			t26 := int32(mem[uint32(v3+i32(9572))])
 			t27 := m._rlk_dial_error_rank(v0, t26)
 			mem = m.memory
@@ -73630,7 +73670,7 @@ func (m *Module) fn748(v0 int32, v1 int64) {
 			goto l1
 		}
 	l9:
-		m._rlk_link_lost(v3, v3+i32(11640))
+		m._rlk_link_lost(v3, v3+i32(11648))
 	}
 l1:
 	m.___stack_pointer = v2 + i32(32)
@@ -73698,7 +73738,7 @@ func (m *Module) _rlk_links_close(v0 int32) {
 			t2 := int32(load32(mem, uint64(uint32(v0))+312))
 			m._rlk_link_forget_lookup(t2 + v1)
 			mem = m.memory
-			v1 = v1 + i32(13048)
+			v1 = v1 + i32(0x3300)
 			v2 = v2 + i32(1)
 			t3 := int32(load32(mem, uint64(uint32(v0))+40))
 			t4 := int32(load32(mem, uint64(uint32(t3))+64))
@@ -78756,7 +78796,7 @@ l23:
 				t58 := int32(load32(mem, uint64(uint32(v6))+3796))
 				t59 := int32(load32(mem, uint64(uint32(t58))+312))
 				t60 := int32(load32(mem, uint64(uint32(v5))+4))
-				memory_copy(mem, uint32(t59+t60*i32(13048)+i32(1688)), uint32(v18), uint32(i32(4096)))
+				memory_copy(mem, uint32(t59+t60*i32(0x3300)+i32(1688)), uint32(v18), uint32(i32(4096)))
 			}
 		l21:
 			{
@@ -78768,7 +78808,7 @@ l23:
 				t62 := int32(load32(mem, uint64(uint32(v6))+3796))
 				t63 := int32(load32(mem, uint64(uint32(t62))+312))
 				t64 := int32(load32(mem, uint64(uint32(v5))+4))
-				memory_copy(mem, uint32(t63+t64*i32(13048)+i32(1688)), uint32(v18), uint32(i32(4096)))
+				memory_copy(mem, uint32(t63+t64*i32(0x3300)+i32(1688)), uint32(v18), uint32(i32(4096)))
 			}
 		l22:
 			t65 := int32(load32(mem, uint32(v6+i32(1960))))
@@ -78779,7 +78819,7 @@ l23:
 			t66 := int32(load32(mem, uint64(uint32(v6))+3796))
 			t67 := int32(load32(mem, uint64(uint32(t66))+312))
 			t68 := int32(load32(mem, uint64(uint32(v5))+4))
-			memory_copy(mem, uint32(t67+t68*i32(13048)+i32(1688)), uint32(v18), uint32(i32(4096)))
+			memory_copy(mem, uint32(t67+t68*i32(0x3300)+i32(1688)), uint32(v18), uint32(i32(4096)))
 		}
 	l6:
 		v9 = v9 + i32(6928)
@@ -78848,13 +78888,13 @@ func (m *Module) _rlk_groups_prepare(v0 int32) {
 	var v1, v2, v3 int32
 	v1 = i32(0)
 	mem := m.memory
-	store32(mem, uint64(uint32(v0))+11968, uint32(i32(0)))
+	store32(mem, uint64(uint32(v0))+11976, uint32(i32(0)))
 	{
 		t0 := int32(load32(mem, uint32(v0+i32(1676))))
 		if t0 == 0 {
 			return
 		}
-		t1 := v0 + i32(11968)
+		t1 := v0 + i32(11976)
 		v2 = v0 + i32(8)
 		t2 := int32(load32(mem, uint32(v0+i32(1684))))
 		t3 := int32(load32(mem, uint32(v0)))
@@ -80133,11 +80173,11 @@ func (m *Module) _rlk_term_record_write(v0, v1 int32) {
 	l0:
 		{
 			{
-				t5 := int32(load32(mem, uint64(uint32(v0))+11968))
+				t5 := int32(load32(mem, uint64(uint32(v0))+11976))
 				if t5 == 0 {
 					goto l2
 				}
-				v3 = v0 + i32(11976)
+				v3 = v0 + i32(11984)
 				goto l3
 			}
 		l2:
@@ -80319,11 +80359,11 @@ func (m *Module) _rlk_term_record_check(v0 int32) {
 	v2 = t2
 	{
 		{
-			t3 := int32(load32(mem, uint64(uint32(v0))+11968))
+			t3 := int32(load32(mem, uint64(uint32(v0))+11976))
 			if t3 == 0 {
 				goto l0
 			}
-			v3 = v0 + i32(11976)
+			v3 = v0 + i32(11984)
 			goto l1
 		}
 	l0:
@@ -84263,7 +84303,7 @@ l2:
 				t27 := int32(load32(mem, uint64(uint32(v2))+3796))
 				t28 := int32(load32(mem, uint64(uint32(t27))+312))
 				t29 := int32(load32(mem, uint64(uint32(v5))+4))
-				t30 := int32(load32(mem, uint64(uint32(t28+t29*i32(13048)))+6936))
+				t30 := int32(load32(mem, uint64(uint32(t28+t29*i32(0x3300)))+6936))
 				v5 = t30
 			}
 		l8:
@@ -84285,7 +84325,7 @@ l2:
 					t32 := int32(load32(mem, uint64(uint32(v2))+3796))
 					t33 := int32(load32(mem, uint64(uint32(t32))+312))
 					t34 := int32(load32(mem, uint64(uint32(v5))+4))
-					t35 := int32(load32(mem, uint64(uint32(t33+t34*i32(13048)))+6936))
+					t35 := int32(load32(mem, uint64(uint32(t33+t34*i32(0x3300)))+6936))
 					v5 = t35
 				}
 			l11:
@@ -84305,7 +84345,7 @@ l2:
 				t37 := int32(load32(mem, uint64(uint32(v2))+3796))
 				t38 := int32(load32(mem, uint64(uint32(t37))+312))
 				t39 := int32(load32(mem, uint64(uint32(v5))+4))
-				t40 := int32(load32(mem, uint64(uint32(t38+t39*i32(13048)))+6936))
+				t40 := int32(load32(mem, uint64(uint32(t38+t39*i32(0x3300)))+6936))
 				v5 = t40
 			}
 		l9:
@@ -87952,7 +87992,7 @@ func (m *Module) _follow_up(v0, v1, v2 int32) {
 	t1 := int64(load64(mem, uint64(uint32(v1))+8))
 	v4 = t1
 	{
-		t2 := int64(load64(mem, uint32(v0+i32(11848))))
+		t2 := int64(load64(mem, uint32(v0+i32(11856))))
 		if t2 != i64(0) {
 			goto l0
 		}
@@ -87962,19 +88002,19 @@ func (m *Module) _follow_up(v0, v1, v2 int32) {
 		if uint64(v5) < uint64(v4) {
 			p4 = i64(-1)
 		}
-		store64(mem, uint64(uint32(t3))+11848, uint64(p4))
+		store64(mem, uint64(uint32(t3))+11856, uint64(p4))
 	}
 l0:
 	{
-		t5 := int32(mem[uint32(v0+i32(11856))])
+		t5 := int32(mem[uint32(v0+i32(11864))])
 		if t5 != 0 {
 			goto l1
 		}
 		t7 := v4
 		t8 := v0
-		p6 := i32(11848)
+		p6 := i32(11856)
 		if v2 != 0 {
-			p6 = i32(11840)
+			p6 = i32(11848)
 		}
 		t9 := int64(load64(mem, uint32(t8+p6)))
 		if uint64(t7) < uint64(t9) {
@@ -88003,14 +88043,14 @@ l0:
 		if uint64(v5) < uint64(v4) {
 			p15 = i64(-1)
 		}
-		store64(mem, uint64(uint32(t14))+11848, uint64(p15))
+		store64(mem, uint64(uint32(t14))+11856, uint64(p15))
 		t16 := v0
 		v5 = v4 + i64(1000000)
 		p17 := v5
 		if uint64(v5) < uint64(v4) {
 			p17 = i64(-1)
 		}
-		store64(mem, uint64(uint32(t16))+11840, uint64(p17))
+		store64(mem, uint64(uint32(t16))+11848, uint64(p17))
 		store64(mem, uint32(v3), uint64(i64(0)))
 		t18 := int32(mem[uint64(uint32(v1))+20])
 		store32(mem, uint32(v3), uint32(t18))
@@ -88023,12 +88063,12 @@ l0:
 		t22 := int32(load32(mem, uint64(uint32(v3))+4))
 		v1 = t22
 		{
-			t23 := int32(load32(mem, uint64(uint32(v0))+11968))
+			t23 := int32(load32(mem, uint64(uint32(v0))+11976))
 			if t23 == 0 {
 				goto l2
 			}
 			t24 := int32(load32(mem, uint32(v0)))
-			t25 := v0 + i32(11968)
+			t25 := v0 + i32(11976)
 			t26 := v1
 			v2 = t24
 			t27 := int32(load32(mem, uint64(uint32(v2))+44))
@@ -88060,7 +88100,7 @@ l0:
 			v1 = t31
 		}
 	l4:
-		mem[uint64(uint32(v0))+11856] = byte(v1)
+		mem[uint64(uint32(v0))+11864] = byte(v1)
 	}
 l1:
 	m.___stack_pointer = v3 + i32(64)
@@ -88072,7 +88112,7 @@ func (m *Module) _ask_native(v0, v1 int32) int32 {
 	m.___stack_pointer = v2
 	mem := m.memory
 	t1 := int32(load32(mem, uint64(uint32(v1))+64))
-	t2 := v0 + i32(11960)
+	t2 := v0 + i32(11968)
 	v3 = t1
 	p3 := i32(100)
 	if uint32(v3) < uint32(i32(100)) {
@@ -88082,7 +88122,7 @@ func (m *Module) _ask_native(v0, v1 int32) int32 {
 	store32(mem, uint32(t2), uint32(v4))
 	store32(mem, uint64(uint32(v2))+24, uint32(i32(4)))
 	store32(mem, uint64(uint32(v2))+28, uint32(v3))
-	t4 := v0 + i32(11857)
+	t4 := v0 + i32(11865)
 	v5 = v1 + i32(68)
 	memory_copy(mem, uint32(t4), uint32(v5), uint32(v4))
 	store32(mem, uint64(uint32(v2))+20, uint32(v5))
@@ -88213,7 +88253,7 @@ func (m *Module) _on_ttl(v0, v1, v2 int32) {
 		v3 = p2
 	}
 l0:
-	mem[uint64(uint32(v0))+11964] = byte(v3)
+	mem[uint64(uint32(v0))+11972] = byte(v3)
 }
 func (m *Module) _on_type(v0, v1, v2 int32) {
 	var v3 int32
@@ -88230,9 +88270,9 @@ func (m *Module) _on_type(v0, v1, v2 int32) {
 		v3 = t2
 	}
 l0:
-	mem[uint64(uint32(v0))+11856] = byte(v3)
+	mem[uint64(uint32(v0))+11864] = byte(v3)
 	{
-		t3 := int32(mem[uint64(uint32(v0))+11964])
+		t3 := int32(mem[uint64(uint32(v0))+11972])
 		if t3 == 0 {
 			return
 		}
@@ -88252,8 +88292,8 @@ l0:
 		if t7 == 0 {
 			return
 		}
-		t8 := int32(load32(mem, uint64(uint32(v0))+11960))
-		m._rlk_warn_of_type(v0, v0+i32(11857), t8, v1)
+		t8 := int32(load32(mem, uint64(uint32(v0))+11968))
+		m._rlk_warn_of_type(v0, v0+i32(11865), t8, v1)
 	}
 }
 func (m *Module) _on_found(v0, v1, v2 int32) {
@@ -88274,7 +88314,7 @@ func (m *Module) _on_found(v0, v1, v2 int32) {
 		v4 = t3
 	}
 l0:
-	mem[uint64(uint32(v0))+11856] = byte(v3)
+	mem[uint64(uint32(v0))+11864] = byte(v3)
 	{
 		if v4 != i32(2) {
 			return
@@ -88316,11 +88356,11 @@ func (m *Module) _rlk_link_fail(v0, v1, v2 int32) {
 	v3 = t0 - i32(16)
 	m.___stack_pointer = v3
 	mem := m.memory
-	if v0+i32(11644) == v2 {
+	if v0+i32(11652) == v2 {
 		goto l0
 	}
 	store32(mem, uint32(v3), uint32(v2))
-	m._rlk_node_error_set(v0+i32(11640), v1, i32(46199), v3)
+	m._rlk_node_error_set(v0+i32(11648), v1, i32(46199), v3)
 	mem = m.memory
 l0:
 	mem[uint32(v0+i32(9352))] = byte(i32(1))
@@ -88391,11 +88431,11 @@ func (m *Module) _rlk_link_write_bytes(v0, v1, v2, v3, v4 int32) {
 			}
 		}
 	l0:
-		if v0+i32(11644) == i32(52732) {
+		if v0+i32(11652) == i32(52732) {
 			goto l2
 		}
 		store32(mem, uint32(v5), uint32(i32(52732)))
-		m._rlk_node_error_set(v0+i32(11640), i32(1), i32(46199), v5)
+		m._rlk_node_error_set(v0+i32(11648), i32(1), i32(46199), v5)
 		mem = m.memory
 	l2:
 		mem[uint32(v0+i32(9352))] = byte(i32(1))
@@ -88434,11 +88474,11 @@ func (m *Module) _rlk_link_write(v0, v1, v2 int32) {
 			}
 		}
 	l0:
-		if v0+i32(11644) == i32(52732) {
+		if v0+i32(11652) == i32(52732) {
 			goto l2
 		}
 		store32(mem, uint32(v3), uint32(i32(52732)))
-		m._rlk_node_error_set(v0+i32(11640), i32(1), i32(46199), v3)
+		m._rlk_node_error_set(v0+i32(11648), i32(1), i32(46199), v3)
 		mem = m.memory
 	l2:
 		mem[uint32(v0+i32(9352))] = byte(i32(1))
@@ -88484,11 +88524,11 @@ func (m *Module) _rlk_link_write_secret(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		if v0+i32(11644) == i32(52732) {
+		if v0+i32(11652) == i32(52732) {
 			goto l4
 		}
 		store32(mem, uint32(v3), uint32(i32(52732)))
-		m._rlk_node_error_set(v0+i32(11640), i32(1), i32(46199), v3)
+		m._rlk_node_error_set(v0+i32(11648), i32(1), i32(46199), v3)
 		mem = m.memory
 	l4:
 		mem[uint32(v0+i32(9352))] = byte(i32(1))
@@ -88533,11 +88573,11 @@ func (m *Module) _rlk_link_ask(v0, v1, v2, v3, v4 int32) {
 			}
 		}
 	l0:
-		if v0+i32(11644) == i32(52732) {
+		if v0+i32(11652) == i32(52732) {
 			goto l2
 		}
 		store32(mem, uint32(v5), uint32(i32(52732)))
-		m._rlk_node_error_set(v0+i32(11640), i32(1), i32(46199), v5)
+		m._rlk_node_error_set(v0+i32(11648), i32(1), i32(46199), v5)
 		mem = m.memory
 	l2:
 		mem[uint32(v0+i32(9352))] = byte(i32(1))
@@ -88574,7 +88614,7 @@ func (m *Module) _rlk_link_refused(v0, v1 int32) {
 	m._rlk_credentials_explain(v0+i32(10952), v2+i32(8))
 	mem := m.memory
 	{
-		v1 = v0 + i32(11640)
+		v1 = v0 + i32(11648)
 		if v1 == v2+i32(8) {
 			goto l0
 		}
@@ -88597,7 +88637,7 @@ func (m *Module) _rlk_link_unexpected(v0, v1 int32) {
 	m.___stack_pointer = v2
 	mem := m.memory
 	store32(mem, uint32(v2), uint32(v1))
-	m._rlk_node_error_set(v0+i32(11640), i32(10), i32(45366), v2)
+	m._rlk_node_error_set(v0+i32(11648), i32(10), i32(45366), v2)
 	mem = m.memory
 	mem[uint32(v0+i32(9352))] = byte(i32(1))
 	t1 := int32(load32(mem, uint32(v0)))
@@ -88724,11 +88764,11 @@ l0:
 						}
 					}
 				l8:
-					if v0+i32(11644) == i32(52732) {
+					if v0+i32(11652) == i32(52732) {
 						goto l9
 					}
 					store32(mem, uint32(v3), uint32(i32(52732)))
-					m._rlk_node_error_set(v0+i32(11640), i32(1), i32(46199), v3)
+					m._rlk_node_error_set(v0+i32(11648), i32(1), i32(46199), v3)
 					mem = m.memory
 				l9:
 					mem[uint64(uint32(v0))+9352] = byte(i32(1))
@@ -88904,7 +88944,7 @@ l0:
 					if t68 != 0 {
 						goto l21
 					}
-					memory_copy(mem, uint32(v0+i32(11640)), uint32(v3+i32(88)), uint32(i32(196)))
+					memory_copy(mem, uint32(v0+i32(11648)), uint32(v3+i32(88)), uint32(i32(196)))
 				}
 			l21:
 				t69 := int32(load32(mem, uint64(uint32(v3))+88))
@@ -89165,10 +89205,10 @@ func (m *Module) _encode(v0, v1, v2 int32) {
 				t11 := int64(load64(mem, uint32(v2)))
 				store64(mem, uint32(v3), uint64(t11))
 				{
-					t12 := int32(load32(mem, uint64(uint32(v0))+11968))
+					t12 := int32(load32(mem, uint64(uint32(v0))+11976))
 					if t12 != 0 {
 						t13 := int32(load32(mem, uint64(uint32(v6))+44))
-						t14 := m._rlk_hash_tag_apply(v0+i32(11968), v5, v6+i32(328), t13)
+						t14 := m._rlk_hash_tag_apply(v0+i32(11976), v5, v6+i32(328), t13)
 						mem = m.memory
 						t15 := v6 + i32(64)
 						v5 = t14
@@ -89374,11 +89414,11 @@ l4:
 			}
 		}
 	l5:
-		if v0+i32(11644) == i32(52732) {
+		if v0+i32(11652) == i32(52732) {
 			goto l7
 		}
 		store32(mem, uint32(v2), uint32(i32(52732)))
-		m._rlk_node_error_set(v0+i32(11640), i32(1), i32(46199), v2)
+		m._rlk_node_error_set(v0+i32(11648), i32(1), i32(46199), v2)
 		mem = m.memory
 	l7:
 		mem[uint32(v0+i32(9352))] = byte(i32(1))
@@ -89606,7 +89646,7 @@ func (m *Module) _rlk_login_start(v0 int32) {
 	v2 = i32(0)
 	mem := m.memory
 	mem[uint64(uint32(v0))+11488] = byte(i32(0))
-	mem[uint64(uint32(v0))+11512] = byte(i32(0))
+	mem[uint64(uint32(v0))+11520] = byte(i32(0))
 	memory_zero(mem, uint32(v0+i32(9568)), uint32(i32(1384)))
 	{
 		{
@@ -90167,11 +90207,11 @@ func (m *Module) _go_on(v0 int32) {
 					mem = m.memory
 					if t31 != 0 {
 						{
-							t34 := int32(mem[uint64(uint32(v0))+11512])
+							t34 := int32(mem[uint64(uint32(v0))+11520])
 							if t34 == 0 {
 								goto l16
 							}
-							v2 = v0 + i32(11512)
+							v2 = v0 + i32(11520)
 						l19:
 							{
 								{
@@ -90389,7 +90429,7 @@ func (m *Module) _blame(v0, v1 int32) {
 		t0 := int64(load64(mem, uint64(uint32(v1))+736))
 		t1 := int32(load32(mem, uint32(v0)))
 		t2 := int32(load32(mem, uint64(uint32(t1))+40))
-		t3 := int64(load64(mem, uint32(t2+i32(792))))
+		t3 := int64(load64(mem, uint32(t2+i32(800))))
 		if t0 != t3 {
 			return
 		}
@@ -90464,7 +90504,7 @@ func (m *Module) _visit_all(v0, v1, v2 int32) {
 	l32:
 		{
 			t12 := int32(load32(mem, uint64(uint32(v1))+312))
-			t13 := int32(load32(mem, uint32(t12+v20*i32(13048)+i32(11492))))
+			t13 := int32(load32(mem, uint32(t12+v20*i32(0x3300)+i32(11492))))
 			store32(mem, uint64(uint32(v3))+948, uint32(t13))
 			{
 				t14 := m._rlk_records_next(v1, v3+i32(948), v3+i32(80))
@@ -90490,7 +90530,7 @@ func (m *Module) _visit_all(v0, v1, v2 int32) {
 					l7:
 						{
 							t19 := int32(load32(mem, uint64(uint32(v1))+312))
-							t20 := int32(load32(mem, uint32(t19+v4*i32(13048)+i32(11492))))
+							t20 := int32(load32(mem, uint32(t19+v4*i32(0x3300)+i32(11492))))
 							store32(mem, uint64(uint32(v3))+968, uint32(t20))
 							{
 							l4:
@@ -90609,7 +90649,7 @@ func (m *Module) _visit_all(v0, v1, v2 int32) {
 								t41 := v3
 								v4 = t40
 								t42 := int32(load32(mem, uint64(uint32(v4))+312))
-								v23 = v5 * i32(13048)
+								v23 = v5 * i32(0x3300)
 								t43 := int32(load32(mem, uint32(t42+v23+i32(11492))))
 								store32(mem, uint64(uint32(t41))+964, uint32(t43))
 								{
@@ -90640,12 +90680,12 @@ func (m *Module) _visit_all(v0, v1, v2 int32) {
 											mem = m.memory
 											v4 = t51
 											v22 = v22 + v23
-											v24 = v22 + i32(11504)
+											v24 = v22 + i32(11512)
 											t52 := int64(load64(mem, uint32(v24)))
 											v27 = t52
 											t53 := int64(load64(mem, uint64(uint32(v3))+976))
 											v6 = t53
-											v28 = v22 + i32(11496)
+											v28 = v22 + i32(11504)
 											t54 := int64(load64(mem, uint32(v28)))
 											v29 = t54
 											t55 := int64(load64(mem, uint64(uint32(v0))+8))
@@ -90695,7 +90735,7 @@ func (m *Module) _visit_all(v0, v1, v2 int32) {
 												}
 												t67 := v33
 												v22 = v31 + v23
-												t68 := int64(load64(mem, uint32(v22+i32(11504))))
+												t68 := int64(load64(mem, uint32(v22+i32(11512))))
 												v36 = t68
 												if uint64(t67) <= uint64(v36) {
 													goto l17
@@ -90718,7 +90758,7 @@ func (m *Module) _visit_all(v0, v1, v2 int32) {
 												t76 := int64(load64(mem, uint64(uint32(v3))+920))
 												t77 := v3
 												v37 = t76
-												t78 := int64(load64(mem, uint32(v22+i32(11496))))
+												t78 := int64(load64(mem, uint32(v22+i32(11504))))
 												t79 := v37
 												v38 = t78
 												v33 = v38 + (v33 - v36)
@@ -90888,7 +90928,7 @@ func (m *Module) _visit_all(v0, v1, v2 int32) {
 									t123 := v3
 									v5 = t122
 									t124 := int32(load32(mem, uint64(uint32(v5))+312))
-									v31 = v22 * i32(13048)
+									v31 = v22 * i32(0x3300)
 									v7 = t124 + v31
 									t125 := int32(load32(mem, uint32(v7+i32(11492))))
 									store32(mem, uint64(uint32(t123))+1484, uint32(t125))
@@ -90905,7 +90945,7 @@ func (m *Module) _visit_all(v0, v1, v2 int32) {
 											goto l26
 										}
 									l25:
-										v24 = v7 + i32(11504)
+										v24 = v7 + i32(11512)
 										v5 = i32(0)
 										v7 = i32(0)
 									l28:
@@ -90977,7 +91017,7 @@ func (m *Module) _visit_all(v0, v1, v2 int32) {
 										if uint32(v5) > uint32(i32(6)) {
 											goto l29
 										}
-										t145 := int64(load64(mem, uint32(v4+i32(11504))))
+										t145 := int64(load64(mem, uint32(v4+i32(11512))))
 										t146 := int64(load64(mem, uint32(v4+i32(9776))))
 										v6 = t146
 										v27 = v6 + i64(8000000)
@@ -90991,7 +91031,7 @@ func (m *Module) _visit_all(v0, v1, v2 int32) {
 										t148 := int64(load64(mem, uint64(uint32(v3))+936))
 										t149 := int64(load64(mem, uint64(uint32(v0))+8))
 										v6 = t149
-										t150 := int64(load64(mem, uint32(v4+i32(11496))))
+										t150 := int64(load64(mem, uint32(v4+i32(11504))))
 										v27 = v6 - t150
 										p151 := v27
 										if uint64(v27) > uint64(v6) {
@@ -91314,19 +91354,19 @@ l0:
 		store32(mem, uint64(uint32(t56))+2476, uint32(v12+i32(1)))
 		v13 = v13 + v12*i32(56)
 		t57 := int64(load64(mem, uint32(v10+i32(48))))
-		store64(mem, uint32(v13+i32(856)), uint64(t57))
+		store64(mem, uint32(v13+i32(864)), uint64(t57))
 		t58 := int64(load64(mem, uint32(v10+i32(40))))
-		store64(mem, uint32(v13+i32(848)), uint64(t58))
+		store64(mem, uint32(v13+i32(856)), uint64(t58))
 		t59 := int64(load64(mem, uint32(v10+i32(32))))
-		store64(mem, uint32(v13+i32(840)), uint64(t59))
+		store64(mem, uint32(v13+i32(848)), uint64(t59))
 		t60 := int64(load64(mem, uint32(v10+i32(24))))
-		store64(mem, uint32(v13+i32(832)), uint64(t60))
+		store64(mem, uint32(v13+i32(840)), uint64(t60))
 		t61 := int64(load64(mem, uint32(v10+i32(16))))
-		store64(mem, uint32(v13+i32(824)), uint64(t61))
+		store64(mem, uint32(v13+i32(832)), uint64(t61))
 		t62 := int64(load64(mem, uint32(v10+i32(8))))
-		store64(mem, uint32(v13+i32(816)), uint64(t62))
+		store64(mem, uint32(v13+i32(824)), uint64(t62))
 		t63 := int64(load64(mem, uint32(v10)))
-		store64(mem, uint32(v13+i32(808)), uint64(t63))
+		store64(mem, uint32(v13+i32(816)), uint64(t63))
 	}
 l13:
 	m.___stack_pointer = v2 + i32(1600)
@@ -94223,11 +94263,11 @@ func (m *Module) _rlk_recheck_begin(v0 int32) {
 		v2 = v1 + i32(48)
 		{
 			{
-				t4 := int32(load32(mem, uint64(uint32(v0))+11968))
+				t4 := int32(load32(mem, uint64(uint32(v0))+11976))
 				if t4 == 0 {
 					goto l2
 				}
-				v1 = v0 + i32(11976)
+				v1 = v0 + i32(11984)
 				goto l3
 			}
 		l2:
@@ -94369,11 +94409,11 @@ func (m *Module) fn959(v0, v1, v2 int32) {
 		v1 = v6 + i32(48)
 		{
 			{
-				t25 := int32(load32(mem, uint64(uint32(v0))+11968))
+				t25 := int32(load32(mem, uint64(uint32(v0))+11976))
 				if t25 == 0 {
 					goto l7
 				}
-				v6 = v0 + i32(11976)
+				v6 = v0 + i32(11984)
 				goto l8
 			}
 		l7:
@@ -94601,7 +94641,7 @@ func (m *Module) _rlk_records_list_a_cluster(v0 int32) int32 {
 				}
 			}
 		l2:
-			v4 = v4 + i32(13048)
+			v4 = v4 + i32(0x3300)
 			v0 = v0 + i32(1)
 			var p6 int32
 			if uint32(v0) < uint32(v2) {
@@ -94655,7 +94695,7 @@ func (m *Module) _rlk_records_have_notices(v0 int32) int32 {
 					}
 				}
 			l3:
-				v4 = v4 + i32(13048)
+				v4 = v4 + i32(0x3300)
 				v0 = v0 + i32(1)
 				var p7 int32
 				if uint32(v0) < uint32(v3) {
@@ -94791,7 +94831,7 @@ func (m *Module) _add_list(v0, v1, v2, v3 int32) int32 {
 				{
 					{
 						t5 := int32(load32(mem, uint64(uint32(v0))+312))
-						v9 = t5 + v2*i32(13048)
+						v9 = t5 + v2*i32(0x3300)
 						t6 := int32(load32(mem, uint32(v9+i32(1676))))
 						if t6 != 0 {
 							goto l2
@@ -95165,6 +95205,7 @@ func (m *Module) _rlk_records_forget(v0 int32) {
 	}
 l0:
 	store64(mem, uint64(uint32(v0))+11488, uint64(i64(0)))
+	store64(mem, uint32(v0+i32(11512)), uint64(i64(0)))
 	store64(mem, uint32(v0+i32(11504)), uint64(i64(0)))
 	store64(mem, uint32(v0+i32(11496)), uint64(i64(0)))
 }
@@ -95175,223 +95216,248 @@ func (m *Module) _rlk_records_on_reply(v0 int32, v1 int64, v2 int32) {
 	v3 = t0 - i32(1472)
 	m.___stack_pointer = v3
 	mem := m.memory
-	t1 := int32(load32(mem, uint32(v0)))
-	v4 = t1
 	{
 		{
-			t2 := int32(mem[uint64(uint32(v0))+11488])
-			if t2 != 0 {
+			t1 := int32(mem[uint64(uint32(v0))+11488])
+			if t1 != 0 {
 				goto l0
 			}
-			v5 = i32(0)
+			v4 = i32(0)
 			goto l1
 		}
 	l0:
-		t3 := int32(load32(mem, uint64(uint32(v4))+360))
+		t2 := int32(load32(mem, uint32(v0)))
+		t3 := int32(load32(mem, uint64(uint32(t2))+360))
 		var p4 int32
 		if t3 != i32(3) {
 			p4 = 1
 		}
-		v5 = p4
+		v4 = p4
 	}
 l1:
-	t5 := int32(load32(mem, uint64(uint32(v4))+44))
-	v4 = t5
 	{
-		t6 := int32(load32(mem, uint32(v2)))
-		t7 := m._rlk_wire_number(t6, v3+i32(32))
+		t5 := int32(load32(mem, uint32(v2)))
+		t6 := m._rlk_wire_number(t5, v3+i32(32))
 		mem = m.memory
-		if t7 == 0 {
+		if t6 == 0 {
 			goto l2
 		}
-		t8 := int32(load32(mem, uint64(uint32(v2))+4))
-		v6 = t8
-		t9 := int32(load32(mem, uint32(v6)))
-		if t9 != i32(1) {
+		t7 := int32(load32(mem, uint64(uint32(v2))+4))
+		v5 = t7
+		t8 := int32(load32(mem, uint32(v5)))
+		if t8 != i32(1) {
 			goto l2
 		}
 		{
-			t10 := int32(load32(mem, uint64(uint32(v6))+24))
-			t11 := int32(load32(mem, uint64(uint32(v4))+8))
-			t12 := int32(load32(mem, uint32(v4)))
-			t13 := m.t0[uint(t12)].(func(int32, int32, int32) int32)(i32(1), t10+i32(1), t11)
-			mem = m.memory
-			v6 = t13
-			if v6 != 0 {
-				goto l3
+			{
+				t9 := int32(load32(mem, uint32(v0+i32(11496))))
+				t10 := int32(load32(mem, uint64(uint32(v5))+24))
+				v6 = t10
+				v7 = v6 + i32(1)
+				if uint32(t9) >= uint32(v7) {
+					goto l3
+				}
+				t11 := int32(load32(mem, uint32(v0)))
+				t12 := int32(load32(mem, uint64(uint32(t11))+44))
+				t13 := v7
+				v5 = t12
+				t14 := int32(load32(mem, uint64(uint32(v5))+8))
+				t15 := int32(load32(mem, uint32(v5)))
+				t16 := m.t0[uint(t15)].(func(int32, int32, int32) int32)(i32(1), t13, t14)
+				mem = m.memory
+				v8 = t16
+				if v8 == 0 {
+					goto l4
+				}
+				v5 = v0 + i32(11488)
+				{
+					t17 := int32(load32(mem, uint32(v0+i32(11492))))
+					v6 = t17
+					if v6 == 0 {
+						goto l5
+					}
+					t18 := int32(load32(mem, uint32(v0)))
+					t19 := int32(load32(mem, uint64(uint32(t18))+44))
+					t20 := v6
+					v9 = t19
+					t21 := int32(load32(mem, uint64(uint32(v9))+8))
+					t22 := int32(load32(mem, uint64(uint32(v9))+4))
+					m.t0[uint(t22)].(func(int32, int32))(t20, t21)
+					mem = m.memory
+				}
+			l5:
+				store64(mem, uint32(v5+i32(24)), uint64(i64(0)))
+				store64(mem, uint32(v5+i32(16)), uint64(i64(0)))
+				store64(mem, uint32(v5+i32(8)), uint64(i64(0)))
+				store64(mem, uint32(v5), uint64(i64(0)))
+				store32(mem, uint64(uint32(v0))+11496, uint32(v7))
+				t23 := int32(load32(mem, uint64(uint32(v2))+4))
+				v5 = t23
+				t24 := int32(load32(mem, uint64(uint32(v5))+24))
+				v6 = t24
+				goto l6
 			}
-			m._rlk_link_fail(v0, i32(1), i32(34748))
-			mem = m.memory
-			goto l2
-		}
-	l3:
-		v7 = v0 + i32(11488)
-		t14 := int32(load32(mem, uint64(uint32(v2))+4))
-		t15 := v6
-		v2 = t14
-		t16 := int32(load32(mem, uint64(uint32(v2))+28))
-		t17 := int32(load32(mem, uint64(uint32(v2))+24))
-		memory_copy(mem, uint32(t15), uint32(t16), uint32(t17))
-		v2 = i32(0)
-		v4 = v6
-	l5:
-		{
-			t18 := v4
-			var p19 int32
-			if v2 != i32(0) {
-				p19 = 1
-			}
-			t20 := m._strchr(t18+p19, i32(10))
-			mem = m.memory
-			v4 = t20
-			if uint32(v2) > uint32(i32(16)) {
-				goto l4
-			}
-			v2 = v2 + i32(1)
-			if v4 != 0 {
-				goto l5
+		l3:
+			t25 := int32(load32(mem, uint32(v0+i32(11492))))
+			v8 = t25
+			if v8 != 0 {
+				goto l6
 			}
 		}
 	l4:
-		if v4 == 0 {
-			goto l6
-		}
-		mem[uint32(v4)] = byte(i32(0))
+		m._rlk_link_fail(v0, i32(1), i32(34748))
+		mem = m.memory
+		goto l2
 	l6:
+		t26 := int32(load32(mem, uint64(uint32(v5))+28))
+		memory_copy(mem, uint32(v8), uint32(t26), uint32(v6))
+		t27 := int32(load32(mem, uint64(uint32(v2))+4))
+		t28 := int32(load32(mem, uint64(uint32(t27))+24))
+		mem[uint32(v8+t28)] = byte(i32(0))
+		v2 = i32(0)
+		v5 = v8
+	l8:
 		{
-			t21 := int32(load32(mem, uint64(uint32(v0))+11968))
-			v8 = t21
-			if v8 == 0 {
+			t29 := v5
+			var p30 int32
+			if v2 != i32(0) {
+				p30 = 1
+			}
+			t31 := m._strchr(t29+p30, i32(10))
+			mem = m.memory
+			v5 = t31
+			if uint32(v2) > uint32(i32(16)) {
 				goto l7
 			}
-			t22 := int32(load32(mem, uint32(v0)))
-			t23 := int32(load32(mem, uint32(t22+i32(364))))
-			v9 = t23
-			v2 = v9
-		l10:
-			v4 = i32(1)
+			v2 = v2 + i32(1)
+			if v5 != 0 {
+				goto l8
+			}
+		}
+	l7:
+		if v5 == 0 {
+			goto l9
+		}
+		mem[uint32(v5)] = byte(i32(0))
+	l9:
+		{
+			t32 := int32(load32(mem, uint64(uint32(v0))+11976))
+			v7 = t32
+			if v7 == 0 {
+				goto l10
+			}
+			t33 := int32(load32(mem, uint32(v0)))
+			t34 := int32(load32(mem, uint32(t33+i32(364))))
+			v6 = t34
+			v2 = v6
+		l13:
+			v5 = i32(1)
 			{
-				t24 := int32(mem[uint32(v2)])
-				if t24 != i32(37) {
-					goto l8
+				t35 := int32(mem[uint32(v2)])
+				if t35 != i32(37) {
+					goto l11
 				}
-				v4 = i32(2)
-				t25 := int32(mem[uint64(uint32(v2))+1])
-				if t25 == i32(115) {
-					goto l9
+				v5 = i32(2)
+				t36 := int32(mem[uint64(uint32(v2))+1])
+				if t36 == i32(115) {
+					goto l12
 				}
 			}
-		l8:
-			v2 = v2 + v4
-			goto l10
-		l9:
-			store32(mem, uint64(uint32(v3))+24, uint32(v8))
-			store32(mem, uint64(uint32(v3))+20, uint32(v9))
+		l11:
+			v2 = v2 + v5
+			goto l13
+		l12:
+			store32(mem, uint64(uint32(v3))+24, uint32(v7))
+			store32(mem, uint64(uint32(v3))+20, uint32(v6))
 			store32(mem, uint64(uint32(v3))+28, uint32(v2))
-			store32(mem, uint64(uint32(v3))+16, uint32(v2-v9))
+			store32(mem, uint64(uint32(v3))+16, uint32(v2-v6))
 			_ = m._snprintf(v3+i32(400), i32(1072), i32(44599), v3+i32(16))
 			mem = m.memory
 			m._rlk_profile_format(v3+i32(56), v3+i32(64), v3+i32(400))
 			mem = m.memory
-			t27 := int32(load32(mem, uint32(v0)))
-			t28 := int32(load32(mem, uint32(t27+i32(364))))
-			m._rlk_profile_format(v3+i32(48), v3+i32(225), t28)
+			t38 := int32(load32(mem, uint32(v0)))
+			t39 := int32(load32(mem, uint32(t38+i32(364))))
+			m._rlk_profile_format(v3+i32(48), v3+i32(225), t39)
 			mem = m.memory
-			t29 := m._strchr(v6, i32(32))
+			t40 := m._strchr(v8, i32(32))
 			mem = m.memory
-			v2 = t29
+			v2 = t40
 			if v2 == 0 {
-				goto l7
+				goto l10
 			}
-		l12:
+		l15:
 			{
-				t30 := v3
+				t41 := v3
 				v2 = v2 + i32(1)
-				store32(mem, uint64(uint32(t30))+40, uint32(v2))
-				t31 := m._strcspn(v2, i32(87260))
+				store32(mem, uint64(uint32(t41))+40, uint32(v2))
+				t42 := m._strcspn(v2, i32(87260))
 				mem = m.memory
-				store32(mem, uint64(uint32(v3))+44, uint32(t31))
-				t32 := int64(load64(mem, uint64(uint32(v3))+56))
-				store64(mem, uint32(v3), uint64(t32))
-				t33 := int64(load64(mem, uint64(uint32(v3))+40))
-				store64(mem, uint64(uint32(v3))+8, uint64(t33))
+				store32(mem, uint64(uint32(v3))+44, uint32(t42))
+				t43 := int64(load64(mem, uint64(uint32(v3))+56))
+				store64(mem, uint32(v3), uint64(t43))
+				t44 := int64(load64(mem, uint64(uint32(v3))+40))
+				store64(mem, uint64(uint32(v3))+8, uint64(t44))
 				{
-					t34 := m._rlk_word_is(v3+i32(8), v3)
+					t45 := m._rlk_word_is(v3+i32(8), v3)
 					mem = m.memory
-					if t34 == 0 {
-						goto l11
+					if t45 == 0 {
+						goto l14
 					}
-					t35 := int32(load32(mem, uint64(uint32(v3))+48))
-					t36 := int32(load32(mem, uint64(uint32(v3))+52))
-					memory_copy(mem, uint32(v2), uint32(t35), uint32(t36))
-					t37 := int32(load32(mem, uint64(uint32(v3))+60))
-					v4 = v2 + t37
-					t38 := int32(load32(mem, uint64(uint32(v3))+52))
-					t39 := m._strlen(v4)
+					t46 := int32(load32(mem, uint64(uint32(v3))+48))
+					t47 := int32(load32(mem, uint64(uint32(v3))+52))
+					memory_copy(mem, uint32(v2), uint32(t46), uint32(t47))
+					t48 := int32(load32(mem, uint64(uint32(v3))+60))
+					v5 = v2 + t48
+					t49 := int32(load32(mem, uint64(uint32(v3))+52))
+					t50 := m._strlen(v5)
 					mem = m.memory
-					memory_copy(mem, uint32(v2+t38), uint32(v4), uint32(t39+i32(1)))
+					memory_copy(mem, uint32(v2+t49), uint32(v5), uint32(t50+i32(1)))
 				}
-			l11:
-				t40 := m._strchr(v2, i32(32))
+			l14:
+				t51 := m._strchr(v2, i32(32))
 				mem = m.memory
-				v2 = t40
+				v2 = t51
 				if v2 != 0 {
-					goto l12
+					goto l15
 				}
 			}
 		}
-	l7:
-		{
-			t41 := int32(load32(mem, uint32(v0+i32(11492))))
-			v2 = t41
-			if v2 == 0 {
-				goto l13
-			}
-			t42 := int32(load32(mem, uint32(v0)))
-			t43 := int32(load32(mem, uint64(uint32(t42))+44))
-			t44 := v2
-			v4 = t43
-			t45 := int32(load32(mem, uint64(uint32(v4))+8))
-			t46 := int32(load32(mem, uint64(uint32(v4))+4))
-			m.t0[uint(t46)].(func(int32, int32))(t44, t45)
-			mem = m.memory
-		}
-	l13:
-		store64(mem, uint32(v7), uint64(i64(0)))
-		store64(mem, uint32(v7+i32(16)), uint64(i64(0)))
-		store64(mem, uint32(v7+i32(8)), uint64(i64(0)))
+	l10:
 		v2 = i32(1)
 		{
-			t47 := m._strstr(v6, i32(68918))
+			t52 := m._strstr(v8, i32(68918))
 			mem = m.memory
-			if t47 != 0 {
-				goto l14
+			if t52 != 0 {
+				goto l16
 			}
-			t48 := int64(load64(mem, uint64(uint32(v3))+32))
-			t49 := v5
-			var p50 int32
-			if t48 == v1 {
-				p50 = 1
+			t53 := int64(load64(mem, uint64(uint32(v3))+32))
+			t54 := v4
+			var p55 int32
+			if t53 == v1 {
+				p55 = 1
 			}
-			v2 = t49 & p50
+			v2 = t54 & p55
 		}
-	l14:
-		t51 := int32(load32(mem, uint32(v0)))
-		t52 := int32(load32(mem, uint64(uint32(t51))+40))
-		v4 = t52
-		t53 := int32(load32(mem, uint64(uint32(v4))+4))
-		t54 := int32(load32(mem, uint32(v4)))
-		t55 := int32(load32(mem, uint32(t54)))
-		t56 := m.t0[uint(t55)].(func(int32) int64)(t53)
+	l16:
+		t56 := int32(load32(mem, uint64(uint32(v0))+11496))
+		v5 = t56
+		t57 := int32(load32(mem, uint32(v0)))
+		t58 := int32(load32(mem, uint64(uint32(t57))+40))
+		v4 = t58
+		t59 := int32(load32(mem, uint64(uint32(v4))+4))
+		t60 := int32(load32(mem, uint32(v4)))
+		t61 := int32(load32(mem, uint32(t60)))
+		t62 := m.t0[uint(t61)].(func(int32) int64)(t59)
 		mem = m.memory
-		v10 = t56
-		store64(mem, uint32(v0+i32(11504)), uint64(v1))
-		store64(mem, uint32(v0+i32(11496)), uint64(v10))
-		store32(mem, uint64(uint32(v0))+11492, uint32(v6))
+		v10 = t62
+		store64(mem, uint32(v0+i32(11512)), uint64(v1))
+		store64(mem, uint32(v0+i32(11504)), uint64(v10))
+		store32(mem, uint64(uint32(v0))+11496, uint32(v5))
+		store32(mem, uint32(v0+i32(11492)), uint32(v8))
 		mem[uint32(v0+i32(11489))] = byte(v2)
 		mem[uint64(uint32(v0))+11488] = byte(i32(1))
-		t57 := int32(load32(mem, uint32(v0)))
-		m._rlk_mismatch_compare(t57)
+		t63 := int32(load32(mem, uint32(v0)))
+		m._rlk_mismatch_compare(t63)
 	}
 l2:
 	m.___stack_pointer = v3 + i32(1472)
@@ -95430,7 +95496,7 @@ func (m *Module) _rlk_records_args(v0, v1 int32) int32 {
 		t7 := int32(load32(mem, uint32(v4+i32(364))))
 		v5 = t7
 		{
-			t8 := int32(load32(mem, uint64(uint32(v0))+11968))
+			t8 := int32(load32(mem, uint64(uint32(v0))+11976))
 			v6 = t8
 			if v6 == 0 {
 				goto l2
@@ -95517,11 +95583,11 @@ func (m *Module) _rlk_records_exchange(v0, v1 int32) int32 {
 	store32(mem, uint64(uint32(v2))+32, uint32(i32(66381)))
 	{
 		{
-			t3 := int32(load32(mem, uint64(uint32(v0))+11968))
+			t3 := int32(load32(mem, uint64(uint32(v0))+11976))
 			if t3 == 0 {
 				goto l0
 			}
-			v4 = v0 + i32(11976)
+			v4 = v0 + i32(11984)
 			goto l1
 		}
 	l0:
@@ -95572,7 +95638,7 @@ l1:
 					}
 				}
 			l5:
-				v8 = v8 + i32(13048)
+				v8 = v8 + i32(0x3300)
 				v4 = v4 + i32(1)
 				var p13 int32
 				if uint32(v4) < uint32(v7) {
@@ -95692,13 +95758,13 @@ l0:
 				v4 = t15 ^ i32(1)
 			}
 		l2:
-			t16 := int64(load64(mem, uint64(uint32(v0))+11496))
+			t16 := int64(load64(mem, uint64(uint32(v0))+11504))
 			v7 = t16
-			store64(mem, uint64(uint32(v0))+11496, uint64(v5))
+			store64(mem, uint64(uint32(v0))+11504, uint64(v5))
 			t17 := int32(mem[uint64(uint32(v0))+11488])
 			mem[uint64(uint32(v0))+11488] = byte(t17 & v4)
-			t18 := int64(load64(mem, uint64(uint32(v0))+11504))
-			store64(mem, uint64(uint32(v0))+11504, uint64(v5-v7+t18))
+			t18 := int64(load64(mem, uint64(uint32(v0))+11512))
+			store64(mem, uint64(uint32(v0))+11512, uint64(v5-v7+t18))
 			t19 := int32(load32(mem, uint32(v0)))
 			m._rlk_mismatch_compare(t19)
 			mem = m.memory
@@ -95948,11 +96014,11 @@ l1:
 	store32(mem, uint32(t53), uint32(v9+i32(1592)))
 	{
 		{
-			t54 := int32(load32(mem, uint64(uint32(v0))+11968))
+			t54 := int32(load32(mem, uint64(uint32(v0))+11976))
 			if t54 == 0 {
 				goto l7
 			}
-			v6 = v0 + i32(11976)
+			v6 = v0 + i32(11984)
 			t55 := int32(load32(mem, uint32(v0)))
 			v8 = t55
 			goto l8
@@ -96171,11 +96237,11 @@ func (m *Module) fn977(v0, v1, v2 int32) {
 						if v1 == 0 {
 							{
 								{
-									t14 := int32(load32(mem, uint64(uint32(v0))+11968))
+									t14 := int32(load32(mem, uint64(uint32(v0))+11976))
 									if t14 == 0 {
 										goto l8
 									}
-									v1 = v0 + i32(11976)
+									v1 = v0 + i32(11984)
 									goto l9
 								}
 							l8:
@@ -96555,11 +96621,11 @@ func (m *Module) fn980(v0, v1, v2 int32) {
 				}
 				{
 					{
-						t6 := int32(load32(mem, uint64(uint32(v0))+11968))
+						t6 := int32(load32(mem, uint64(uint32(v0))+11976))
 						if t6 == 0 {
 							goto l5
 						}
-						v4 = v0 + i32(11976)
+						v4 = v0 + i32(11984)
 						t7 := int32(load32(mem, uint32(v0)))
 						v5 = t7
 						goto l6
@@ -96701,11 +96767,11 @@ func (m *Module) _rlk_restart_guard_run_script(v0, v1, v2, v3, v4 int32) {
 	store32(mem, uint64(uint32(v5))+112, uint32(i32(66381)))
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(v0))+11968))
+			t1 := int32(load32(mem, uint64(uint32(v0))+11976))
 			if t1 == 0 {
 				goto l0
 			}
-			v2 = v0 + i32(11976)
+			v2 = v0 + i32(11984)
 			goto l1
 		}
 	l0:
@@ -96952,11 +97018,11 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 					mem = m.memory
 					{
 						{
-							t10 := int32(load32(mem, uint64(uint32(v0))+11968))
+							t10 := int32(load32(mem, uint64(uint32(v0))+11976))
 							if t10 == 0 {
 								goto l5
 							}
-							v4 = v0 + i32(11976)
+							v4 = v0 + i32(11984)
 							t11 := int32(load32(mem, uint32(v0)))
 							v5 = t11
 							goto l6
@@ -98053,7 +98119,7 @@ func (m *Module) fn996(v0, v1, v2, v3, v4 int32) {
 		p7 = v10
 	}
 	m._rlk_rights_missing(t6, p7, v3)
-	m._rlk_rights_note(v0+i32(11512), v5+i32(128))
+	m._rlk_rights_note(v0+i32(11520), v5+i32(128))
 	{
 		if v7 != i32(2) {
 			goto l0
@@ -98065,11 +98131,11 @@ func (m *Module) fn996(v0, v1, v2, v3, v4 int32) {
 		}
 		{
 			{
-				t10 := int32(load32(m.memory, uint64(uint32(v0))+11968))
+				t10 := int32(load32(m.memory, uint64(uint32(v0))+11976))
 				if t10 == 0 {
 					goto l1
 				}
-				v10 = v0 + i32(11976)
+				v10 = v0 + i32(11984)
 				goto l2
 			}
 		l1:
@@ -98538,7 +98604,7 @@ func (m *Module) _rlk_server_error_note_right(v0, v1, v2 int32) {
 		p3 = v1
 	}
 	m._rlk_rights_missing(t2, p3, v2)
-	m._rlk_rights_note(v0+i32(11512), v3)
+	m._rlk_rights_note(v0+i32(11520), v3)
 	m.___stack_pointer = v3 + i32(128)
 }
 func (m *Module) _rlk_server_error_is_temporary(v0 int32) int32 {
@@ -99558,11 +99624,11 @@ func (m *Module) _rlk_server_info_unseen(v0 int32) int32 {
 			goto l0
 		}
 		v1 = i32(64971)
-		t2 := int32(m.memory[uint64(uint32(v0))+11512])
+		t2 := int32(m.memory[uint64(uint32(v0))+11520])
 		if t2 == 0 {
 			goto l0
 		}
-		v0 = v0 + i32(11512)
+		v0 = v0 + i32(11520)
 	l2:
 		{
 			{
@@ -99601,11 +99667,11 @@ func (m *Module) _rlk_server_info_unseen_code(v0, v1 int32) int32 {
 		if t0 != 0 {
 			goto l0
 		}
-		t1 := int32(m.memory[uint64(uint32(v0))+11512])
+		t1 := int32(m.memory[uint64(uint32(v0))+11520])
 		if t1 == 0 {
 			goto l0
 		}
-		v0 = v0 + i32(11512)
+		v0 = v0 + i32(11520)
 	l2:
 		{
 			{
@@ -106759,7 +106825,7 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			v0 = i32(0)
 			t10 := int32(load32(mem, uint64(uint32(i32(0)))+103016))
-			store32(mem, uint32(t10+i32(79096)), uint32(i32(194)))
+			store32(mem, uint32(t10+i32(79104)), uint32(i32(194)))
 			goto l1
 		}
 	l0:
@@ -106798,7 +106864,7 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			v0 = i32(0)
 			t16 := int32(load32(mem, uint64(uint32(i32(0)))+103016))
-			store32(mem, uint32(t16+i32(79096)), uint32(i32(194)))
+			store32(mem, uint32(t16+i32(79104)), uint32(i32(194)))
 			goto l1
 		}
 	l2:
@@ -106825,7 +106891,7 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 				goto l4
 			}
 			t24 := int32(load32(mem, uint64(uint32(i32(0)))+103016))
-			store32(mem, uint32(t24+i32(79096)), uint32(i32(194)))
+			store32(mem, uint32(t24+i32(79104)), uint32(i32(194)))
 		}
 	l4:
 		t25 := int32(load32(mem, uint64(uint32(v2))+268))
@@ -106876,7 +106942,7 @@ func (m *Module) _on_warning(v0, v1 int32) {
 func (m *Module) Xwarning() int32 {
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(i32(0)))+103016))
-	t1 := int32(mem[uint32(t0+i32(79108))])
+	t1 := int32(mem[uint32(t0+i32(79116))])
 	p2 := i32(0)
 	if t1 != 0 {
 		p2 = i32(101992)
@@ -108325,7 +108391,7 @@ func (m *Module) XawaitsReply(v0 int32) int32 {
 			goto l0
 		}
 		t1 := int32(load32(mem, uint64(uint32(i32(0)))+103016))
-		t2 := int32(load32(mem, uint32(t1+i32(70156))))
+		t2 := int32(load32(mem, uint32(t1+i32(70164))))
 		if t2 != 0 {
 			goto l0
 		}
@@ -108407,7 +108473,7 @@ l5:
 		}
 		t9 := int32(load32(mem, uint64(uint32(i32(0)))+103016))
 		v0 = t9
-		t10 := int32(load32(mem, uint32(v0+i32(70156))))
+		t10 := int32(load32(mem, uint32(v0+i32(70164))))
 		if t10 != 0 {
 			goto l6
 		}
