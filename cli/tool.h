@@ -16,7 +16,7 @@ enum code {
 	CODE_SYSTEM = 71,    /* The operating system refused: no process, no memory. */
 	CODE_OUTPUT = 74,    /* The result could not be written. */
 	CODE_HELD = 75,	     /* Held by another owner, or the wait is over. */
-	CODE_MISMATCH = 78,  /* Other clients' settings differ, with --mismatch refuse. */
+	CODE_MISMATCH = 78,  /* A client with other settings may hold the lock. */
 	CODE_LOST = 79,	     /* The lock was lost, or the token does not hold it. */
 	CODE_CANNOT_RUN = 126,
 	CODE_NOT_FOUND = 127,

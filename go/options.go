@@ -88,11 +88,10 @@ type Options struct {
 	// Let servers vote that cannot be checked for lost locks, for example because they deny INFO. Two clients may
 	// then hold one lock.
 	AcceptUnseenFailovers bool
-	// What to do if other clients use different servers, a different KeyFormat or a different MaxTTL, which can
-	// give a lock two holders. With "tell", the client logs one warning for each mismatch. With "refuse", Lock
-	// returns ErrMismatch while the mismatch lasts. With "ignore", the client neither checks the settings of other
-	// clients nor publishes its own. In a Cluster, one voter against three is refused in every mode. Default
-	// "tell".
+	// What to do if other clients use different servers, a different KeyFormat or a different MaxTTL. With "tell",
+	// the client logs one warning for each mismatch, and takes no lock that a client with the same KeyFormat may
+	// hold. With "refuse", Lock returns ErrMismatch for every lock while the mismatch lasts. With "ignore", the
+	// client disregards other clients and they disregard it, so a lock can have two holders. Default "tell".
 	Mismatch string
 
 	// END generated

@@ -70,8 +70,8 @@
 //     Do was running the work.
 //   - [ErrNoQuorum]: too few servers can vote for this client, although another client may still get the lock. Raise an
 //     alert, and check the servers that the message names, for example with "redlock status".
-//   - [ErrMismatch]: other clients use different servers, a different KeyFormat or a different MaxTTL, and
-//     Options.Mismatch is "refuse". Give all clients the same settings.
+//   - [ErrMismatch]: a client with different servers or a different MaxTTL may hold the lock, or any setting differs
+//     and Options.Mismatch is "refuse". Give all clients the same settings.
 //   - [ErrAtRisk], [ErrExpired], [ErrLost]: the lease was about to expire, had expired or was lost before the lock was
 //     released. Stop the work, because another client may be doing it too.
 //   - context.Canceled, [ErrClosed]: the program canceled the wait, or drained or closed the client.

@@ -46,8 +46,8 @@ export type RedlockErrorCode =
    */
   | 'ELOST'
   /**
-   * Other clients use different servers, a different `keyFormat` or a different `maxTtl`, and
-   * `mismatch` is 'refuse'. Give all clients the same settings.
+   * A client with different servers or a different `maxTtl` may hold the lock, or any setting
+   * differs and `mismatch` is 'refuse'. Give all clients the same settings.
    */
   | 'EMISMATCH'
   /**
@@ -249,10 +249,10 @@ export interface ClientOptions {
   acceptUnseenFailovers?: boolean;
   /**
    * What to do if other clients use different servers, a different `keyFormat` or a different
-   * `maxTtl`, which can give a lock two holders. With 'tell', the client logs one warning for each
-   * mismatch. With 'refuse', `acquire()` rejects with EMISMATCH while the mismatch lasts. With
-   * 'ignore', the client neither checks the settings of other clients nor publishes its own. In a
-   * Cluster, one voter against three is refused in every mode. Default 'tell'.
+   * `maxTtl`. With 'tell', the client logs one warning for each mismatch, and takes no lock that a
+   * client with the same `keyFormat` may hold. With 'refuse', `acquire()` rejects with EMISMATCH
+   * for every lock while the mismatch lasts. With 'ignore', the client disregards other clients and
+   * they disregard it, so a lock can have two holders. Default 'tell'.
    */
   mismatch?: 'tell' | 'refuse' | 'ignore';
   // END generated

@@ -86,8 +86,9 @@ seconds, not milliseconds.
 
 *mismatch* = *tell*|*refuse*|*ignore*
 	What to do if other clients use different servers, a different *key-format* or a different
-	*max-ttl*. *tell* logs a warning, *refuse* acquires no lock while the mismatch lasts, and
-	*ignore* skips the check. The default is *tell*.
+	*max-ttl*. *tell* logs a warning, and takes no lock that a client with the same *key-format*
+	may hold. *refuse* takes no lock at all while the mismatch lasts. *ignore* disregards other
+	clients, so a lock can have two holders. The default is *tell*.
 
 	Different key formats usually go unnoticed if a client authenticates as a named user.
 

@@ -31,11 +31,11 @@ extern "C" {
  *   REDLOCK_ELOST         A majority of the nodes reports that the lease no longer belongs to this
  *                         client. Stop the protected work. Either the keys were deleted or evicted,
  *                         a majority of the nodes lost its data, or the owner token is wrong.
- *   REDLOCK_EMISMATCH     Other clients use different nodes, a different key format or a different
- *                         maximum TTL, and this client is configured with REDLOCK_MISMATCH_REFUSE.
- *                         The error text names one such client and the difference. Give all clients
- *                         the same settings. Old settings continue to conflict until their maximum
- *                         TTL has elapsed.
+ *   REDLOCK_EMISMATCH     A client with different nodes or a different maximum TTL may hold the
+ *                         lock. With REDLOCK_MISMATCH_REFUSE, any such difference is enough, also
+ *                         in the key format. The error text names the client and the difference.
+ *                         Give all clients the same settings. Old settings can continue to conflict
+ *                         until their maximum TTL has elapsed.
  *   REDLOCK_ECANCELED     The program canceled the operation or freed the lock. No action is
  *                         needed.
  *   REDLOCK_ECLOSED       The client is closing. No action is needed.

@@ -21,8 +21,8 @@ Errors
     NoQuorum   Too few servers can vote, for example because they are unreachable. Other clients
                may still be able to get the lock. Alert an operator, and run `redlock status`.
                With unless_held, it is also raised if the wait ends without a confirmed holder.
-    Mismatch   Other clients use different servers, a different key_format or a different max_ttl,
-               and `mismatch` is "refuse". Give all clients the same settings.
+    Mismatch   A client with different servers or a different max_ttl may hold the lock, or any
+               setting differs and `mismatch` is "refuse". Give all clients the same settings.
     Lost       The lease expired or was lost before you released or extended it. Stop working,
                because another client may have done the same work.
     NotHeld    You called release() or extend() without holding the lock. A subclass of Lost.

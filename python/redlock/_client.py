@@ -98,10 +98,10 @@ class BaseClient(Unpicklable, Generic[Kind]):
     accept_unseen_failovers: let servers vote that cannot be checked for lost locks, for example
         because they deny INFO. Two clients may then hold one lock; default False
     mismatch: what to do if other clients use different servers, a different key_format or a
-        different max_ttl, which can give a lock two holders. With "tell", the client logs one
-        warning for each mismatch. With "refuse", acquire() raises Mismatch while the mismatch
-        lasts. With "ignore", the client neither checks the settings of other clients nor publishes
-        its own. In a Cluster, one voter against three is refused in every mode; default "tell"
+        different max_ttl. With "tell", the client logs one warning for each mismatch, and takes no
+        lock that a client with the same key_format may hold. With "refuse", acquire() raises
+        Mismatch for every lock while the mismatch lasts. With "ignore", the client disregards other
+        clients and they disregard it, so a lock can have two holders; default "tell"
     credentials: function that is called with a server's address and returns a (user, password)
         pair; user may be None
     on_quorum: callback for health checks. It receives None when enough servers can vote, including
