@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "../redis/connect.h"
+#include "../redis/exchange.h"
 #include "../redis/group/groups.h"
 #include "../redis/recheck.h"
 #include "client.h"
@@ -146,7 +147,7 @@ static void review_node(void *world, unsigned node)
 static bool exchange(void *world, unsigned node, const struct rlk_own_notice *notice)
 {
 	struct redlock_client *client = world;
-	return rlk_records_exchange(&client->link[node], notice);
+	return rlk_exchange_send(&client->link[node], notice);
 }
 
 static void listen_to_node(void *world, unsigned node)

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "../text/option_table.h"
+#include "../text/status.h"
 
 #define NAME_SIZE 64
 /* `redlock run` sets this for its command. */
@@ -22,6 +23,22 @@
 const char *rlk_environment_get(const char *name)
 {
 	return getuid() == geteuid() && getgid() == getegid() ? getenv(name) : NULL;
+}
+
+bool rlk_key_format_is_disputed(const char *format)
+{
+	const char *named = rlk_environment_get(RLK_KEY_FORMAT_VARIABLE);
+
+	return named != NULL && named[0] != '\0' && strcmp(named, format) != 0;
+}
+
+int rlk_key_format_refuse_variable(struct redlock_error *error)
+{
+	return rlk_error(error, REDLOCK_EINVAL,
+			 "%s: the key format is not read from the environment, so this client "
+			 "would lock other keys: set it as an option or in the settings file, or "
+			 "unset the variable",
+			 RLK_KEY_FORMAT_VARIABLE);
 }
 
 /* Write the name of the variable for @word, such as REDLOCK_MAX_TTL for max-ttl. Returns its value,

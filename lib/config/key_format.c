@@ -15,8 +15,6 @@
 #include "environment.h"
 #include "settings.h"
 
-#define VARIABLE "REDLOCK_KEY_FORMAT"
-
 /* ---- Comparing servers ----------------------------------------------------------------------- */
 
 /* A wrong match costs one option, whereas a missed one gives a lock two holders. So all loopback
@@ -91,22 +89,6 @@ static bool applies(const struct rlk_machine *machine, const struct rlk_url *url
 	}
 	return lists_any(&machine->settings.nodes, urls, count) ||
 	       lists_any(&machine->variable, urls, count);
-}
-
-bool rlk_key_format_is_disputed(const char *format)
-{
-	const char *named = rlk_environment_get(VARIABLE);
-
-	return named != NULL && named[0] != '\0' && strcmp(named, format) != 0;
-}
-
-int rlk_key_format_refuse_variable(struct redlock_error *error)
-{
-	return rlk_error(error, REDLOCK_EINVAL,
-			 VARIABLE
-			 ": the key format is not read from the environment, so this client "
-			 "would lock other keys: set it as an option or in the settings "
-			 "file, or unset the variable");
 }
 
 int rlk_key_format_check(const struct rlk_url *urls, unsigned count, struct redlock_error *error)

@@ -10,9 +10,4 @@ struct rlk_url;
  * @urls, and against the environment. */
 int rlk_key_format_check(const struct rlk_url *urls, unsigned count, struct redlock_error *error);
 
-/* Returns true if REDLOCK_KEY_FORMAT names a format other than @format. */
-bool rlk_key_format_is_disputed(const char *format);
-/* Write the error for that case, and return its status. */
-int rlk_key_format_refuse_variable(struct redlock_error *error);
-
 #endif

@@ -185,7 +185,8 @@ static void on_timer(struct rlk_timer *timer, uint64_t now_us)
 	own->checked_us = checks ? now_us : own->checked_us;
 	if (own->ttl_ms != 0 && own->users == 0 && now_us >= end_us(own)) {
 		post_anew(cluster, 0, now_us);
-	} else if (own->ttl_ms != 0 ? now_us >= own->posted_us + reach_us(cluster) / 2 : checks) {
+	} else if (checks ||
+		   (own->ttl_ms != 0 && now_us >= own->posted_us + reach_us(cluster) / 2)) {
 		post(cluster, now_us);
 	}
 	for (i = 0; i < cluster->node_count && checks; i++) {

@@ -1,11 +1,7 @@
-/* records.c - exchanges this client's record for those of other clients.
- *
- * The login script stores the record, and lua/clients.lua refreshes it whenever the core has a
- * notice to post. Both return the other records, which mismatch.c compares with ours.
+/* records.c - writes this client's record, and keeps and parses those of other clients.
  * docs/protocol.md describes their format. */
 #include "records.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -266,19 +262,19 @@ static char *make_room(struct rlk_link *link, size_t size)
 }
 
 /* Without memory for the records, the connection fails, so that its server has no vote. */
-void rlk_records_on_reply(struct rlk_link *link, uint64_t server_us, redisReply *const *reply)
+bool rlk_records_keep(struct rlk_link *link, uint64_t server_us, redisReply *const *reply)
 {
 	uint64_t first_seen_us; /* When the server first saw our own record. */
 	bool was_there = link->found.asks && link->all->others.mode != REDLOCK_MISMATCH_LOOK;
 	char *records;
 
 	if (!rlk_wire_number(reply[0], &first_seen_us) || reply[1]->type != REDIS_REPLY_STRING) {
-		return;
+		return false;
 	}
 	records = make_room(link, reply[1]->len + 1);
 	if (records == NULL) {
 		rlk_link_fail(link, REDLOCK_NODE_ERROR_OTHER, "out of memory");
-		return;
+		return false;
 	}
 	memcpy(records, reply[1]->str, reply[1]->len);
 	records[reply[1]->len] = '\0';
@@ -295,10 +291,10 @@ void rlk_records_on_reply(struct rlk_link *link, uint64_t server_us, redisReply 
 		.received_us = rlk_now(link->all->cluster),
 		.server_us = server_us,
 	};
-	rlk_mismatch_compare(link->all);
+	return true;
 }
 
-/* ---- The exchange ---------------------------------------------------------------------------- */
+/* ---- The scripts' arguments ------------------------------------------------------------------ */
 
 /* Where possible, clients also share one key regardless of their key format. However, a named user
  * may have permission only for keys of one format, and in a cluster the key may belong to another
@@ -324,57 +320,4 @@ int rlk_records_args(struct rlk_link *link, const char *argv[RLK_RECORDS_ARGS])
 	argv[2] = common_key(link);
 	argv[3] = rlk_server_info_evicts(link) ? "1" : "0";
 	return RLK_RECORDS_ARGS;
-}
-
-/* If the server refuses, the notices that it has shown before go on to expire. */
-static void on_exchanged(void *owner, const redisReply *reply, void *data)
-{
-	struct rlk_link *link = owner;
-	struct rlk_found_others *found = &link->found;
-	uint64_t server_us = 0, now_us = rlk_now(link->all->cluster);
-
-	(void)data;
-	if (link->liveness.state != RLK_LIVENESS_NONE) {
-		rlk_liveness_end(link); /* The connection is alive. */
-	}
-	if (reply->type == REDIS_REPLY_ARRAY && reply->elements == 3 &&
-	    rlk_wire_number(reply->element[0], &server_us)) {
-		rlk_records_on_reply(link, server_us, reply->element + 1);
-	} else {
-		/* The next login enables exchanges again. */
-		found->asks &= reply->type != REDIS_REPLY_ERROR || !rlk_rights_forbid(reply->str);
-		found->server_us += now_us - found->received_us;
-		found->received_us = now_us;
-		rlk_mismatch_compare(link->all);
-	}
-	if (!link->connecting.failed) {
-		rlk_node_exchanged(link->node, server_us, server_us != 0 && !found->partial);
-	}
-}
-
-bool rlk_records_exchange(struct rlk_link *link, const struct rlk_own_notice *notice)
-{
-	static const char *const kinds[] = {
-		[RLK_NO_NOTICE] = "n", [RLK_LOOSE] = "l", [RLK_BOUND] = "b"};
-	struct rlk_links *all = link->all;
-	char for_ms[24], ttl_ms[16];
-	const char *argv[8 + RLK_RECORDS_ARGS] = {
-		"EVAL",
-		rlk_scripts[RLK_SCRIPT_CLIENTS].text,
-		"1",
-		rlk_link_incarnation_key(link),
-		[4 + RLK_RECORDS_ARGS] = all->cluster->caller,
-		kinds[rlk_records_have_notices(all) ? notice->kind : RLK_NO_NOTICE],
-		for_ms,
-		ttl_ms,
-	};
-
-	if (!link->found.asks || link->io == NULL || rlk_records_args(link, argv + 4) == 0) {
-		return false;
-	}
-	snprintf(for_ms, sizeof for_ms, "%" PRIu64, notice->for_us / 1000 + 1);
-	snprintf(ttl_ms, sizeof ttl_ms, "%" PRIu32, notice->ttl_ms);
-	rlk_encode_args(&all->wire, 8 + RLK_RECORDS_ARGS, argv, NULL);
-	rlk_link_write(link, on_exchanged, NULL);
-	return true;
 }

@@ -1,4 +1,4 @@
-/* records.h - exchanges this client's record for those of other clients. */
+/* records.h - writes this client's record, and keeps and parses those of other clients. */
 #ifndef RLK_REDIS_RECORDS_H
 #define RLK_REDIS_RECORDS_H
 
@@ -48,10 +48,8 @@ bool rlk_records_next(const struct rlk_links *all, const char **at, struct rlk_r
 /* Fills @argv for the login script. Returns the number of arguments, which is 0 if this client
  * neither stores nor reads records. */
 int rlk_records_args(struct rlk_link *link, const char *argv[RLK_RECORDS_ARGS]);
-/* Keeps the records in a script's reply, which begin at @reply, and compares them with ours. */
-void rlk_records_on_reply(struct rlk_link *link, uint64_t server_us, redisReply *const *reply);
-/* The core's port. */
-bool rlk_records_exchange(struct rlk_link *link, const struct rlk_own_notice *notice);
+/* Keeps the records in a script's reply, which begin at @reply. Returns false if there are none. */
+bool rlk_records_keep(struct rlk_link *link, uint64_t server_us, redisReply *const *reply);
 void rlk_records_forget(struct rlk_link *link);
 
 #endif
