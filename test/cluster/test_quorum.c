@@ -55,6 +55,8 @@ END_TEST
 
 TEST(the_third_grant_decides_without_the_other_two_nodes)
 {
+	start_batch(); /* A client's first lock is the subject of the next test. */
+	wait_for_replies("xxxxx");
 	hold_replies();
 	start_acquire();
 	deliver_replies("---xx");
@@ -65,6 +67,19 @@ TEST(the_third_grant_decides_without_the_other_two_nodes)
 	wait_for_replies("--x--");
 	ck_assert(is_decided());
 	assert_status(result(), REDLOCK_OK);
+	deliver_replies("xxxxx");
+	finish_batch();
+}
+END_TEST
+
+/* The other two nodes may know of a client with another list, so they get a moment to reply. */
+TEST(a_first_lock_does_not_wait_for_the_other_two_nodes_to_time_out)
+{
+	hold_replies();
+	start_acquire();
+	deliver_replies("--xxx");
+	assert_status(result(), REDLOCK_OK);
+	ck_assert_uint_eq(stats_of_node(1).timeouts + stats_of_node(2).timeouts, 0);
 }
 END_TEST
 

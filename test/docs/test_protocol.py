@@ -66,9 +66,10 @@ NAMED = {
     "since": rb"[1-9][0-9]{15}",
     "caller": rb"[0-9a-f]{12}",
     "keep": rb"[0-9]{4}",
+    "ms": rb"[0-9]{4,5}",
     "name": rb"[0-9a-f]{8}",
     "seq": rb"[0-9a-f]{8}",
-    "used": rb"(?:1 \d+ (?:lock:)?%25s localhost:\d+@[!-~]+)?",  # Nothing: it only looks.
+    "used": rb"(?:01 \d+ (?:lock:)?%25s localhost:\d+@[!-~]+)?",  # Nothing: it only looks.
     "client": rb"host=[!-~]*/pid=\d+/user=[!-~]+/for=[!-~]+/id=[g-v]{10}",
     "identity": rb"/host=[!-~]*/pid=\d+/user=[!-~]+/for=[!-~]+/id=[g-v]{10}",
 }
