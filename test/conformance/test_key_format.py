@@ -97,10 +97,12 @@ def test_a_file_that_cannot_be_read_has_no_effect(program, server):
         remove("settings")
 
 
-def test_of_an_invalid_file_the_lines_before_the_error_count(program):
-    write("settings", f"nodes = redis://{A}\n{FORMAT}nonsense\n")
+@pytest.mark.parametrize("position", range(3))
+def test_the_other_lines_of_an_invalid_file_count(program, position):
+    lines = [f"nodes = redis://{A}\n", FORMAT]
+    lines.insert(position, "nonsense\n")
+    write("settings", "".join(lines))
     assert MISSED in invalid(program.open, [f"redis://{A}"])
-    write("settings", f"{FORMAT}nonsense\nnodes = redis://{A}\n")
     program.open([f"redis://{B}"]).close()
 
 
