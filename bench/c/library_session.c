@@ -21,7 +21,8 @@ void session_options(struct redlock_options *options, const struct plan *plan)
 	}
 	options->guard =
 		guard != NULL && strcmp(guard, "on") == 0 ? REDLOCK_GUARD_ON : REDLOCK_GUARD_OFF;
-	options->mismatch = REDLOCK_MISMATCH_IGNORE;
+	options->mismatch = options->guard == REDLOCK_GUARD_ON ? REDLOCK_MISMATCH_TELL
+							       : REDLOCK_MISMATCH_IGNORE;
 	options->node_timeout_ms = plan->node_timeout_ms;
 	/* Under callgrind, TLS handshakes take seconds. Repeating one would spoil the count. */
 	if (plan->settle_us > 0) {
