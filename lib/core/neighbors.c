@@ -115,9 +115,14 @@ void rlk_neighbors_set(struct rlk_cluster *cluster, unsigned count)
 	for (i = 0; i < count; i++) {
 		const struct rlk_neighbor *neighbor = &neighbors->at[i];
 		uint32_t shared = neighbor->nodes[0] | neighbor->nodes[1];
+		uint32_t notices = find_notices(cluster, &cluster->lists, neighbor, now_us);
 
 		if (!neighbor->is_deaf && rlk_lists_agree(&cluster->lists, ~shared)) {
-			wanted |= shared & find_notices(cluster, &cluster->lists, neighbor, now_us);
+			wanted |= shared & notices;
+		}
+		/* Leases may have been won without that reply, although the neighbor came first. */
+		if ((notices & cluster->notices.late) != 0 && !fits(neighbor, &cluster->lists)) {
+			rlk_notices_make_wary(cluster);
 		}
 	}
 	if (!rlk_neighbors_block(cluster, now_us)) {

@@ -14,7 +14,7 @@
  *
  * A client that has no lease must not stand in the way, so the notice is withdrawn with the last
  * release. But then each lock would wait for all nodes. So if the client takes locks repeatedly,
- * its notice *lingers* through the pauses between them.
+ * its notice *lingers* through short pauses between them.
  *
  * An idle client goes on with exchanges at a longer interval, to keep its record and its warnings
  * up to date. It also checks its servers then (check.c). */
@@ -26,7 +26,10 @@
 #define IDLE_INTERVAL_US 20000000
 #define INTERVAL_MIN_US 10000
 #define LINGER_MIN_US 10000
-#define LINGER_MAX_US 20000000
+/* If the client is killed meanwhile, its notice stands for a TTL, so it must not linger long. */
+#define LINGER_MAX_US 1000000
+/* A lease may lack a key only for a moment, such as until the last node has renewed it. */
+#define BIND_AGAIN_US 50000
 /* A round that follows one that was hindered reads the notices again, but not more often. */
 #define AGAIN_US 5000
 
@@ -110,6 +113,8 @@ static void rearm(struct rlk_cluster *cluster)
 	if (own->ttl_ms != 0) {
 		at_us = rlk_min_us(at_us, own->posted_us + reach_us(cluster) / 2);
 		at_us = rlk_min_us(at_us, own->users == 0 ? end_us(own) : RLK_NEVER);
+		at_us = rlk_min_us(at_us, own->wanted != own->bound ? own->chosen_us + BIND_AGAIN_US
+								    : RLK_NEVER);
 	}
 	rlk_timer_set(&cluster->timers, &own->timer, cluster->closing ? RLK_NEVER : at_us);
 }
@@ -139,6 +144,15 @@ static uint32_t find_keys(const struct rlk_lock *lock, uint32_t nodes)
 	return nodes;
 }
 
+void rlk_notices_make_wary(struct rlk_cluster *cluster)
+{
+	for (struct rlk_lock *lock = cluster->locks; lock != NULL; lock = lock->next) {
+		if (atomic_load(&lock->valid_until_us) != 0) {
+			lock->attempt->is_wary = true;
+		}
+	}
+}
+
 /* A neighbor that has seen a bound notice relies on the keys of the leases that exist now, even
  * after the notice has become loose again. */
 static void choose_bound(struct rlk_cluster *cluster, uint64_t now_us)
@@ -151,12 +165,11 @@ static void choose_bound(struct rlk_cluster *cluster, uint64_t now_us)
 	for (lock = cluster->locks; lock != NULL && more != 0; lock = lock->next) {
 		more = find_keys(lock, more);
 	}
-	for (lock = cluster->locks; lock != NULL && more != 0; lock = lock->next) {
-		if (atomic_load(&lock->valid_until_us) != 0) {
-			lock->attempt->is_wary = true;
-		}
+	if (more != 0) {
+		rlk_notices_make_wary(cluster);
 	}
 	own->bound = (own->bound & own->wanted) | more;
+	own->chosen_us = now_us;
 }
 
 /* Post a notice for which the replies so far do not count. A TTL of 0 withdraws it. */
@@ -192,6 +205,7 @@ static void on_timer(struct rlk_timer *timer, uint64_t now_us)
 	for (i = 0; i < cluster->node_count && checks; i++) {
 		rlk_check_now(&cluster->nodes[i]);
 	}
+	rlk_notices_bind(cluster, own->wanted);
 	rearm(cluster);
 }
 
@@ -211,6 +225,9 @@ void rlk_notices_bind(struct rlk_cluster *cluster, uint32_t wanted)
 		if (((was ^ own->bound) >> i & 1) != 0) {
 			post_on(&cluster->nodes[i], now_us);
 		}
+	}
+	if (own->bound != wanted) {
+		rearm(cluster);
 	}
 }
 
@@ -254,8 +271,10 @@ void rlk_notices_cover(struct rlk_lock *lock)
 		return;
 	}
 	rlk_notices_share(lock);
-	if (own->ttl_ms == 0 && own->idle_us != 0 && pause_us < LINGER_MAX_US) {
-		own->linger_us = rlk_min_us(LINGER_MIN_US + 4 * pause_us, LINGER_MAX_US);
+	if (own->ttl_ms == 0 && own->idle_us != 0) {
+		own->linger_us = pause_us < LINGER_MAX_US
+					 ? rlk_min_us(LINGER_MIN_US + 4 * pause_us, LINGER_MAX_US)
+					 : 0;
 	}
 	if (lock->config.ttl_ms > own->ttl_ms) {
 		post_anew(cluster, lock->config.ttl_ms, now_us);
@@ -343,7 +362,8 @@ bool rlk_notices_are_awaited(const struct rlk_lock *lock)
 	return true;
 }
 
-/* A node that was asked after the patience began gets a patience of its own. */
+/* A node that was asked after the patience began gets a patience of its own. So does each step of a
+ * login, or else a node that is only a little farther away would count as hung. */
 void rlk_notices_give_up(struct rlk_cluster *cluster)
 {
 	struct rlk_notices *own = &cluster->notices;
@@ -351,11 +371,11 @@ void rlk_notices_give_up(struct rlk_cluster *cluster)
 
 	for (i = 0; i < cluster->node_count; i++) {
 		const struct rlk_node *node = &cluster->nodes[i];
-		bool owes =
-			node->exchanges.timed != 0 && node->exchanges.timed_us <= own->awaited_us;
+		const struct rlk_exchanges *exchanges = &node->exchanges;
+		bool owes = exchanges->timed != 0 && exchanges->timed_us <= own->awaited_us;
+		bool stalls = rlk_node_is_reachable(node) && exchanges->alive_us <= own->awaited_us;
 
-		own->late |= (uint32_t)(node->state == RLK_UP ? owes : rlk_node_is_reachable(node))
-			     << i;
+		own->late |= (uint32_t)(node->state == RLK_UP ? owes : stalls) << i;
 	}
 }
 

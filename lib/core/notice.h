@@ -30,6 +30,7 @@ struct rlk_exchanges {
 	unsigned unanswered;
 	unsigned timed;		 /* The position of one of those among them, or 0. */
 	uint64_t timed_us;	 /* When that one was sent. */
+	uint64_t alive_us;	 /* The driver sets this at each reply during the login. */
 	uint64_t last_us;	 /* When the last one was sent... */
 	uint8_t last_kind;	 /* ...and its enum rlk_notice_kind. */
 	bool has_notice;	 /* The server may have one of ours. */
@@ -50,6 +51,7 @@ struct rlk_notices {
 	uint64_t left_until_us;	     /* The end of the leases that were left to other processes. */
 	uint32_t left_lack;	     /* Where those may have no key. */
 	uint32_t wanted, bound;	     /* Where neighbors need a bound notice, and where it is. */
+	uint64_t chosen_us;	     /* When that was last decided. */
 	uint32_t promised;	     /* Where the server may still have a bound notice. */
 	uint32_t late;		     /* No round waits for their replies. */
 	bool is_awaited;	     /* A round waits for a reply. */
@@ -82,6 +84,8 @@ uint64_t rlk_notices_heard_us(const struct rlk_cluster *cluster, uint32_t nodes)
 void rlk_notices_give_up(struct rlk_cluster *cluster);
 /* Returns the nodes whose votes every round needs, because our notice may be bound there. */
 uint32_t rlk_notices_promised(struct rlk_cluster *cluster, uint64_t now_us);
+/* From now on, a plain majority does not renew any of the current leases: see neighbors.c. */
+void rlk_notices_make_wary(struct rlk_cluster *cluster);
 /* Bind the notice on the nodes in @wanted, as far as the leases allow, and loosen it elsewhere. */
 void rlk_notices_bind(struct rlk_cluster *cluster, uint32_t wanted);
 

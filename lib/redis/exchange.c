@@ -44,9 +44,10 @@ static void on_exchanged(void *owner, const redisReply *reply, void *data)
 
 bool rlk_exchange_send(struct rlk_link *link, const struct rlk_own_notice *notice)
 {
-	static const char *const kinds[] = {
-		[RLK_NO_NOTICE] = "n", [RLK_LOOSE] = "l", [RLK_BOUND] = "b"};
+	static const char *const kinds[][2] = {
+		[RLK_NO_NOTICE] = {"n", "n"}, [RLK_LOOSE] = {"l", "L"}, [RLK_BOUND] = {"b", "B"}};
 	struct rlk_links *all = link->all;
+	enum rlk_notice_kind kind = rlk_records_have_notices(all) ? notice->kind : RLK_NO_NOTICE;
 	char for_ms[24], ttl_ms[16];
 	const char *argv[8 + RLK_RECORDS_ARGS] = {
 		"EVAL",
@@ -54,7 +55,7 @@ bool rlk_exchange_send(struct rlk_link *link, const struct rlk_own_notice *notic
 		"1",
 		rlk_link_incarnation_key(link),
 		[4 + RLK_RECORDS_ARGS] = all->cluster->caller,
-		kinds[rlk_records_have_notices(all) ? notice->kind : RLK_NO_NOTICE],
+		kinds[kind][all->cluster->closing],
 		for_ms,
 		ttl_ms,
 	};

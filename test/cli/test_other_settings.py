@@ -7,8 +7,8 @@ import signal
 import pytest
 
 from built import CLIENT
-from processes import Program, hold, redlock, until
-from records import age_records, await_notices, notices, records
+from processes import Program, hold, redlock, start, until
+from records import BOUND, age_records, await_notices, notices, records
 from relay import Relay
 from servers import count
 
@@ -25,11 +25,11 @@ def idle(nodes):
     """Starts a program with default options that logs in to some of the nodes, and then waits."""
     reader, writer = os.pipe()
 
-    def start(urls, reached):
+    def log_in(urls, reached):
         Program(CLIENT, "unused", "1000", "5000", *urls, feed=reader)
         until(lambda: all("for=tool_client" in "".join(records(server)) for server in reached))
 
-    yield start
+    yield log_in
     os.close(reader)
     os.close(writer)
 
@@ -51,12 +51,24 @@ def test_a_job_is_skipped_while_a_client_with_another_list_holds_its_lock(nodes)
     assert (result.code, result.out) == (0, "ran\n")
 
 
-def test_a_new_command_waits_for_the_shared_node_although_it_has_a_majority(nodes):
-    """The shared node is the last to reply, but well within four round trips of the others."""
+@pytest.mark.parametrize("delay_s", [0.12, 0.3])
+def test_a_new_command_waits_for_the_shared_node_although_it_has_a_majority(nodes, delay_s):
+    """The shared node is the last to reply. Each reply takes less than four round trips of the
+    others, although its whole login may take longer."""
     hold(f"{on(nodes[:3])} job")
     until(lambda: count(nodes, "job") == 3)
-    with Relay(nodes[2], 0.12) as shared, Relay(nodes[3], 0.1) as one, Relay(nodes[4], 0.1) as two:
-        assert redlock(f"run -n {on([shared, one, two])} job true").code == 75
+    with Relay(nodes[3], 0.1) as one, Relay(nodes[4], 0.1) as two, Relay(nodes[2], delay_s) as both:
+        assert redlock(f"run -n {on([both, one, two])} job true").code == 75
+
+
+def test_a_job_that_began_while_the_shared_node_hung_is_stopped_once_that_node_replies(nodes):
+    holder = hold(f"{on(nodes[:3])} job")
+    until(lambda: count(nodes, "job") == 3)
+    nodes[2].freeze()
+    second = hold(f"{on(nodes[2:])} --ttl 2s --node-timeout 500ms job")
+    nodes[2].thaw()
+    assert second.wait().code == 79
+    assert holder.code is None
 
 
 def test_another_lock_is_granted_once_the_holder_has_bound_its_notice(nodes):
@@ -65,6 +77,28 @@ def test_another_lock_is_granted_once_the_holder_has_bound_its_notice(nodes):
     result = attempt(nodes[2:], f"{SHORT} job")
     assert (result.code, result.out) == (0, "ran\n")
     assert holder.code is None
+
+
+def test_a_holder_binds_its_notice_although_each_exchange_meets_a_renewal(nodes):
+    """Both happen every second, and the shared node is the last to renew."""
+    with Relay(nodes[2], 0.01) as shared:
+        hold(f"{on([*nodes[:2], shared])} {SHORT} other")
+        await_notices(nodes[:3])
+        assert [attempt(nodes[2:], f"{SHORT} job").code for _ in range(2)] == [0, 0]
+
+
+def test_a_finished_job_is_not_repeated_by_a_client_with_another_list(nodes):
+    winner = start(f"run --once 60s {on(nodes[:3])} {SHORT} job true")
+    until(lambda: all(server.ask("PTTL", "job") > 3000 for server in nodes[:3]))
+    result = attempt(nodes[2:], f"{SHORT} job")
+    assert (result.code, result.out) == (75, "") and f"process {winner.pid} " in result.err
+
+
+def test_leases_that_were_left_and_unlocked_take_no_room_from_other_notices(nodes):
+    for _ in range(3):
+        token = redlock(f"lock -n --ttl 60s {on(nodes[:1])} job").out.strip()
+        assert redlock(f"unlock {on(nodes[:1])} job", token).code == 0
+    assert [kind for kind, _ in notices(nodes[0])] == [BOUND]
 
 
 def test_a_killed_holder_with_another_list_causes_status_78(nodes):

@@ -35,12 +35,13 @@ local function read_records(text, settings, withdrawn)
   return mine, kept, busy_until
 end
 
--- Returns the notices of a line with this one among them. If there are too many, the further
--- clients share a notice of each kind, which none of them can withdraw.
-local function post(notices, notice)
+-- Returns the notices of a line with this one among them. Clients that are closing, and those that
+-- find no room, share a notice of each kind, which none of them can withdraw.
+local function post(notices, notice, room)
   local id, kind, ends = notice.id, '%a', math.ceil(now / 1000) + notice.ms
-  local _, count = string.gsub(notices, '=%x', '')
-  if count >= 16 and not string.find(notices, id, 1, true) then id, kind = '_', notice.kind end
+  if notice.is_last or #notices > room and not string.find(notices, id, 1, true) then
+    id, kind = '_', notice.kind
+  end
   local pattern = '/notice=' .. id .. ':(' .. kind .. '):(%d+):(%d+)'
   local old_kind, old_ends, old_ttl = string.match(notices, pattern)
   if old_kind ~= notice.kind then old_ends, old_ttl = 0, 0 end
@@ -74,13 +75,14 @@ local function read_text(key)
 end
 
 local function exchange_in(key, client, notice)
-  local text, withdrawn = read_text(key), notice.kind == 'n' and notice.id
+  local text, withdrawn = read_text(key), (notice.kind == 'n' or notice.is_last) and notice.id
   local mine, kept, busy_until = read_records(text, client.settings, withdrawn)
   local others = table.concat(kept, '\n')
   if client.settings == '' then return shown, others, busy_until end
 
   local came, old = since(mine, client.settings), mine and mine.notices or ''
-  local notices = notice.id and not withdrawn and post(old, notice) or old
+  local notices = notice.id and notice.kind ~= 'n' and post(old, notice, 3000 - #client.settings)
+    or old
   -- A recent line is not refreshed, so that most exchanges write nothing.
   local is_current = mine and mine.ago <= max_ttl_us(client.settings) / 8 and notices == old
     and not (withdrawn and string.find(text, '=' .. withdrawn, 1, true))
