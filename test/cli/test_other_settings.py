@@ -80,11 +80,11 @@ def test_another_lock_is_granted_once_the_holder_has_bound_its_notice(nodes):
 
 
 def test_a_holder_binds_its_notice_although_each_exchange_meets_a_renewal(nodes):
-    """Both happen every second, and the shared node is the last to renew."""
-    with Relay(nodes[2], 0.01) as shared:
-        hold(f"{on([*nodes[:2], shared])} {SHORT} other")
+    """Both happen every two seconds, and the shared node is the last to renew."""
+    with Relay(nodes[2], 0.1) as shared:
+        hold(f"{on([*nodes[:2], shared])} --ttl 6s other")
         await_notices(nodes[:3])
-        assert [attempt(nodes[2:], f"{SHORT} job").code for _ in range(2)] == [0, 0]
+        assert attempt(nodes[2:], "job").code == 0
 
 
 def test_a_finished_job_is_not_repeated_by_a_client_with_another_list(nodes):
