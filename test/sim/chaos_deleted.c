@@ -94,6 +94,8 @@ static void delete_keys(void)
 			    &(struct rlk_lock_config){.ttl_ms = chaos->ttl_ms});
 	if (sim_acquired(lock, 0) == 0) {
 		sim_released(lock);
+	} else {
+		sim_run(200); /* The holder must not overtake the release of the last attempt. */
 	}
 }
 
