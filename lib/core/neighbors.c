@@ -226,6 +226,14 @@ static bool is_new(const struct rlk_lock *lock)
 	       attempt->lists.nodes[1] != lock->round.lists.nodes[1];
 }
 
+/* If a lease is neither new nor wary, its neighbors have seen its notice and keep it safe. Its
+ * renewal does not wait for an exchange, which takes a busy program several turns if a node hangs.
+ */
+static bool minds_notices(const struct rlk_lock *lock)
+{
+	return is_new(lock) || lock->attempt->is_wary;
+}
+
 /* Returns 0 if the grants of @yes would be enough. Otherwise, returns the nodes that matter, and
  * sets *@by to the neighbor that is the reason, if it is known. */
 static uint32_t find_lack(const struct rlk_lock *lock, const struct obstacles *obstacles,
@@ -242,7 +250,7 @@ static uint32_t find_lack(const struct rlk_lock *lock, const struct obstacles *o
 	if (obstacles->doubted != 0 && !rlk_lists_agree(&needed, keys)) {
 		return rlk_lists_nodes(&round->lists);
 	}
-	for (i = 0; i < neighbors->count && (is_new(lock) || lock->attempt->is_wary); i++) {
+	for (i = 0; i < neighbors->count && minds_notices(lock); i++) {
 		uint32_t notices = obstacles->notices[i];
 		bool waits = is_new(lock) && (notices & neighbors->at[i].loose) != 0;
 
@@ -278,7 +286,7 @@ static int judge(struct rlk_lock *lock)
 	struct obstacles obstacles;
 	uint32_t nodes;
 
-	if (rlk_notices_are_awaited(lock)) {
+	if (minds_notices(lock) && rlk_notices_are_awaited(lock)) {
 		return round->closed ? REDLOCK_EEXPIRED : RLK_UNDECIDED;
 	}
 	/* A vote may have been withdrawn during the wait: see guard.c. */
