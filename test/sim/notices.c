@@ -83,15 +83,17 @@ void sim_notices_arrive_at_server(struct sim_conn *conn, struct sim_server *serv
 	}
 }
 
-unsigned sim_notices_on(unsigned server)
+enum rlk_notice_kind sim_notice_of(const struct sim_client *client, unsigned server)
 {
-	const struct sim_server *at = &sim->servers[server];
-	unsigned i, count = 0;
+	const struct sim_notices *notices = &sim->servers[server].data.notices;
+	uint64_t now_us = sim_clock_read(&sim->servers[server].clock);
 
-	for (i = 0; i < SIM_NOTICES; i++) {
-		count += at->data.notices.at[i].until_us > sim_clock_read(&at->clock);
+	for (const struct sim_notice *at = notices->at; at < notices->at + SIM_NOTICES; at++) {
+		if (at->client == client->index && at->until_us > now_us) {
+			return at->is_bound ? RLK_BOUND : RLK_LOOSE;
+		}
 	}
-	return count;
+	return RLK_NO_NOTICE;
 }
 
 /* ---- The client ------------------------------------------------------------------------------ */

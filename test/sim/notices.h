@@ -35,7 +35,7 @@ void sim_notices_arrive_at_server(struct sim_conn *conn, struct sim_server *serv
 void sim_notices_arrive_at_client(struct sim_conn *conn, const struct sim_message *message);
 /* Tell the core of its neighbors. Call when the client's lists have changed. */
 void sim_notices_compare(struct sim_client *client);
-/* Returns the number of notices on the server that have not expired. */
-unsigned sim_notices_on(unsigned server);
+/* Returns the kind of notice that a client with unchanged lists has on the server. */
+enum rlk_notice_kind sim_notice_of(const struct sim_client *client, unsigned server);
 
 #endif
