@@ -8,7 +8,7 @@ breaks a rule: its first line says which one, and how. The second line is "unsaf
 breaks safety. Random schedules alone must then catch it, unless that line goes on with a colon and
 the reason why they cannot. The other mutants may also be caught by a scene.
 A mutant whose name begins with CALM_ gets calm schedules instead of the ordinary ones. Likewise,
-GROUP_ selects schedules with groups, and STORM_ stormy ones.
+GROUP_ selects schedules with groups, NEIGHBOR_ those with neighbors, and STORM_ stormy ones.
 Fails if a mutant is not caught, or if something is found where nothing is broken.
 """
 
