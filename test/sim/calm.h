@@ -11,6 +11,8 @@
 #define CALM_GREETINGS_MAX 6
 /* How much the rate of a client's clock differs from the world's. */
 #define CALM_CLOCK_PPM UINT64_C(100)
+/* On a fast network, a client needs this long to see that a node is slow. */
+#define CALM_PATIENCE_US 20000
 
 enum calm_outage {
 	CALM_NONE,

@@ -67,12 +67,34 @@ void calm_play_race(struct sim_dice *dice)
 
 /* ---- Streams --------------------------------------------------------------------------------- */
 
-static void on_cycle(struct sim_lock *lock, enum rlk_event news, int status)
+/* How often the stream has been delayed, and when that last ended. */
+static unsigned delays;
+static uint64_t delayed_us;
+
+/* Law of silence: the locks that post a notice wait for an unhealthy node until it is seen to be
+ * late. A slow node may also log in during that wait, which doubles it. Or it may reply just in
+ * time, and is then waited for by the second notice too, which lingers. */
+static void check_pace(const struct sim_lock *lock, enum rlk_event news)
 {
 	uint64_t took_us = sim->now_us - lock->asked_us[news];
+	uint64_t patience_us = rlk_max_us(CALM_PATIENCE_US, 4 * calm.trip_us);
+	unsigned waits = 0;
 
+	if (sim->posts_notices && news == RLK_ACQUIRED && calm.unhealthy != 0) {
+		waits = calm.outage == CALM_SLOW ? 2 : 1;
+	}
+	if (took_us > calm.trip_us && lock->asked_us[news] >= delayed_us) {
+		delays++;
+		delayed_us = sim->now_us;
+	}
+	sim_fail_if(took_us > calm.trip_us + (delays <= waits ? waits * patience_us : 0),
+		    "a free lock takes %" PRIu64 " us", took_us);
+}
+
+static void on_cycle(struct sim_lock *lock, enum rlk_event news, int status)
+{
 	sim_fail_if(status != 0, "a free lock fails: %s", redlock_strerror(status));
-	sim_fail_if(took_us > calm.trip_us, "a free lock takes %" PRIu64 " us", took_us);
+	check_pace(lock, news);
 	for (unsigned i = 0; i < sim->node_count; i++) {
 		sim_fail_if(lock->client->nodes[i].debt_count > STREAM_IN_FLIGHT + SIM_KEYS_MAX,
 			    "the releases that are owed to node %u pile up", i + 1);
@@ -93,6 +115,7 @@ void calm_play_stream(struct sim_dice *dice)
 	client = calm_draw_client(dice);
 	sim_run(4 * calm.trip_us + rlk_us(PICK(dice, 0, 100, 2 * calm.ttl_ms)));
 	calm.unfinished = STREAM_CYCLES;
+	delayed_us = delays = 0;
 	for (unsigned i = 0; i < SIM_KEYS_MAX; i++) {
 		struct sim_lock *lock = sim_lock_new(
 			client, sim_slot_name(i),

@@ -158,6 +158,8 @@ extern struct chaos *chaos;
 
 /* chaos_play.c: play the schedule of @seed to its end. */
 void chaos_play(uint64_t seed);
+/* As sim_new(). For some seeds, the clients of that world post notices. */
+void chaos_new_world(unsigned nodes, uint64_t seed);
 /* storm.c: a schedule of one job instead. */
 void storm_play(uint64_t seed);
 /* chaos_neighbors.c: a schedule of clients whose settings differ. */

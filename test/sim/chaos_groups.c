@@ -49,7 +49,7 @@ void chaos_groups_new(uint64_t seed)
 				   ? ONE_VOTER
 				   : (enum shape)dice_between(&dice, 0, PLAIN_TO_GROUP);
 
-	sim_new(places[shape], seed);
+	chaos_new_world(places[shape], seed);
 	switch (shape) {
 	case TWO_GROUPS_AND_A_SERVER:
 		draw_voter(1, &dice);

@@ -6,6 +6,9 @@
 
 /* Of the schedules in which the nodes are changed. */
 #define MOVES_PERCENT 15
+/* Real clients always post notices, but with short TTLs their refreshes outnumber all other events.
+ * This number shares no factor with the other divisors of the seed. */
+#define NOTICES_EVERY 11
 
 struct chaos *chaos;
 
@@ -33,6 +36,12 @@ void chaos_next(unsigned actor, uint32_t ordinal, uint64_t at_us, sim_event_fn *
 	sim_at(at_us, run, data);
 }
 
+void chaos_new_world(unsigned nodes, uint64_t seed)
+{
+	sim_new(nodes, seed);
+	sim->posts_notices = seed % NOTICES_EVERY == 0;
+}
+
 void chaos_play(uint64_t seed)
 {
 	/* Most clusters are of three or five nodes. */
@@ -43,7 +52,7 @@ void chaos_play(uint64_t seed)
 		chaos_groups_new(seed);
 	} else {
 		chaos->moves = dice_chance(&dice, MOVES_PERCENT);
-		sim_new(chaos->moves ? chaos_lists_draw(&dice) : nodes[seed % 10], seed);
+		chaos_new_world(chaos->moves ? chaos_lists_draw(&dice) : nodes[seed % 10], seed);
 	}
 	chaos->dice = dice_for(seed, UINT64_MAX);
 	/* The judge's short cuts are judged, too. */

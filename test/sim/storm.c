@@ -100,7 +100,7 @@ static void draw_world(uint64_t seed, struct sim_dice *dice)
 {
 	bool votes_early = dice_chance(dice, 20);
 
-	sim_new(PICK(dice, 3, 3, 3, 4, 5), seed);
+	chaos_new_world(PICK(dice, 3, 3, 3, 4, 5), seed);
 	sim->config.max_ttl_ms = TTL_MS;
 	sim->jitter_us = PICK(dice, 500, 3000, 30000, 100000);
 	for (unsigned i = 0; i < sim->node_count && votes_early; i++) {
