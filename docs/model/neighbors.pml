@@ -82,12 +82,12 @@ bit holds[3];
 #define MAY_BIND (!holds[me] || (keys[me] & server))
 #endif
 
-#define MAY_RENEW(set) (MAJORITY(set) && HAS_HEARD && KEEPS_WORD(set))
-#define MAY_WIN(set) (MAY_RENEW(set) && (DENIES(set) || IS_BOUND && COVERS(set)))
+#define MAY_RENEW(set) (MAJORITY(set) && KEEPS_WORD(set))
+#define MAY_WIN(set) (MAY_RENEW(set) && HAS_HEARD && (DENIES(set) || IS_BOUND && COVERS(set)))
 #ifdef RENEW_ANY
 #define RENEWS(set) MAJORITY(set)
 #else
-#define RENEWS(set) (MAY_RENEW(set) && (!relies || DENIES(set) || COVERS(set)))
+#define RENEWS(set) (MAY_RENEW(set) && (!relies || HAS_HEARD && (DENIES(set) || COVERS(set))))
 #endif
 
 #define PUT(set, is_in) set = (is_in -> set | server : set & ~server)

@@ -42465,694 +42465,725 @@ func (m *Module) _rlk_neighbors_judge(v0 int32) int32 {
 	mem := m.memory
 	{
 		{
-			t1 := int64(load64(mem, uint64(uint32(v0))+240))
-			v2 = t1
-			t2 := int32(load32(mem, uint64(uint32(v0))+224))
-			t3 := v2
-			v3 = t2
-			t4 := int64(load64(mem, uint32(v3+i32(504))))
-			if uint64(t3) > uint64(t4) {
-				goto l0
+			{
+				t1 := int64(load64(mem, uint64(uint32(v0))+240))
+				v2 = t1
+				t2 := int32(load32(mem, uint64(uint32(v0))+224))
+				t3 := v2
+				v3 = t2
+				t4 := int64(load64(mem, uint32(v3+i32(504))))
+				if uint64(t3) > uint64(t4) {
+					goto l0
+				}
+				t5 := int64(load64(mem, uint64(uint32(v3))+304))
+				if uint64(v2) > uint64(t5) {
+					v4 = i32(0)
+					mem[uint64(uint32(v0))+189] = byte(i32(0))
+					t29 := int32(load32(mem, uint64(uint32(v0))+232))
+					t30 := int32(load32(mem, uint32(v0+i32(260))))
+					store32(mem, uint64(uint32(t29))+60, uint32(t30))
+					goto l4
+				}
 			}
-			t5 := int64(load64(mem, uint64(uint32(v3))+304))
-			if uint64(v2) > uint64(t5) {
-				v4 = i32(0)
-				mem[uint64(uint32(v0))+189] = byte(i32(0))
-				t22 := int32(load32(mem, uint64(uint32(v0))+232))
-				t23 := int32(load32(mem, uint32(v0+i32(260))))
-				store32(mem, uint64(uint32(t22))+60, uint32(t23))
-				goto l3
-			}
-		}
-	l0:
-		{
-			t6 := m._rlk_notices_are_awaited(v0)
-			mem = m.memory
-			if t6 == 0 {
-				t9 := int32(load32(mem, uint32(v0+i32(260))))
-				v4 = t9
+		l0:
+			{
 				{
-					{
-						t10 := int32(load32(mem, uint32(v0+i32(272))))
-						if t10 != 0 {
-							goto l4
-						}
-						t11 := int32(load32(mem, uint32(v0+i32(276))))
-						v5 = t11
-						v6 = v5 & v4
-						v6 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
-						v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
-						t12 := int32(mem[uint32(v0+i32(284))])
-						if uint32(int32(uint32((int32(uint32(v6)>>4)+v6)&i32(252645135)*i32(16843009))>>24)) < uint32(t12) {
-							goto l5
-						}
-						t13 := int32(load32(mem, uint32(v0+i32(280))))
-						v6 = t13
-						if v6 == 0 {
-							goto l6
-						}
-						v6 = v6 & v4
-						v6 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
-						v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
-						t14 := int32(mem[uint32(v0+i32(285))])
-						if uint32(int32(uint32((int32(uint32(v6)>>4)+v6)&i32(252645135)*i32(16843009))>>24)) < uint32(t14) {
-							goto l5
-						}
+					t6 := int32(mem[uint64(uint32(v0))+236])
+					if t6 == i32(2) {
+						goto l2
+					}
+					t7 := int32(load32(mem, uint64(uint32(v0))+232))
+					v4 = t7
+					t8 := int32(mem[uint64(uint32(v4))+37])
+					v5 = t8
+					if v5&i32(4) != 0 {
+						goto l2
+					}
+					t9 := int32(load32(mem, uint64(uint32(v4))+72))
+					t10 := int32(load32(mem, uint32(v0+i32(276))))
+					if t9 != t10 {
+						goto l2
+					}
+					t11 := int32(load32(mem, uint32(v4+i32(76))))
+					t12 := int32(load32(mem, uint32(v0+i32(280))))
+					if t11 != t12 {
+						goto l2
+					}
+					if v5&i32(32) == 0 {
+						goto l3
+					}
+				}
+			l2:
+				t13 := m._rlk_notices_are_awaited(v0)
+				mem = m.memory
+				if t13 == 0 {
+					goto l3
+				}
+				t14 := int32(mem[uint32(v0+i32(289))])
+				p15 := i32(1)
+				if t14 != 0 {
+					p15 = i32(-7)
+				}
+				v4 = p15
+				goto l4
+			}
+		l3:
+			t16 := int32(load32(mem, uint32(v0+i32(260))))
+			v4 = t16
+			{
+				{
+					t17 := int32(load32(mem, uint32(v0+i32(272))))
+					if t17 != 0 {
+						goto l5
+					}
+					t18 := int32(load32(mem, uint32(v0+i32(276))))
+					v6 = t18
+					v5 = v6 & v4
+					v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
+					v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
+					t19 := int32(mem[uint32(v0+i32(284))])
+					if uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) < uint32(t19) {
 						goto l6
 					}
-				l4:
-					t15 := m.fn451(v0+i32(240), v4)
-					mem = m.memory
-					if t15 != 0 {
+					t20 := int32(load32(mem, uint32(v0+i32(280))))
+					v5 = t20
+					if v5 == 0 {
+						goto l7
+					}
+					v5 = v5 & v4
+					v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
+					v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
+					t21 := int32(mem[uint32(v0+i32(285))])
+					if uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) < uint32(t21) {
 						goto l6
 					}
-					t16 := int32(load32(mem, uint32(v0+i32(276))))
-					v5 = t16
-					t17 := int32(load32(mem, uint64(uint32(v0))+260))
-					v4 = t17
+					goto l7
 				}
 			l5:
-				t18 := int32(load32(mem, uint32(v0+i32(280))))
-				t19 := int32(load32(mem, uint32(v0+i32(264))))
-				t20 := int32(load32(mem, uint32(v0+i32(268))))
-				p21 := i32(-5)
-				if (t18|v5)&(t19|v4|t20^i32(-1)) != 0 {
-					p21 = i32(1)
+				t22 := m.fn451(v0+i32(240), v4)
+				mem = m.memory
+				if t22 != 0 {
+					goto l7
 				}
-				v4 = p21
-				goto l3
+				t23 := int32(load32(mem, uint32(v0+i32(276))))
+				v6 = t23
+				t24 := int32(load32(mem, uint64(uint32(v0))+260))
+				v4 = t24
 			}
-			t7 := int32(mem[uint32(v0+i32(289))])
-			p8 := i32(1)
-			if t7 != 0 {
-				p8 = i32(-7)
+		l6:
+			t25 := int32(load32(mem, uint32(v0+i32(280))))
+			t26 := int32(load32(mem, uint32(v0+i32(264))))
+			t27 := int32(load32(mem, uint32(v0+i32(268))))
+			p28 := i32(-5)
+			if (t25|v6)&(t26|v4|t27^i32(-1)) != 0 {
+				p28 = i32(1)
 			}
-			v4 = p8
-			goto l3
+			v4 = p28
+			goto l4
 		}
-	l6:
-		t24 := int32(load32(mem, uint64(uint32(v0))+224))
-		v7 = t24
-		t25 := int32(load32(mem, uint64(uint32(v7))+4))
-		t26 := int32(load32(mem, uint32(v7)))
-		t27 := int32(load32(mem, uint32(t26)))
-		t28 := m.t0[uint(t27)].(func(int32) int64)(t25)
+	l7:
+		t31 := int32(load32(mem, uint64(uint32(v0))+224))
+		v7 = t31
+		t32 := int32(load32(mem, uint64(uint32(v7))+4))
+		t33 := int32(load32(mem, uint32(v7)))
+		t34 := int32(load32(mem, uint32(t33)))
+		t35 := m.t0[uint(t34)].(func(int32) int64)(t32)
 		mem = m.memory
-		t29 := v7
-		v8 = t28
-		t30 := m._rlk_notices_promised(t29, v8)
+		t36 := v7
+		v8 = t35
+		t37 := m._rlk_notices_promised(t36, v8)
 		mem = m.memory
-		v4 = t30
-		t31 := int32(load32(mem, uint32(v0+i32(280))))
-		v9 = t31
+		v4 = t37
+		t38 := int32(load32(mem, uint32(v0+i32(280))))
+		v9 = t38
 		v10 = v0 + i32(276)
-		t32 := int32(load32(mem, uint32(v10)))
-		v11 = t32
+		t39 := int32(load32(mem, uint32(v10)))
+		v11 = t39
 		v12 = i32(0)
 		memory_zero(mem, uint32(v1+i32(8)), uint32(i32(68)))
 		store32(mem, uint32(v1+i32(88)), uint32(i32(0)))
 		store64(mem, uint64(uint32(v1))+80, uint64(i64(0)))
-		t33 := v1
-		t34 := v4
+		t40 := v1
+		t41 := v4
 		v13 = v9 | v11
-		store32(mem, uint64(uint32(t33))+76, uint32(t34&v13))
+		store32(mem, uint64(uint32(t40))+76, uint32(t41&v13))
 		{
 			{
-				t35 := int32(load32(mem, uint64(uint32(v7))+808))
-				v14 = t35
+				t42 := int32(load32(mem, uint64(uint32(v7))+808))
+				v14 = t42
 				if v14 != 0 {
-					goto l7
+					goto l8
 				}
 				v15 = i32(0)
 				v16 = i32(0)
-				goto l8
+				goto l9
 			}
-		l7:
-			t36 := int32(load32(mem, uint64(uint32(v7))+64))
-			v17 = t36
+		l8:
+			t43 := int32(load32(mem, uint64(uint32(v7))+64))
+			v17 = t43
 			v15 = i32(0)
 			v12 = i32(0)
 			v16 = i32(0)
-		l21:
+		l22:
 			{
 				v18 = v7 + v16*i32(56)
-				t37 := int32(load32(mem, uint32(v18+i32(856))))
-				t38 := int32(load32(mem, uint32(v18+i32(852))))
-				v19 = (t37 | t38) & v13
+				t44 := int32(load32(mem, uint32(v18+i32(856))))
+				t45 := int32(load32(mem, uint32(v18+i32(852))))
+				v19 = (t44 | t45) & v13
 				{
 					if v17 != 0 {
-						goto l9
+						goto l10
 					}
 					v20 = i32(0)
-					goto l10
-				l9:
-					t39 := int32(load32(mem, uint64(uint32(v7))+60))
-					v4 = t39 + i32(15)
-					v6 = i32(0)
+					goto l11
+				l10:
+					t46 := int32(load32(mem, uint64(uint32(v7))+60))
+					v4 = t46 + i32(15)
+					v5 = i32(0)
 					v20 = i32(0)
-				l12:
+				l13:
 					{
-						t40 := int32(mem[uint32(v4)])
-						v21 = i32_shl(t40, v6) ^ i32(-1)
-						v5 = i32(0)
+						t47 := int32(mem[uint32(v4)])
+						v21 = i32_shl(t47, v5) ^ i32(-1)
+						v6 = i32(0)
 						{
-							t41 := int32(load32(mem, uint32(v4+i32(-7))))
-							if t41 != i32(2) {
-								goto l11
+							t48 := int32(load32(mem, uint32(v4+i32(-7))))
+							if t48 != i32(2) {
+								goto l12
 							}
-							t42 := int32(mem[uint32(v4+i32(-2))])
-							v5 = t42 ^ i32(1)
+							t49 := int32(mem[uint32(v4+i32(-2))])
+							v6 = t49 ^ i32(1)
 						}
-					l11:
+					l12:
 						v19 = v19 & v21
 						v4 = v4 + i32(2128)
-						v20 = i32_shl(v5&i32(1), v6) | v20
-						t43 := v17
-						v6 = v6 + i32(1)
-						if t43 != v6 {
-							goto l12
+						v20 = i32_shl(v6&i32(1), v5) | v20
+						t50 := v17
+						v5 = v5 + i32(1)
+						if t50 != v5 {
+							goto l13
 						}
 					}
 				}
-			l10:
-				t45 := v1 + i32(8) + v16<<2
-				p44 := i32(0)
+			l11:
+				t52 := v1 + i32(8) + v16<<2
+				p51 := i32(0)
 				if v19&v20 != 0 {
-					p44 = v19
+					p51 = v19
 				}
-				t46 := int64(load64(mem, uint32(v18+i32(880))))
-				p47 := v19
-				if uint64(t46) <= uint64(v8) {
-					p47 = p44
+				t53 := int64(load64(mem, uint32(v18+i32(880))))
+				p54 := v19
+				if uint64(t53) <= uint64(v8) {
+					p54 = p51
 				}
-				v4 = p47
-				store32(mem, uint32(t45), uint32(v4))
+				v4 = p54
+				store32(mem, uint32(t52), uint32(v4))
 				{
 					if v4 == 0 {
-						goto l13
+						goto l14
 					}
-					t48 := v12
+					t55 := v12
 					v22 = v18 + i32(832)
-					t49 := m._fits(v22, v10)
+					t56 := m._fits(v22, v10)
 					mem = m.memory
-					v12 = t48 | (t49 ^ i32(1))
-					t50 := int32(load32(mem, uint32(v18+i32(864))))
-					v6 = t50
-					t51 := int32(load32(mem, uint64(uint32(v7))+8))
-					if uint32(v6) <= uint32(t51) {
-						goto l13
+					v12 = t55 | (t56 ^ i32(1))
+					t57 := int32(load32(mem, uint32(v18+i32(864))))
+					v5 = t57
+					t58 := int32(load32(mem, uint64(uint32(v7))+8))
+					if uint32(v5) <= uint32(t58) {
+						goto l14
 					}
-					t52 := int32(load32(mem, uint64(uint32(v0))+224))
-					v4 = t52
-					t53 := int32(load32(mem, uint64(uint32(v4))+64))
-					v20 = t53
+					t59 := int32(load32(mem, uint64(uint32(v0))+224))
+					v4 = t59
+					t60 := int32(load32(mem, uint64(uint32(v4))+64))
+					v20 = t60
 					if v20 == 0 {
-						goto l13
+						goto l14
 					}
-					t54 := int64(load64(mem, uint64(uint32(v0))+240))
-					v23 = t54
-					t55 := int32(load32(mem, uint64(uint32(v4))+60))
-					v4 = t55 + i32(1624)
-					v24 = int64(uint32(v6))
+					t61 := int64(load64(mem, uint64(uint32(v0))+240))
+					v23 = t61
+					t62 := int32(load32(mem, uint64(uint32(v4))+60))
+					v4 = t62 + i32(1624)
+					v24 = int64(uint32(v5))
 					v25 = v24*i64(1000) + i64(2000)
 					v18 = v18 + i32(872)
-					v6 = i32(0)
-					t56 := int32(load32(mem, uint64(uint32(v1))+84))
-					v26 = t56
-					t57 := int32(load32(mem, uint64(uint32(v1))+80))
-					v21 = t57
-				l20:
+					v5 = i32(0)
+					t63 := int32(load32(mem, uint64(uint32(v1))+84))
+					v26 = t63
+					t64 := int32(load32(mem, uint64(uint32(v1))+80))
+					v21 = t64
+				l21:
 					{
 						{
 							{
-								t58 := v11
-								v5 = i32_shl(i32(1), v6)
-								if t58 == v5 {
-									goto l14
-								}
-								v19 = i32(0)
-								if v9 != v5 {
+								t65 := v11
+								v6 = i32_shl(i32(1), v5)
+								if t65 == v6 {
 									goto l15
 								}
-							}
-						l14:
-							t59 := int32(mem[uint32(v4+i32(-1599))])
-							var p60 int32
-							if t59 == 0 {
-								p60 = 1
-							}
-							v19 = p60
-						}
-					l15:
-						{
-							t61 := int64(load64(mem, uint32(v4+i32(-24))))
-							v2 = t61
-							if v2 == 0 {
-								goto l16
-							}
-							t62 := int32(load32(mem, uint64(uint32(v0))+232))
-							t63 := int32(load32(mem, uint64(uint32(t62))+60))
-							if t63&v5 != 0 {
-								goto l16
-							}
-							t64 := int64(load64(mem, uint32(v4)))
-							t65 := v23
-							v27 = t64
-							v28 = t65 - v27
-							p66 := v28
-							if uint64(v28) > uint64(v23) {
-								p66 = i64(0)
-							}
-							v28 = p66
-							t67 := int64(load64(mem, uint32(v4+i32(-8))))
-							v29 = v28<<1 + t67
-							t68 := v29
-							t69 := v28
-							v30 = v27 - v23
-							p70 := v30
-							if uint64(v30) > uint64(v27) {
-								p70 = i64(0)
-							}
-							v27 = t69 + p70
-							t71 := int64(uint64(v27) / uint64(i64(1000)))
-							t72 := int32(load32(mem, uint32(v4+i32(-1624))))
-							t73 := int64(load32(mem, uint32(t72+i32(12))))
-							v30 = t73
-							t74 := int64(uint64(t71*v30) / uint64(i64(1000)))
-							v27 = t68 - (t74 + v27)
-							p75 := v27
-							if uint64(v27) > uint64(v29) {
-								p75 = i64(0)
-							}
-							v27 = p75
-							t76 := int64(load64(mem, uint32(v4+i32(-32))))
-							t77 := v27
-							t78 := v2
-							v28 = t76
-							p79 := v28
-							if uint64(v2) > uint64(v28) {
-								p79 = t78
-							}
-							v2 = t77 - p79
-							p80 := v2
-							if uint64(v2) > uint64(v27) {
-								p80 = i64(0)
-							}
-							v2 = p80
-							t81 := int64(uint64(v30*v24+i64(999)) / uint64(i64(1000)))
-							t82 := v2
-							v29 = v25 + t81
-							if uint64(t82) >= uint64(v29) {
-								goto l16
-							}
-							t83 := int64(load64(mem, uint32(v4+i32(-16))))
-							v31 = t83
-							t84 := int64(load64(mem, uint32(v18)))
-							t85 := v23
-							v30 = t84
-							v32 = t85 - v30
-							p86 := v32
-							if uint64(v32) > uint64(v23) {
-								p86 = i64(0)
-							}
-							v32 = p86
-							{
-								var p87 int32
-								if v30 == 0 {
-									p87 = 1
-								}
-								v33 = p87
-								if v33 != 0 {
-									goto l17
-								}
-								if uint64(v2) >= uint64(v32) {
+								v19 = i32(0)
+								if v9 != v6 {
 									goto l16
 								}
 							}
-						l17:
-							v21 = v5 | v21
+						l15:
+							t66 := int32(mem[uint32(v4+i32(-1599))])
+							var p67 int32
+							if t66 == 0 {
+								p67 = 1
+							}
+							v19 = p67
+						}
+					l16:
+						{
+							t68 := int64(load64(mem, uint32(v4+i32(-24))))
+							v2 = t68
+							if v2 == 0 {
+								goto l17
+							}
+							t69 := int32(load32(mem, uint64(uint32(v0))+232))
+							t70 := int32(load32(mem, uint64(uint32(t69))+60))
+							if t70&v6 != 0 {
+								goto l17
+							}
+							t71 := int64(load64(mem, uint32(v4)))
+							t72 := v23
+							v27 = t71
+							v28 = t72 - v27
+							p73 := v28
+							if uint64(v28) > uint64(v23) {
+								p73 = i64(0)
+							}
+							v28 = p73
+							t74 := int64(load64(mem, uint32(v4+i32(-8))))
+							v29 = v28<<1 + t74
+							t75 := v29
+							t76 := v28
+							v30 = v27 - v23
+							p77 := v30
+							if uint64(v30) > uint64(v27) {
+								p77 = i64(0)
+							}
+							v27 = t76 + p77
+							t78 := int64(uint64(v27) / uint64(i64(1000)))
+							t79 := int32(load32(mem, uint32(v4+i32(-1624))))
+							t80 := int64(load32(mem, uint32(t79+i32(12))))
+							v30 = t80
+							t81 := int64(uint64(t78*v30) / uint64(i64(1000)))
+							v27 = t75 - (t81 + v27)
+							p82 := v27
+							if uint64(v27) > uint64(v29) {
+								p82 = i64(0)
+							}
+							v28 = p82
+							t83 := int64(load64(mem, uint32(v4+i32(-32))))
+							t84 := v28
+							t85 := v2
+							v27 = t83
+							p86 := v27
+							if uint64(v2) > uint64(v27) {
+								p86 = t85
+							}
+							v2 = t84 - p86
+							p87 := v2
+							if uint64(v2) > uint64(v28) {
+								p87 = i64(0)
+							}
+							v2 = p87
+							t88 := int64(uint64(v30*v24+i64(999)) / uint64(i64(1000)))
+							t89 := v2
+							v29 = v25 + t88
+							if uint64(t89) >= uint64(v29) {
+								goto l17
+							}
+							t90 := int64(load64(mem, uint32(v4+i32(-16))))
+							v31 = t90
+							t91 := int64(load64(mem, uint32(v18)))
+							t92 := v23
+							v30 = t91
+							v32 = t92 - v30
+							p93 := v32
+							if uint64(v32) > uint64(v23) {
+								p93 = i64(0)
+							}
+							v32 = p93
 							{
-								if v19 != 0 {
-									goto l18
+								var p94 int32
+								if v30 == 0 {
+									p94 = 1
 								}
-								t89 := v27
-								p88 := v28
-								if uint64(v31) > uint64(v28) {
-									p88 = v31
-								}
-								v2 = t89 - p88
-								p90 := v2
-								if uint64(v2) > uint64(v27) {
-									p90 = i64(0)
-								}
-								v2 = p90
-								if uint64(v2) >= uint64(v29) {
-									goto l19
-								}
+								v33 = p94
 								if v33 != 0 {
 									goto l18
 								}
 								if uint64(v2) >= uint64(v32) {
-									goto l19
+									goto l17
 								}
 							}
 						l18:
-							v26 = v5 | v26
+							v21 = v6 | v21
+							{
+								if v19 != 0 {
+									goto l19
+								}
+								t96 := v28
+								p95 := v27
+								if uint64(v31) > uint64(v27) {
+									p95 = v31
+								}
+								v2 = t96 - p95
+								p97 := v2
+								if uint64(v2) > uint64(v28) {
+									p97 = i64(0)
+								}
+								v2 = p97
+								if uint64(v2) >= uint64(v29) {
+									goto l20
+								}
+								if v33 != 0 {
+									goto l19
+								}
+								if uint64(v2) >= uint64(v32) {
+									goto l20
+								}
+							}
 						l19:
+							v26 = v6 | v26
+						l20:
 							v15 = v22
 						}
-					l16:
+					l17:
 						v4 = v4 + i32(2128)
-						t91 := v20
-						v6 = v6 + i32(1)
-						if t91 != v6 {
-							goto l20
+						t98 := v20
+						v5 = v5 + i32(1)
+						if t98 != v5 {
+							goto l21
 						}
 					}
 					store32(mem, uint64(uint32(v1))+84, uint32(v26))
 					store32(mem, uint64(uint32(v1))+80, uint32(v21))
 				}
-			l13:
+			l14:
 				v16 = v16 + i32(1)
 				if v16 != v14 {
-					goto l21
+					goto l22
 				}
 			}
 			store32(mem, uint64(uint32(v1))+88, uint32(v15))
 			mem[uint64(uint32(v1))+72] = byte(v12)
-			t92 := int32(load32(mem, uint64(uint32(v1))+80))
-			v16 = t92
+			t99 := int32(load32(mem, uint64(uint32(v1))+80))
+			v16 = t99
 		}
-	l8:
-		t93 := int32(mem[uint32(v0+i32(285))])
-		v21 = t93
-		t94 := int32(mem[uint32(v0+i32(284))])
-		v5 = t94
-		t95 := int32(load32(mem, uint64(uint32(v0))+260))
-		v14 = t95
+	l9:
+		t100 := int32(mem[uint32(v0+i32(285))])
+		v21 = t100
+		t101 := int32(mem[uint32(v0+i32(284))])
+		v6 = t101
+		t102 := int32(load32(mem, uint64(uint32(v0))+260))
+		v14 = t102
 		{
-			t96 := int32(load32(mem, uint64(uint32(v0))+272))
-			v4 = t96 | v16
+			t103 := int32(load32(mem, uint64(uint32(v0))+272))
+			v4 = t103 | v16
 			if v4 != 0 {
-				goto l22
+				goto l23
 			}
-			v6 = v9
+			v5 = v9
 			v4 = v11
-			goto l23
+			goto l24
 		}
-	l22:
+	l23:
 		{
-			t97 := v11
-			v6 = v4 ^ i32(-1)
-			v4 = t97 & v6
+			t104 := v11
+			v5 = v4 ^ i32(-1)
+			v4 = t104 & v5
 			v19 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
 			v19 = int32(uint32(v19)>>2)&i32(0x33333333) + v19&i32(0x33333333)
-			if uint32(int32(uint32((int32(uint32(v19)>>4)+v19)&i32(252645135)*i32(16843009))>>24)) >= uint32(v5) {
-				goto l24
+			if uint32(int32(uint32((int32(uint32(v19)>>4)+v19)&i32(252645135)*i32(16843009))>>24)) >= uint32(v6) {
+				goto l25
 			}
 			v4 = v11 - int32(uint32(v11)>>1)&i32(0x55555555)
 			v4 = int32(uint32(v4)>>2)&i32(0x33333333) + v4&i32(0x33333333)
-			v5 = int32(uint32((int32(uint32(v4)>>4)+v4)&i32(252645135)*i32(16843009)) >> 24)
+			v6 = int32(uint32((int32(uint32(v4)>>4)+v4)&i32(252645135)*i32(16843009)) >> 24)
 			v4 = v11
 		}
-	l24:
-		v6 = v9 & v6
-		v19 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
+	l25:
+		v5 = v9 & v5
+		v19 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
 		v19 = int32(uint32(v19)>>2)&i32(0x33333333) + v19&i32(0x33333333)
 		if uint32(int32(uint32((int32(uint32(v19)>>4)+v19)&i32(252645135)*i32(16843009))>>24)) >= uint32(v21) {
-			goto l23
+			goto l24
 		}
-		v6 = v9 - int32(uint32(v9)>>1)&i32(0x55555555)
-		v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
-		v21 = int32(uint32((int32(uint32(v6)>>4)+v6)&i32(252645135)*i32(16843009)) >> 24)
-		v6 = v9
-	l23:
-		t98 := int32(load32(mem, uint64(uint32(v0))+224))
-		v26 = t98
-		t99 := int32(load32(mem, uint64(uint32(v1))+84))
-		v20 = v14 & (t99 ^ i32(-1))
+		v5 = v9 - int32(uint32(v9)>>1)&i32(0x55555555)
+		v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
+		v21 = int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009)) >> 24)
+		v5 = v9
+	l24:
+		t105 := int32(load32(mem, uint64(uint32(v0))+224))
+		v26 = t105
+		t106 := int32(load32(mem, uint64(uint32(v1))+84))
+		v20 = v14 & (t106 ^ i32(-1))
 		{
 			if v16 == 0 {
-				goto l25
+				goto l26
 			}
 			v19 = v20 & v4
 			v19 = v19 - int32(uint32(v19)>>1)&i32(0x55555555)
 			v19 = int32(uint32(v19)>>2)&i32(0x33333333) + v19&i32(0x33333333)
-			if uint32(int32(uint32((int32(uint32(v19)>>4)+v19)&i32(252645135)*i32(16843009))>>24)) >= uint32(v5) {
+			if uint32(int32(uint32((int32(uint32(v19)>>4)+v19)&i32(252645135)*i32(16843009))>>24)) >= uint32(v6) {
+				goto l27
+			}
+			v19 = v13
+			goto l28
+		l27:
+			if v5 == 0 {
 				goto l26
 			}
 			v19 = v13
-			goto l27
+			v6 = v20 & v5
+			v6 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
+			v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
+			if uint32(int32(uint32((int32(uint32(v6)>>4)+v6)&i32(252645135)*i32(16843009))>>24)) < uint32(v21) {
+				goto l28
+			}
 		l26:
-			if v6 == 0 {
-				goto l25
-			}
-			v19 = v13
-			v5 = v20 & v6
-			v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
-			v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
-			if uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) < uint32(v21) {
-				goto l27
-			}
-		l25:
 			{
-				t100 := int32(load32(mem, uint64(uint32(v26))+808))
-				v5 = t100
-				if v5 == 0 {
-					goto l28
+				t107 := int32(load32(mem, uint64(uint32(v26))+808))
+				v6 = t107
+				if v6 == 0 {
+					goto l29
 				}
 				v15 = v26 + i32(832)
-				v20 = v20 & (v4 | v6)
+				v20 = v20 & (v4 | v5)
 				v22 = v20 ^ i32(-1)
-				t101 := int32(load32(mem, uint64(uint32(v0))+232))
-				v18 = t101
+				t108 := int32(load32(mem, uint64(uint32(v0))+232))
+				v18 = t108
 				v4 = v1 + i32(8)
-				t102 := int32(mem[uint64(uint32(v0))+236])
-				var p103 int32
-				if t102&i32(255) == i32(2) {
-					p103 = 1
+				t109 := int32(mem[uint64(uint32(v0))+236])
+				var p110 int32
+				if t109&i32(255) == i32(2) {
+					p110 = 1
 				}
-				v17 = p103
-			l38:
+				v17 = p110
+			l39:
 				{
 					{
 						{
 							{
 								if v17 != 0 {
-									goto l29
+									goto l30
 								}
-								t104 := int32(mem[uint64(uint32(v18))+37])
-								v6 = t104
-								if v6&i32(4) != 0 {
-									goto l29
+								t111 := int32(mem[uint64(uint32(v18))+37])
+								v5 = t111
+								if v5&i32(4) != 0 {
+									goto l30
 								}
-								t105 := int32(load32(mem, uint64(uint32(v18))+72))
-								if t105 != v11 {
-									goto l29
+								t112 := int32(load32(mem, uint64(uint32(v18))+72))
+								if t112 != v11 {
+									goto l30
 								}
 								{
-									t106 := int32(load32(mem, uint64(uint32(v18))+76))
-									v19 = t106
+									t113 := int32(load32(mem, uint64(uint32(v18))+76))
+									v19 = t113
 									if v19 != v9 {
-										goto l30
+										goto l31
 									}
-									if v6&i32(32) == 0 {
-										goto l28
+									if v5&i32(32) == 0 {
+										goto l29
 									}
 								}
-							l30:
-								t107 := int32(load32(mem, uint32(v4)))
-								v6 = t107
+							l31:
+								t114 := int32(load32(mem, uint32(v4)))
+								v5 = t114
 								if v19 != v9 {
-									goto l31
+									goto l32
 								}
-								goto l32
+								goto l33
 							}
-						l29:
-							t108 := int32(load32(mem, uint32(v4)))
-							v6 = t108
+						l30:
+							t115 := int32(load32(mem, uint32(v4)))
+							v5 = t115
 						}
-					l31:
-						t109 := int32(load32(mem, uint32(v15+i32(20))))
-						if t109&v6 != 0 {
-							goto l33
-						}
-					}
-				l32:
-					if v6&v22 == 0 {
-						goto l34
-					}
-				l33:
-					{
-						t110 := int32(mem[uint32(v15+i32(16))])
-						v19 = t110
-						if v19 == 0 {
-							goto l35
-						}
-						t111 := int32(load32(mem, uint32(v15+i32(8))))
-						t112 := int32(uint32(v19) >> 1)
-						v21 = t111 & v20
-						v21 = v21 - int32(uint32(v21)>>1)&i32(0x55555555)
-						v21 = int32(uint32(v21)>>2)&i32(0x33333333) + v21&i32(0x33333333)
-						if uint32(t112+int32(uint32((int32(uint32(v21)>>4)+v21)&i32(252645135)*i32(16843009))>>24)+i32(1)) > uint32(v19) {
+					l32:
+						t116 := int32(load32(mem, uint32(v15+i32(20))))
+						if t116&v5 != 0 {
 							goto l34
 						}
 					}
-				l35:
+				l33:
+					if v5&v22 == 0 {
+						goto l35
+					}
+				l34:
+					{
+						t117 := int32(mem[uint32(v15+i32(16))])
+						v19 = t117
+						if v19 == 0 {
+							goto l36
+						}
+						t118 := int32(load32(mem, uint32(v15+i32(8))))
+						t119 := int32(uint32(v19) >> 1)
+						v21 = t118 & v20
+						v21 = v21 - int32(uint32(v21)>>1)&i32(0x55555555)
+						v21 = int32(uint32(v21)>>2)&i32(0x33333333) + v21&i32(0x33333333)
+						if uint32(t119+int32(uint32((int32(uint32(v21)>>4)+v21)&i32(252645135)*i32(16843009))>>24)+i32(1)) > uint32(v19) {
+							goto l35
+						}
+					}
+				l36:
 					{
 						{
-							t113 := int32(mem[uint32(v15+i32(17))])
-							v19 = t113
+							t120 := int32(mem[uint32(v15+i32(17))])
+							v19 = t120
 							if v19 != 0 {
-								goto l36
+								goto l37
 							}
-							t114 := int32(load32(mem, uint32(v15+i32(12))))
-							v7 = t114
-							goto l37
+							t121 := int32(load32(mem, uint32(v15+i32(12))))
+							v7 = t121
+							goto l38
 						}
-					l36:
-						t115 := int32(load32(mem, uint32(v15+i32(12))))
-						t116 := int32(uint32(v19) >> 1)
-						v7 = t115
+					l37:
+						t122 := int32(load32(mem, uint32(v15+i32(12))))
+						t123 := int32(uint32(v19) >> 1)
+						v7 = t122
 						v21 = v7 & v20
 						v21 = v21 - int32(uint32(v21)>>1)&i32(0x55555555)
 						v21 = int32(uint32(v21)>>2)&i32(0x33333333) + v21&i32(0x33333333)
-						if uint32(t116+int32(uint32((int32(uint32(v21)>>4)+v21)&i32(252645135)*i32(16843009))>>24)+i32(1)) > uint32(v19) {
-							goto l34
+						if uint32(t123+int32(uint32((int32(uint32(v21)>>4)+v21)&i32(252645135)*i32(16843009))>>24)+i32(1)) > uint32(v19) {
+							goto l35
 						}
 					}
-				l37:
-					t117 := int32(load32(mem, uint32(v15+i32(8))))
-					v19 = v7 | v6 | t117
-					goto l27
+				l38:
+					t124 := int32(load32(mem, uint32(v15+i32(8))))
+					v19 = v7 | v5 | t124
+					goto l28
 				}
-			l34:
+			l35:
 				v4 = v4 + i32(4)
 				v15 = v15 + i32(56)
-				v5 = v5 + i32(-1)
-				if v5 != 0 {
-					goto l38
+				v6 = v6 + i32(-1)
+				if v6 != 0 {
+					goto l39
 				}
 			}
-		l28:
-			t118 := int32(load32(mem, uint64(uint32(v1))+76))
-			v19 = t118 & (v14 ^ i32(-1))
+		l29:
+			t125 := int32(load32(mem, uint64(uint32(v1))+76))
+			v19 = t125 & (v14 ^ i32(-1))
 			v15 = i32(0)
 		}
-	l27:
+	l28:
 		{
 			if v19 == 0 {
-				goto l39
+				goto l40
 			}
 			v4 = i32(1)
-			t119 := int32(load32(mem, uint32(v0+i32(264))))
-			t120 := int32(load32(mem, uint32(v0+i32(268))))
-			if v19&v13&(t119|v14|t120^i32(-1)) != 0 {
-				goto l3
+			t126 := int32(load32(mem, uint32(v0+i32(264))))
+			t127 := int32(load32(mem, uint32(v0+i32(268))))
+			if v19&v13&(t126|v14|t127^i32(-1)) != 0 {
+				goto l4
 			}
 			mem[uint64(uint32(v0))+189] = byte(i32(1))
 			v4 = v26 + i32(816)
-			t122 := v4
-			p121 := v4
+			t129 := v4
+			p128 := v4
 			if v15 != 0 {
-				p121 = v15
+				p128 = v15
 			}
-			t123 := int64(load64(mem, uint32(p121)))
-			store64(mem, uint32(t122), uint64(t123))
+			t130 := int64(load64(mem, uint32(p128)))
+			store64(mem, uint32(t129), uint64(t130))
 			v4 = i32(-16)
-			t124 := int32(load32(mem, uint64(uint32(v26))+64))
-			v20 = t124
+			t131 := int32(load32(mem, uint64(uint32(v26))+64))
+			v20 = t131
 			if v20 == 0 {
-				goto l3
+				goto l4
 			}
-			v5 = v0 + i32(296)
-			v6 = i32(0)
-		l41:
+			v6 = v0 + i32(296)
+			v5 = i32(0)
+		l42:
 			{
 				{
-					if i32_shr_u(v19, v6)&i32(1) == 0 {
-						goto l40
+					if i32_shr_u(v19, v5)&i32(1) == 0 {
+						goto l41
 					}
-					t125 := int32(mem[uint32(v5)])
-					if t125 != i32(2) {
-						goto l40
+					t132 := int32(mem[uint32(v6)])
+					if t132 != i32(2) {
+						goto l41
 					}
 					v4 = i32(-4)
-					goto l3
+					goto l4
 				}
-			l40:
-				v5 = v5 + i32(16)
-				t126 := v20
-				v6 = v6 + i32(1)
-				if t126 != v6 {
-					goto l41
+			l41:
+				v6 = v6 + i32(16)
+				t133 := v20
+				v5 = v5 + i32(1)
+				if t133 != v5 {
+					goto l42
 				}
-				goto l3
+				goto l4
 			}
 		}
-	l39:
+	l40:
 		{
-			t127 := int32(load32(mem, uint64(uint32(v3))+808))
-			if t127 != 0 {
-				goto l42
+			t134 := int32(load32(mem, uint64(uint32(v3))+808))
+			if t134 != 0 {
+				goto l43
 			}
-			t128 := int32(load32(mem, uint32(v3+i32(576))))
-			if t128 != 0 {
-				goto l42
+			t135 := int32(load32(mem, uint32(v3+i32(576))))
+			if t135 != 0 {
+				goto l43
 			}
-			t129 := int32(load32(mem, uint32(v3+i32(88))))
-			t130 := int32(load32(mem, uint64(uint32(v3))+84))
-			t131 := m._rlk_notices_heard_us(v3, t129|t130)
+			t136 := int32(load32(mem, uint32(v3+i32(88))))
+			t137 := int32(load32(mem, uint64(uint32(v3))+84))
+			t138 := m._rlk_notices_heard_us(v3, t136|t137)
 			mem = m.memory
-			store64(mem, uint64(uint32(v3))+504, uint64(t131))
+			store64(mem, uint64(uint32(v3))+504, uint64(t138))
 		}
-	l42:
-		t132 := int32(load32(mem, uint64(uint32(v0))+232))
-		v4 = t132
-		t133 := int32(mem[uint64(uint32(v4))+37])
-		v6 = t133
+	l43:
+		t139 := int32(load32(mem, uint64(uint32(v0))+232))
+		v4 = t139
+		t140 := int32(mem[uint64(uint32(v4))+37])
+		v5 = t140
 		{
 			{
-				t134 := int32(mem[uint64(uint32(v0))+236])
-				if t134 == i32(2) {
-					goto l43
-				}
-				if v6&i32(4) != 0 {
-					goto l43
-				}
-				t135 := int32(load32(mem, uint64(uint32(v4))+72))
-				t136 := int32(load32(mem, uint64(uint32(v0))+276))
-				if t135 != t136 {
-					goto l43
-				}
-				v5 = i32(0)
-				t137 := int32(load32(mem, uint32(v4+i32(76))))
-				t138 := int32(load32(mem, uint64(uint32(v0))+280))
-				if t137 == t138 {
+				t141 := int32(mem[uint64(uint32(v0))+236])
+				if t141 == i32(2) {
 					goto l44
 				}
+				if v5&i32(4) != 0 {
+					goto l44
+				}
+				t142 := int32(load32(mem, uint64(uint32(v4))+72))
+				t143 := int32(load32(mem, uint64(uint32(v0))+276))
+				if t142 != t143 {
+					goto l44
+				}
+				v6 = i32(0)
+				t144 := int32(load32(mem, uint32(v4+i32(76))))
+				t145 := int32(load32(mem, uint64(uint32(v0))+280))
+				if t144 == t145 {
+					goto l45
+				}
 			}
-		l43:
-			t139 := int32(load32(mem, uint64(uint32(v1))+76))
-			var p140 int32
-			if t139 != i32(0) {
-				p140 = 1
+		l44:
+			t146 := int32(load32(mem, uint64(uint32(v1))+76))
+			var p147 int32
+			if t146 != i32(0) {
+				p147 = 1
 			}
-			p141 := p140 << 5
+			p148 := p147 << 5
 			if v12&i32(255) != 0 {
-				p141 = i32(32)
+				p148 = i32(32)
 			}
-			v5 = p141
+			v6 = p148
 		}
-	l44:
-		mem[uint64(uint32(v4))+37] = byte(v6 | v5)
+	l45:
+		mem[uint64(uint32(v4))+37] = byte(v5 | v6)
 		v4 = i32(0)
 		mem[uint64(uint32(v0))+189] = byte(i32(0))
-		t142 := int32(load32(mem, uint64(uint32(v0))+232))
-		t143 := int32(load32(mem, uint64(uint32(v0))+260))
-		store32(mem, uint64(uint32(t142))+60, uint32(t143&(v16^i32(-1))))
+		t149 := int32(load32(mem, uint64(uint32(v0))+232))
+		t150 := int32(load32(mem, uint64(uint32(v0))+260))
+		store32(mem, uint64(uint32(t149))+60, uint32(t150&(v16^i32(-1))))
 	}
-l3:
+l4:
 	m.___stack_pointer = v1 + i32(96)
 	return v4
 }
