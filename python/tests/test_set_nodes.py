@@ -63,10 +63,10 @@ sys.exit(os.wait()[1])
 """
         one, more = self.old[0], self.old[:2]
         for first, then, options, key in (
-            ([one], more, {}, "child"),
+            ([one], more, {"key_format": "%s"}, "child"),
             (None, more, {}, "settings:child"),
             (None, more, {"key_format": "own:%s"}, "own:child"),
-            (more, None, {}, "child"),
+            (more, None, {"key_format": "%s"}, "child"),
         ):
             with self.subTest(first=first, then=then, options=options):
                 given = map(repr, (first, then, options))

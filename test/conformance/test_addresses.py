@@ -112,8 +112,8 @@ def test_the_program_has_the_last_word(start, server):
     program = start(REDLOCK_CONFIG=path)
     lock = program.open(key_format="own:%s", guard="off", **PERSISTENT).acquire("job")
     assert server.ask("EXISTS", "own:job") and lock.validity > 10000
-    # A client with servers of its own does not read the file.
-    lock = program.open([server.url], **PERSISTENT).acquire("job")
+    # A client with servers of its own takes no option from the file.
+    lock = program.open([server.url], key_format="%s", **PERSISTENT).acquire("job")
     assert server.ask("EXISTS", "job") and lock.validity <= 10000
 
 

@@ -102,7 +102,7 @@ def test_the_other_lines_of_an_invalid_file_count(program, position):
     lines = [f"nodes = redis://{A}\n", FORMAT]
     lines.insert(position, "nonsense\n")
     write("settings", "".join(lines))
-    assert MISSED in invalid(program.open, [f"redis://{A}"])
+    assert f"line {lines.index(FORMAT) + 1}: key-format" in invalid(program.open, [f"redis://{A}"])
     program.open([f"redis://{B}"]).close()
 
 

@@ -5,6 +5,7 @@ import pytest
 from marks import only_with_work
 from processes import until
 from program import fails
+from records import records
 from servers import count, renewed
 
 
@@ -24,6 +25,8 @@ def is_drained(client):
 def test_on_quorum_reports_when_locks_can_be_acquired_and_why_not(connect, servers):
     client = connect(on_quorum=True, guard="off", reconnect_max=100)
     assert not client.event("quorum").codes
+    # A server that ends during the login is reported with another error.
+    until(lambda: all(records(server) for server in servers))
     for server in servers[:2]:
         server.end()
     why = client.event("quorum", 1)
