@@ -225,10 +225,50 @@ struct pairs {
 	unsigned theirs[RLK_NODES_MAX], ours[RLK_NODES_MAX];
 };
 
+static void add_pair(struct pairs *pairs, unsigned ours, unsigned theirs)
+{
+	if (theirs != NOWHERE && pairs->theirs[ours] == NOWHERE && pairs->ours[theirs] == NOWHERE) {
+		pairs->theirs[ours] = theirs;
+		pairs->ours[theirs] = ours;
+	}
+}
+
+/* Returns true if @list consists of the three voters of a Cluster, and sets @voters to them. */
+static bool find_voters(const struct rlk_profile *profile, unsigned list,
+			unsigned voters[RLK_NODES_MAX])
+{
+	const size_t len = strlen(RLK_PROFILE_THIRD_VOTER);
+	unsigned i, count = 0;
+
+	for (i = 0; i < profile->node_count; i++) {
+		voters[count] = i;
+		count += profile->nodes[i].listed >> list & 1;
+	}
+	return count == 3 && profile->nodes[voters[2]].name.len > len &&
+	       memcmp(profile->nodes[voters[2]].name.at, RLK_PROFILE_THIRD_VOTER, len) == 0;
+}
+
+/* The three voters of a Cluster are always listed together, so one record is conclusive. */
+static void pair_voters(const struct rlk_profile *ours, const struct rlk_profile *theirs,
+			struct pairs *pairs)
+{
+	unsigned a[RLK_NODES_MAX], b[RLK_NODES_MAX], lists, i;
+
+	for (lists = 0; lists < 4; lists++) {
+		if (find_voters(ours, lists & 1, a) && find_voters(theirs, lists >> 1, b) &&
+		    (pairs->theirs[a[0]] == b[0] || pairs->theirs[a[1]] == b[1] ||
+		     pairs->theirs[a[2]] == b[2])) {
+			for (i = 0; i < 3; i++) {
+				add_pair(pairs, a[i], b[i]);
+			}
+		}
+	}
+}
+
 static void pair_up(const struct rlk_profile *ours, const struct rlk_other *other,
 		    struct pairs *pairs)
 {
-	unsigned i, at;
+	unsigned i;
 
 	for (i = 0; i < RLK_NODES_MAX; i++) {
 		pairs->theirs[i] = pairs->ours[i] = NOWHERE;
@@ -240,12 +280,9 @@ static void pair_up(const struct rlk_profile *ours, const struct rlk_other *othe
 		}
 	}
 	for (i = 0; i < ours->node_count; i++) {
-		at = find_name(&other->profile, ours->nodes[i].name);
-		if (pairs->theirs[i] == NOWHERE && at != NOWHERE && pairs->ours[at] == NOWHERE) {
-			pairs->theirs[i] = at;
-			pairs->ours[at] = i;
-		}
+		add_pair(pairs, i, find_name(&other->profile, ours->nodes[i].name));
 	}
+	pair_voters(ours, &other->profile, pairs);
 }
 
 /* An old record may be from a time when the same name led to another server. A crowded server may

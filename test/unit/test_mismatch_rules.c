@@ -83,7 +83,7 @@ static const struct {
 	{"9 k x|a", "9 k " THREE, RLK_DIFFERENT_NODES},
 	{"9 k a", "9 k a|" THREE, 0},
 	{"9 k " THREE, "9 k a|" THREE, 0},
-	{"9 k " THREE, "9 k a,x,voter3/y", RLK_DIFFERENT_NODES},
+	{"9 k " THREE, "9 k a,x,voter3/y", 0},
 	{"9 k x", "9 k x,y,z|" THREE, RLK_DIFFERENT_NODES},
 	{"9 k a", "9 k a,b,s:1/cluster-3", RLK_DIFFERENT_NODES},
 	/* A client that ignores mismatches causes no warning. */
@@ -91,7 +91,7 @@ static const struct {
 	{"08 j a", "9 k a,b,c", 0},
 };
 
-TEST(the_voters_of_a_cluster_are_compared_like_other_nodes)
+TEST(one_common_voter_shows_that_two_clients_have_the_same_three)
 {
 	for (size_t i = 0; i < COUNT(voters); i++) {
 		ck_assert_msg(meet(voters[i].ours, voters[i].theirs) == voters[i].match, "row %zu",

@@ -92721,121 +92721,341 @@ l12:
 	m.___stack_pointer = v4 + i32(992)
 }
 func (m *Module) _pair_up(v0, v1, v2 int32) {
-	var v3, v4, v5, v6, v7, v8, v9, v10, v11, v12 int32
-	v3 = i32(0)
+	var v3, v4, v5, v6, v7, v8, v9, v10, v11, v12, v13, v14 int32
+	t0 := m.___stack_pointer
+	v3 = t0 - i32(256)
+	m.___stack_pointer = v3
+	v4 = i32(0)
 	mem := m.memory
 l0:
-	v4 = v2 + v3
-	store64(mem, uint32(v4), uint64(i64(0x2000000020)))
-	store64(mem, uint32(v4+i32(128)), uint64(i64(0x2000000020)))
-	store64(mem, uint32(v4+i32(136)), uint64(i64(0x2000000020)))
-	store64(mem, uint32(v4+i32(8)), uint64(i64(0x2000000020)))
-	v3 = v3 + i32(16)
-	if v3 != i32(128) {
+	v5 = v2 + v4
+	store64(mem, uint32(v5), uint64(i64(0x2000000020)))
+	store64(mem, uint32(v5+i32(128)), uint64(i64(0x2000000020)))
+	store64(mem, uint32(v5+i32(136)), uint64(i64(0x2000000020)))
+	store64(mem, uint32(v5+i32(8)), uint64(i64(0x2000000020)))
+	v4 = v4 + i32(16)
+	if v4 != i32(128) {
 		goto l0
 	}
+	v6 = i32(0)
+	v7 = i32(0)
 	{
-		t0 := int32(load32(mem, uint64(uint32(v0))+16))
-		v5 = t0
-		if v5 == 0 {
-			return
+		t1 := int32(load32(mem, uint64(uint32(v0))+16))
+		v8 = t1
+		if v8 == 0 {
+			goto l1
 		}
-		v6 = v1 + i32(660)
-		v4 = i32(0)
-		v3 = v2
+		v7 = v1 + i32(660)
+		v5 = i32(0)
+		v4 = v2
 	l3:
 		{
-			v7 = v6 + v4
-			t1 := int32(mem[uint32(v7)])
-			v8 = t1
-			if v8 == 0 {
+			v9 = v7 + v5
+			t2 := int32(mem[uint32(v9)])
+			v10 = t2
+			if v10 == 0 {
 				goto l2
 			}
-			t2 := int32(load32(mem, uint64(uint32(v1))+16))
-			if uint32(t2) < uint32(v8) {
+			t3 := int32(load32(mem, uint64(uint32(v1))+16))
+			if uint32(t3) < uint32(v10) {
 				goto l2
 			}
-			store32(mem, uint32(v3), uint32(v8+i32(-1)))
-			t3 := int32(mem[uint32(v7)])
-			store32(mem, uint32(t3<<2+v2+i32(124)), uint32(v4))
-			t4 := int32(load32(mem, uint64(uint32(v0))+16))
-			v5 = t4
+			store32(mem, uint32(v4), uint32(v10+i32(-1)))
+			t4 := int32(mem[uint32(v9)])
+			store32(mem, uint32(t4<<2+v2+i32(124)), uint32(v5))
+			t5 := int32(load32(mem, uint64(uint32(v0))+16))
+			v8 = t5
 		}
 	l2:
-		v3 = v3 + i32(4)
-		v4 = v4 + i32(1)
-		if uint32(v4) < uint32(v5) {
+		v4 = v4 + i32(4)
+		v5 = v5 + i32(1)
+		if uint32(v5) < uint32(v8) {
 			goto l3
 		}
-		if v5 == 0 {
-			return
+		if v8 != 0 {
+			goto l4
 		}
-		v9 = v1 + i32(20)
-		v10 = v2 + i32(128)
-		v11 = i32(0)
-	l8:
+		v7 = i32(0)
+		goto l1
+	l4:
+		v11 = v1 + i32(20)
+		v12 = v2 + i32(128)
+		v13 = i32(0)
+		v7 = v8
+	l9:
 		{
-			t5 := int32(load32(mem, uint64(uint32(v1))+16))
-			v6 = t5
-			if v6 == 0 {
-				goto l4
+			t6 := int32(load32(mem, uint64(uint32(v1))+16))
+			v9 = t6
+			if v9 == 0 {
+				goto l5
 			}
-			v4 = v0 + v11*i32(12)
-			t6 := int32(load32(mem, uint32(v4+i32(24))))
-			v7 = t6
-			t7 := int32(load32(mem, uint32(v4+i32(20))))
-			v12 = t7
-			v3 = i32(0)
-			v4 = v9
-			v8 = v10
-		l7:
+			v5 = v0 + v13*i32(12)
+			t7 := int32(load32(mem, uint32(v5+i32(24))))
+			v8 = t7
+			t8 := int32(load32(mem, uint32(v5+i32(20))))
+			v14 = t8
+			v4 = i32(0)
+			v5 = v11
+			v10 = v12
+		l8:
 			{
 				{
-					t8 := int32(load32(mem, uint32(v4+i32(4))))
-					if t8 != v7 {
-						goto l5
-					}
-					t9 := int32(load32(mem, uint32(v4)))
-					t10 := m._memcmp(t9, v12, v7)
-					mem = m.memory
-					if t10 == 0 {
+					t9 := int32(load32(mem, uint32(v5+i32(4))))
+					if t9 != v8 {
 						goto l6
 					}
+					t10 := int32(load32(mem, uint32(v5)))
+					t11 := m._memcmp(t10, v14, v8)
+					mem = m.memory
+					if t11 == 0 {
+						goto l7
+					}
 				}
-			l5:
-				v4 = v4 + i32(12)
-				v8 = v8 + i32(4)
-				t11 := v6
-				v3 = v3 + i32(1)
-				if t11 != v3 {
-					goto l7
+			l6:
+				v5 = v5 + i32(12)
+				v10 = v10 + i32(4)
+				t12 := v9
+				v4 = v4 + i32(1)
+				if t12 != v4 {
+					goto l8
 				}
-				goto l4
+				goto l5
 			}
-		l6:
-			v4 = v2 + v11<<2
-			t12 := int32(load32(mem, uint32(v4)))
-			if t12 != i32(32) {
-				goto l4
+		l7:
+			if v4 == i32(32) {
+				goto l5
 			}
-			if v3 == i32(32) {
-				goto l4
-			}
-			t13 := int32(load32(mem, uint32(v8)))
+			v5 = v2 + v13<<2
+			t13 := int32(load32(mem, uint32(v5)))
 			if t13 != i32(32) {
-				goto l4
+				goto l5
 			}
-			store32(mem, uint32(v4), uint32(v3))
-			store32(mem, uint32(v8), uint32(v11))
-			t14 := int32(load32(mem, uint64(uint32(v0))+16))
-			v5 = t14
+			t14 := int32(load32(mem, uint32(v10)))
+			if t14 != i32(32) {
+				goto l5
+			}
+			store32(mem, uint32(v5), uint32(v4))
+			store32(mem, uint32(v10), uint32(v13))
+			t15 := int32(load32(mem, uint64(uint32(v0))+16))
+			v7 = t15
 		}
-	l4:
-		v11 = v11 + i32(1)
-		if uint32(v11) < uint32(v5) {
-			goto l8
+	l5:
+		v13 = v13 + i32(1)
+		if uint32(v13) < uint32(v7) {
+			goto l9
 		}
 	}
+l1:
+	v11 = v1 + i32(40)
+	v13 = v0 + i32(40)
+l21:
+	{
+		if v7 == 0 {
+			goto l10
+		}
+		v8 = v6 & i32(1)
+		v14 = v7 & i32(1)
+		v10 = i32(0)
+		v5 = i32(0)
+		if v7 == i32(1) {
+			goto l11
+		}
+		v9 = v7 & i32(-2)
+		v10 = i32(0)
+		v4 = v13
+		v5 = i32(0)
+	l12:
+		{
+			store32(mem, uint32(v3+i32(128)+v10<<2), uint32(v5))
+			t16 := int32(mem[uint32(v4+i32(-12))])
+			t17 := v3 + i32(128)
+			v10 = i32_shr_u(t16, v8)&i32(1) + v10
+			store32(mem, uint32(t17+v10<<2), uint32(v5+i32(1)))
+			t18 := int32(mem[uint32(v4)])
+			v10 = i32_shr_u(t18, v8)&i32(1) + v10
+			v4 = v4 + i32(24)
+			v5 = v5 + i32(2)
+			if v5 != v9 {
+				goto l12
+			}
+		}
+	l11:
+		{
+			if v14 == 0 {
+				goto l13
+			}
+			store32(mem, uint32(v3+i32(128)+v10<<2), uint32(v5))
+			t19 := int32(mem[uint32(v0+v5*i32(12)+i32(28))])
+			v10 = i32_shr_u(t19, v8)&i32(1) + v10
+		}
+	l13:
+		if v10 != i32(3) {
+			goto l10
+		}
+		t20 := int32(load32(mem, uint64(uint32(v3))+136))
+		t21 := v0
+		v7 = t20
+		v5 = t21 + v7*i32(12)
+		t22 := int32(load32(mem, uint32(v5+i32(24))))
+		if uint32(t22) < uint32(i32(8)) {
+			goto l10
+		}
+		t23 := int32(load32(mem, uint32(v5+i32(20))))
+		t24 := m._memcmp(t23, i32(73902), i32(7))
+		mem = m.memory
+		if t24 != 0 {
+			goto l10
+		}
+		t25 := int32(load32(mem, uint64(uint32(v1))+16))
+		v4 = t25
+		if v4 == 0 {
+			goto l10
+		}
+		v8 = int32(uint32(v6) >> 1)
+		v14 = v4 & i32(1)
+		v10 = i32(0)
+		v5 = i32(0)
+		if v4 == i32(1) {
+			goto l14
+		}
+		v9 = v4 & i32(-2)
+		v10 = i32(0)
+		v4 = v11
+		v5 = i32(0)
+	l15:
+		{
+			store32(mem, uint32(v3+v10<<2), uint32(v5))
+			t26 := int32(mem[uint32(v4+i32(-12))])
+			t27 := v3
+			v10 = i32_shr_u(t26, v8)&i32(1) + v10
+			store32(mem, uint32(t27+v10<<2), uint32(v5+i32(1)))
+			t28 := int32(mem[uint32(v4)])
+			v10 = i32_shr_u(t28, v8)&i32(1) + v10
+			v4 = v4 + i32(24)
+			v5 = v5 + i32(2)
+			if v5 != v9 {
+				goto l15
+			}
+		}
+	l14:
+		{
+			if v14 == 0 {
+				goto l16
+			}
+			store32(mem, uint32(v3+v10<<2), uint32(v5))
+			t29 := int32(mem[uint32(v1+v5*i32(12)+i32(28))])
+			v10 = i32_shr_u(t29, v8)&i32(1) + v10
+		}
+	l16:
+		if v10 != i32(3) {
+			goto l10
+		}
+		t30 := int32(load32(mem, uint64(uint32(v3))+8))
+		t31 := v1
+		v4 = t30
+		v5 = t31 + v4*i32(12)
+		t32 := int32(load32(mem, uint32(v5+i32(24))))
+		if uint32(t32) < uint32(i32(8)) {
+			goto l10
+		}
+		t33 := int32(load32(mem, uint32(v5+i32(20))))
+		t34 := m._memcmp(t33, i32(73902), i32(7))
+		mem = m.memory
+		if t34 != 0 {
+			goto l10
+		}
+		{
+			t35 := int32(load32(mem, uint64(uint32(v3))+128))
+			t36 := v2
+			v8 = t35
+			v9 = t36 + v8<<2
+			t37 := int32(load32(mem, uint32(v9)))
+			v10 = t37
+			t38 := int32(load32(mem, uint32(v3)))
+			t39 := v10
+			v5 = t38
+			if t39 == v5 {
+				goto l17
+			}
+			t40 := int32(load32(mem, uint64(uint32(v3))+132))
+			t41 := int32(load32(mem, uint32(v2+t40<<2)))
+			t42 := int32(load32(mem, uint64(uint32(v3))+4))
+			if t41 == t42 {
+				goto l17
+			}
+			t43 := int32(load32(mem, uint32(v2+v7<<2)))
+			if t43 != v4 {
+				goto l10
+			}
+		}
+	l17:
+		{
+			if v5 == i32(32) {
+				goto l18
+			}
+			if v10 != i32(32) {
+				goto l18
+			}
+			v10 = v2 + v5<<2 + i32(128)
+			t44 := int32(load32(mem, uint32(v10)))
+			if t44 != i32(32) {
+				goto l18
+			}
+			store32(mem, uint32(v9), uint32(v5))
+			store32(mem, uint32(v10), uint32(v8))
+		}
+	l18:
+		{
+			t45 := int32(load32(mem, uint64(uint32(v3))+4))
+			v5 = t45
+			if v5 == i32(32) {
+				goto l19
+			}
+			t46 := int32(load32(mem, uint64(uint32(v3))+132))
+			t47 := v2
+			v10 = t46
+			v8 = t47 + v10<<2
+			t48 := int32(load32(mem, uint32(v8)))
+			if t48 != i32(32) {
+				goto l19
+			}
+			v9 = v2 + v5<<2 + i32(128)
+			t49 := int32(load32(mem, uint32(v9)))
+			if t49 != i32(32) {
+				goto l19
+			}
+			store32(mem, uint32(v8), uint32(v5))
+			store32(mem, uint32(v9), uint32(v10))
+		}
+	l19:
+		if v4 == i32(32) {
+			goto l10
+		}
+		v5 = v2 + v7<<2
+		t50 := int32(load32(mem, uint32(v5)))
+		if t50 != i32(32) {
+			goto l10
+		}
+		v10 = v2 + v4<<2 + i32(128)
+		t51 := int32(load32(mem, uint32(v10)))
+		if t51 != i32(32) {
+			goto l10
+		}
+		store32(mem, uint32(v5), uint32(v4))
+		store32(mem, uint32(v10), uint32(v7))
+	}
+l10:
+	{
+		v6 = v6 + i32(1)
+		if v6 == i32(4) {
+			goto l20
+		}
+		t52 := int32(load32(mem, uint64(uint32(v0))+16))
+		v7 = t52
+		goto l21
+	}
+l20:
+	m.___stack_pointer = v3 + i32(256)
 }
 func (m *Module) _rlk_mismatch(v0, v1, v2 int32) int32 {
 	var v3, v4, v5, v6, v7, v8, v9, v10, v11, v12, v13, v14, v15, v16, v17, v18, v19, v20, v21 int32
