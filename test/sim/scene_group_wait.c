@@ -207,6 +207,8 @@ TEST(an_answer_that_cannot_be_deferred_for_lack_of_memory_does_not_count)
 	struct sim_lock *lock;
 
 	scene_group(SIM_SENTINEL, 3);
+	/* After this, only the deferral allocates memory for an answer. */
+	ck_assert_int_eq(scene_try(alice), REDLOCK_OK);
 	lock = scene_lock(alice);
 	scene_block(alice, 4 * S);
 	scene_cut_off(alice, 1, 3, 1 * S);
