@@ -342,6 +342,7 @@ static struct {
 	struct redlock_lock *lock;
 	struct outcome acquired, released;
 } batch[BATCH_SIZE];
+static struct redlock_lock *another_lock;
 
 static uint64_t attempts(void)
 {
@@ -349,6 +350,21 @@ static uint64_t attempts(void)
 
 	assert_status(redlock_client_stats(client, &stats), REDLOCK_OK);
 	return stats.attempts;
+}
+
+void hold_another_lock(void)
+{
+	struct outcome acquired = {0};
+	char name[sizeof key + 32];
+
+	(void)snprintf(name, sizeof name, "%s-%" PRIu64, key, now_ms());
+	assert_status(redlock_lock_new(&another_lock, client, name, REDLOCK_TEXT, NULL),
+		      REDLOCK_OK);
+	assert_status(redlock_acquire(another_lock, REDLOCK_WAIT_FOREVER, outcome_take, &acquired),
+		      REDLOCK_OK);
+	loop_wait_for(&loop, &acquired);
+	assert_status(acquired.status, REDLOCK_OK);
+	wait_for_replies(ALL_NODES);
 }
 
 uint64_t start_batch(void)
@@ -459,6 +475,8 @@ static void open_client(void)
 static void close_client(void)
 {
 	redlock_lock_free(lock);
+	redlock_lock_free(another_lock);
+	another_lock = NULL;
 	close_sync(&loop, client);
 }
 

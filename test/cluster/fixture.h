@@ -44,6 +44,9 @@ uint64_t expiry_ms(void);
 /* Marks the nodes that refused with R, according to the report. */
 const char *reported_refusals(void);
 
+/* A client's first lock also waits for news of other clients. After this, only the votes decide. */
+void hold_another_lock(void);
+
 #define BATCH_SIZE 100
 /* Starts waiting acquires of BATCH_SIZE other locks, which are free. Returns how many of them have
  * asked the nodes without delay. */

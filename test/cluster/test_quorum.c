@@ -41,6 +41,7 @@ END_TEST
 
 TEST(two_grants_do_not_win)
 {
+	hold_another_lock();
 	rival_takes("--RRR");
 	hold_replies();
 	start_acquire();
@@ -55,8 +56,7 @@ END_TEST
 
 TEST(the_third_grant_decides_without_the_other_two_nodes)
 {
-	start_batch(); /* A client's first lock is the subject of the next test. */
-	wait_for_replies("xxxxx");
+	hold_another_lock();
 	hold_replies();
 	start_acquire();
 	deliver_replies("---xx");
@@ -67,8 +67,6 @@ TEST(the_third_grant_decides_without_the_other_two_nodes)
 	wait_for_replies("--x--");
 	ck_assert(is_decided());
 	assert_status(result(), REDLOCK_OK);
-	deliver_replies("xxxxx");
-	finish_batch();
 }
 END_TEST
 
@@ -360,6 +358,7 @@ struct row {
 static void start_row(const struct row *row)
 {
 	start_over(strstr(row->replies, "...") != NULL ? 1500 : 0);
+	hold_another_lock();
 }
 
 static void assert_row(const struct row *row, void (*start_operation)(void))
