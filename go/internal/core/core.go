@@ -28,7 +28,7 @@ func New(v0 Xhost, v1 Xwasi_snapshot_preview1) *Module {
 	table_init(m.t0, m.elements[0], i32(1), 0, len(m.elements[0]))
 	m.elements[0] = nil
 	memory_init(m.memory, data0, uint32(i32(1024)), 0, len(data0))
-	m.___stack_pointer = i32(367200)
+	m.___stack_pointer = i32(367712)
 	m.___tls_base = i32(0)
 	if i, ok := any(v0).(interface {
 		Init(any)
@@ -268,7 +268,7 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 		}
 		v2 = i32(0)
 		{
-			t9 := int32(load32(mem, uint64(uint32(i32(0)))+101856))
+			t9 := int32(load32(mem, uint64(uint32(i32(0)))+102368))
 			t10 := m.t0[uint(t9)].(func(int32) int32)(i32(24))
 			mem = m.memory
 			v4 = t10
@@ -278,9 +278,9 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 			store64(mem, uint64(uint32(v4))+8, uint64(i64(0)))
 			store32(mem, uint32(v4), uint32(i32(0)))
 			store64(mem, uint64(uint32(v4))+16, uint64(i64(0)))
-			store32(mem, uint64(uint32(v4))+4, uint32(i32(101876)))
+			store32(mem, uint64(uint32(v4))+4, uint32(i32(102388)))
 			{
-				t11 := int32(load32(mem, uint64(uint32(i32(0)))+101856))
+				t11 := int32(load32(mem, uint64(uint32(i32(0)))+102368))
 				t12 := m.t0[uint(t11)].(func(int32) int32)(i32(24))
 				mem = m.memory
 				v5 = t12
@@ -290,8 +290,8 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 				store64(mem, uint64(uint32(v5))+8, uint64(i64(0)))
 				store32(mem, uint32(v5), uint32(i32(0)))
 				store64(mem, uint64(uint32(v5))+16, uint64(i64(0)))
-				store32(mem, uint64(uint32(v5))+4, uint32(i32(101876)))
-				t13 := int32(load32(mem, uint64(uint32(i32(101856)))+8))
+				store32(mem, uint64(uint32(v5))+4, uint32(i32(102388)))
+				t13 := int32(load32(mem, uint64(uint32(i32(102368)))+8))
 				t14 := m.t0[uint(t13)].(func(int32, int32) int32)(v3, i32(300))
 				mem = m.memory
 				v0 = t14
@@ -390,7 +390,7 @@ func (m *Module) _dictRelease(v0 int32) {
 					mem = m.memory
 				}
 			l3:
-				t13 := int32(load32(mem, uint64(uint32(i32(101856)))+16))
+				t13 := int32(load32(mem, uint64(uint32(i32(102368)))+16))
 				m.t0[uint(t13)].(func(int32))(v4)
 				mem = m.memory
 				t14 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -413,13 +413,13 @@ func (m *Module) _dictRelease(v0 int32) {
 	}
 l0:
 	t17 := int32(load32(mem, uint32(v0)))
-	t18 := int32(load32(mem, uint64(uint32(i32(101856)))+16))
+	t18 := int32(load32(mem, uint64(uint32(i32(102368)))+16))
 	m.t0[uint(t18)].(func(int32))(t17)
 	mem = m.memory
 	store32(mem, uint64(uint32(v0))+16, uint32(i32(0)))
 	store64(mem, uint64(uint32(v0))+8, uint64(i64(0)))
 	store32(mem, uint32(v0), uint32(i32(0)))
-	t19 := int32(load32(mem, uint64(uint32(i32(101856)))+16))
+	t19 := int32(load32(mem, uint64(uint32(i32(102368)))+16))
 	m.t0[uint(t19)].(func(int32))(v0)
 }
 func (m *Module) _redisAsyncConnect(v0, v1 int32) int32 {
@@ -607,7 +607,7 @@ func (m *Module) ___redisAsyncFree(v0 int32) {
 			v2 = t3
 			t4 := int32(load32(mem, uint64(uint32(v1))+4))
 			v3 = t4
-			t5 := int32(load32(mem, uint64(uint32(i32(101856)))+16))
+			t5 := int32(load32(mem, uint64(uint32(i32(102368)))+16))
 			m.t0[uint(t5)].(func(int32))(v1)
 			mem = m.memory
 			{
@@ -652,7 +652,7 @@ l0:
 			v2 = t12
 			t13 := int32(load32(mem, uint64(uint32(v1))+4))
 			v3 = t13
-			t14 := int32(load32(mem, uint64(uint32(i32(101856)))+16))
+			t14 := int32(load32(mem, uint64(uint32(i32(102368)))+16))
 			m.t0[uint(t14)].(func(int32))(v1)
 			mem = m.memory
 			{
@@ -925,17 +925,17 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 									v7 = t27 + v10
 									t29 := v7
 									v9 = v9 - v10
-									t30 := m._strncasecmp(t29, i32(58109), v9)
+									t30 := m._strncasecmp(t29, i32(58578), v9)
 									mem = m.memory
 									if t30 == 0 {
 										goto l13
 									}
-									t31 := m._strncasecmp(v7, i32(57513), v9)
+									t31 := m._strncasecmp(v7, i32(58023), v9)
 									mem = m.memory
 									if t31 == 0 {
 										goto l13
 									}
-									t32 := m._strncasecmp(v7, i32(58107), v9)
+									t32 := m._strncasecmp(v7, i32(58576), v9)
 									mem = m.memory
 									if t32 == 0 {
 										goto l13
@@ -990,7 +990,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										v11 = t44
 										t45 := int32(load32(mem, uint64(uint32(v7))+4))
 										v8 = t45
-										t46 := int32(load32(mem, uint64(uint32(i32(101856)))+16))
+										t46 := int32(load32(mem, uint64(uint32(i32(102368)))+16))
 										m.t0[uint(t46)].(func(int32))(v7)
 										mem = m.memory
 										goto l19
@@ -1003,7 +1003,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										store32(mem, uint64(uint32(v0))+4, uint32(i32(2)))
 										t47 := int32(load32(mem, uint64(uint32(v6))+28))
 										store32(mem, uint32(v1), uint32(t47))
-										_ = m._snprintf(v2, i32(128), i32(46327), v1)
+										_ = m._snprintf(v2, i32(128), i32(46837), v1)
 										mem = m.memory
 										t49 := int32(load32(mem, uint64(uint32(v1))+4))
 										t50 := int32(load32(mem, uint64(uint32(v0))+148))
@@ -1036,10 +1036,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 													store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 												}
 											l23:
-												t58 := int32(load32(mem, uint64(uint32(i32(101856)))+16))
+												t58 := int32(load32(mem, uint64(uint32(i32(102368)))+16))
 												m.t0[uint(t58)].(func(int32))(v6)
 												mem = m.memory
-												m.___assert_fail(i32(64699), i32(62032), i32(436), i32(38640))
+												m.___assert_fail(i32(65168), i32(62501), i32(436), i32(39150))
 												mem = m.memory
 												panic("unreachable")
 											}
@@ -1073,7 +1073,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												t63 := int32(load32(mem, uint64(uint32(v0))+140))
 												v7 = t63
 												if v7&i32(32) == 0 {
-													m.___assert_fail(i32(68648), i32(62032), i32(629), i32(41712))
+													m.___assert_fail(i32(69117), i32(62501), i32(629), i32(42222))
 													mem = m.memory
 													panic("unreachable")
 												}
@@ -1096,7 +1096,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 													v8 = t66
 													t67 := int32(load32(mem, uint32(v8)))
 													if t67 != i32(1) {
-														m.___assert_fail(i32(66790), i32(62032), i32(484), i32(52108))
+														m.___assert_fail(i32(67259), i32(62501), i32(484), i32(52618))
 														mem = m.memory
 														panic("unreachable")
 													}
@@ -1211,13 +1211,13 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												v11 = t99
 												t100 := int32(load32(mem, uint64(uint32(v6))+4))
 												v8 = t100
-												t101 := int32(load32(mem, uint64(uint32(i32(101856)))+16))
+												t101 := int32(load32(mem, uint64(uint32(i32(102368)))+16))
 												m.t0[uint(t101)].(func(int32))(v6)
 												mem = m.memory
 												goto l19
 											}
 										l32:
-											m.___redisSetError(v0, i32(5), i32(34890))
+											m.___redisSetError(v0, i32(5), i32(35400))
 											mem = m.memory
 											store32(mem, uint64(uint32(v0))+208, uint32(v2))
 											t102 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -1246,10 +1246,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 									{
 										{
 											v12 = v12 + v13
-											t107 := m._strcasecmp(v12, i32(58109))
+											t107 := m._strcasecmp(v12, i32(58578))
 											mem = m.memory
 											if t107 != 0 {
-												t109 := m._strcasecmp(v12, i32(58107))
+												t109 := m._strcasecmp(v12, i32(58576))
 												mem = m.memory
 												if t109 != 0 {
 													goto l43
@@ -1349,7 +1349,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 															mem = m.memory
 														}
 													l52:
-														t134 := int32(load32(mem, uint64(uint32(i32(101856)))+16))
+														t134 := int32(load32(mem, uint64(uint32(i32(102368)))+16))
 														m.t0[uint(t134)].(func(int32))(v7)
 														mem = m.memory
 														v12 = v10 + i32(16)
@@ -1366,7 +1366,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												}
 											}
 											if v7 == 0 {
-												m.___assert_fail(i32(66372), i32(62032), i32(506), i32(52108))
+												m.___assert_fail(i32(66841), i32(62501), i32(506), i32(52618))
 												mem = m.memory
 												panic("unreachable")
 											}
@@ -1385,7 +1385,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										v6 = t138
 										t139 := int32(load32(mem, uint32(v6)))
 										if t139 != i32(3) {
-											m.___assert_fail(i32(64775), i32(62032), i32(517), i32(52108))
+											m.___assert_fail(i32(65244), i32(62501), i32(517), i32(52618))
 											mem = m.memory
 											panic("unreachable")
 										}
@@ -1434,10 +1434,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 											store64(mem, uint32(v10), uint64(t151))
 											t152 := int64(load64(mem, uint32(v6)))
 											store64(mem, uint64(uint32(v1))+8, uint64(t152))
-											t153 := int32(load32(mem, uint64(uint32(i32(101856)))+16))
+											t153 := int32(load32(mem, uint64(uint32(i32(102368)))+16))
 											m.t0[uint(t153)].(func(int32))(v6)
 											mem = m.memory
-											t154 := int32(load32(mem, uint64(uint32(i32(0)))+101856))
+											t154 := int32(load32(mem, uint64(uint32(i32(0)))+102368))
 											t155 := m.t0[uint(t154)].(func(int32) int32)(i32(20))
 											mem = m.memory
 											v6 = t155
@@ -1523,7 +1523,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 							if v6&i32(64) == 0 {
 								goto l16
 							}
-							t175 := int32(load32(mem, uint64(uint32(i32(0)))+101856))
+							t175 := int32(load32(mem, uint64(uint32(i32(0)))+102368))
 							t176 := m.t0[uint(t175)].(func(int32) int32)(i32(20))
 							mem = m.memory
 							v6 = t176
@@ -1665,10 +1665,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 					store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 				}
 			l68:
-				t186 := int32(load32(mem, uint64(uint32(i32(101856)))+16))
+				t186 := int32(load32(mem, uint64(uint32(i32(102368)))+16))
 				m.t0[uint(t186)].(func(int32))(v6)
 				mem = m.memory
-				m.___assert_fail(i32(64699), i32(62032), i32(436), i32(38640))
+				m.___assert_fail(i32(65168), i32(62501), i32(436), i32(39150))
 				mem = m.memory
 				panic("unreachable")
 			}
@@ -1749,10 +1749,10 @@ func (m *Module) _redisAsyncRead(v0 int32) {
 						store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 					}
 				l5:
-					t8 := int32(load32(mem, uint64(uint32(i32(101856)))+16))
+					t8 := int32(load32(mem, uint64(uint32(i32(102368)))+16))
 					m.t0[uint(t8)].(func(int32))(v2)
 					mem = m.memory
-					m.___assert_fail(i32(64699), i32(62032), i32(436), i32(38640))
+					m.___assert_fail(i32(65168), i32(62501), i32(436), i32(39150))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -1860,7 +1860,7 @@ func (m *Module) _redisAsyncHandleRead(v0 int32) {
 		t0 := int32(load32(mem, uint64(uint32(v0))+140))
 		v1 = t0
 		if v1&i32(16) != 0 {
-			m.___assert_fail(i32(76419), i32(62032), i32(727), i32(61505))
+			m.___assert_fail(i32(76929), i32(62501), i32(727), i32(61974))
 			panic("unreachable")
 		}
 		{
@@ -2095,10 +2095,10 @@ l1:
 				store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 			}
 		l6:
-			t10 := int32(load32(mem, uint64(uint32(i32(101856)))+16))
+			t10 := int32(load32(mem, uint64(uint32(i32(102368)))+16))
 			m.t0[uint(t10)].(func(int32))(v1)
 			mem = m.memory
-			m.___assert_fail(i32(64699), i32(62032), i32(436), i32(38640))
+			m.___assert_fail(i32(65168), i32(62501), i32(436), i32(39150))
 			mem = m.memory
 			panic("unreachable")
 		}
@@ -2178,10 +2178,10 @@ func (m *Module) _redisAsyncWrite(v0 int32) {
 						store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 					}
 				l5:
-					t8 := int32(load32(mem, uint64(uint32(i32(101856)))+16))
+					t8 := int32(load32(mem, uint64(uint32(i32(102368)))+16))
 					m.t0[uint(t8)].(func(int32))(v2)
 					mem = m.memory
-					m.___assert_fail(i32(64699), i32(62032), i32(436), i32(38640))
+					m.___assert_fail(i32(65168), i32(62501), i32(436), i32(39150))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -2368,7 +2368,7 @@ func (m *Module) _redisAsyncHandleWrite(v0 int32) {
 		t0 := int32(load32(mem, uint64(uint32(v0))+140))
 		v1 = t0
 		if v1&i32(16) != 0 {
-			m.___assert_fail(i32(76419), i32(62032), i32(762), i32(53636))
+			m.___assert_fail(i32(76929), i32(62501), i32(762), i32(54146))
 			panic("unreachable")
 		}
 		{
@@ -2471,7 +2471,7 @@ func (m *Module) _callbackValDup(v0, v1 int32) int32 {
 	var v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+101856))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+102368))
 		t1 := m.t0[uint(t0)].(func(int32) int32)(i32(20))
 		mem = m.memory
 		v2 = t1
@@ -2566,7 +2566,7 @@ func (m *Module) _callbackKeyDestructor(v0, v1 int32) {
 	m._sdsfree(v1)
 }
 func (m *Module) _callbackValDestructor(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(101856)))+16))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(102368)))+16))
 	m.t0[uint(t0)].(func(int32))(v1)
 }
 func (m *Module) _freeReplyObject(v0 int32) {
@@ -2634,12 +2634,12 @@ func (m *Module) _freeReplyObject(v0 int32) {
 				v1 = t9
 			}
 		l3:
-			t10 := int32(load32(mem, uint64(uint32(i32(101856)))+16))
+			t10 := int32(load32(mem, uint64(uint32(i32(102368)))+16))
 			m.t0[uint(t10)].(func(int32))(v1)
 			mem = m.memory
 		}
 	l1:
-		t11 := int32(load32(mem, uint64(uint32(i32(101856)))+16))
+		t11 := int32(load32(mem, uint64(uint32(i32(102368)))+16))
 		m.t0[uint(t11)].(func(int32))(v0)
 	}
 }
@@ -2649,10 +2649,10 @@ func (m *Module) ___redisSetError(v0, v1, v2 int32) {
 	{
 		if v2 == 0 {
 			if v1 != i32(1) {
-				m.___assert_fail(i32(64976), i32(61853), i32(695), i32(0xb555))
+				m.___assert_fail(i32(65445), i32(62322), i32(695), i32(46931))
 				panic("unreachable")
 			}
-			t4 := int32(load32(mem, uint32(m.___tls_base+i32(104968))))
+			t4 := int32(load32(mem, uint32(m.___tls_base+i32(105480))))
 			_ = m._strerror_r(t4, v0+i32(8), i32(128))
 			return
 		}
@@ -2701,27 +2701,27 @@ func (m *Module) _redisFree(v0 int32) {
 		m._redisReaderFree(t3)
 		mem = m.memory
 		t4 := int32(load32(mem, uint64(uint32(v0))+164))
-		t5 := int32(load32(mem, uint64(uint32(i32(101856)))+16))
+		t5 := int32(load32(mem, uint64(uint32(i32(102368)))+16))
 		m.t0[uint(t5)].(func(int32))(t4)
 		mem = m.memory
 		t6 := int32(load32(mem, uint32(v0+i32(168))))
-		t7 := int32(load32(mem, uint64(uint32(i32(101856)))+16))
+		t7 := int32(load32(mem, uint64(uint32(i32(102368)))+16))
 		m.t0[uint(t7)].(func(int32))(t6)
 		mem = m.memory
 		t8 := int32(load32(mem, uint64(uint32(v0))+176))
-		t9 := int32(load32(mem, uint64(uint32(i32(101856)))+16))
+		t9 := int32(load32(mem, uint64(uint32(i32(102368)))+16))
 		m.t0[uint(t9)].(func(int32))(t8)
 		mem = m.memory
 		t10 := int32(load32(mem, uint64(uint32(v0))+156))
-		t11 := int32(load32(mem, uint64(uint32(i32(101856)))+16))
+		t11 := int32(load32(mem, uint64(uint32(i32(102368)))+16))
 		m.t0[uint(t11)].(func(int32))(t10)
 		mem = m.memory
 		t12 := int32(load32(mem, uint64(uint32(v0))+160))
-		t13 := int32(load32(mem, uint64(uint32(i32(101856)))+16))
+		t13 := int32(load32(mem, uint64(uint32(i32(102368)))+16))
 		m.t0[uint(t13)].(func(int32))(t12)
 		mem = m.memory
 		t14 := int32(load32(mem, uint64(uint32(v0))+180))
-		t15 := int32(load32(mem, uint64(uint32(i32(101856)))+16))
+		t15 := int32(load32(mem, uint64(uint32(i32(102368)))+16))
 		m.t0[uint(t15)].(func(int32))(t14)
 		mem = m.memory
 		{
@@ -2756,7 +2756,7 @@ func (m *Module) _redisFree(v0 int32) {
 		}
 	l3:
 		memory_fill(mem, uint32(v0), i32(255), uint32(i32(204)))
-		t21 := int32(load32(mem, uint64(uint32(i32(101856)))+16))
+		t21 := int32(load32(mem, uint64(uint32(i32(102368)))+16))
 		m.t0[uint(t21)].(func(int32))(v0)
 	}
 }
@@ -2768,7 +2768,7 @@ func (m *Module) _redisConnectWithOptions(v0 int32) int32 {
 	mem := m.memory
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(i32(101856)))+4))
+			t1 := int32(load32(mem, uint64(uint32(i32(102368)))+4))
 			t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(204))
 			mem = m.memory
 			v2 = t2
@@ -2779,11 +2779,11 @@ func (m *Module) _redisConnectWithOptions(v0 int32) int32 {
 			goto l1
 		}
 	l0:
-		store32(mem, uint32(v2), uint32(i32(101928)))
+		store32(mem, uint32(v2), uint32(i32(102440)))
 		t3 := m._sdsempty()
 		mem = m.memory
 		store32(mem, uint64(uint32(v2))+144, uint32(t3))
-		t4 := m._redisReaderCreateWithFunctions(i32(101900))
+		t4 := m._redisReaderCreateWithFunctions(i32(102412))
 		mem = m.memory
 		v3 = t4
 		store32(mem, uint64(uint32(v2))+136, uint32(i32(-1)))
@@ -2929,9 +2929,9 @@ func (m *Module) _redisConnectWithOptions(v0 int32) int32 {
 			l11:
 				store32(mem, uint64(uint32(v2))+4, uint32(i32(5)))
 				mem[uint64(uint32(v2))+21] = byte(i32(0))
-				t19 := int64(load64(mem, uint64(uint32(i32(0)))+34890))
+				t19 := int64(load64(mem, uint64(uint32(i32(0)))+35400))
 				store64(mem, uint64(uint32(v2))+8, uint64(t19))
-				t20 := int64(load64(mem, uint64(uint32(i32(0)))+34895))
+				t20 := int64(load64(mem, uint64(uint32(i32(0)))+35405))
 				store64(mem, uint32(v2+i32(13)), uint64(t20))
 				goto l1
 			}
@@ -3157,9 +3157,9 @@ func (m *Module) _redisBufferWrite(v0, v1 int32) int32 {
 	l16:
 		store32(mem, uint64(uint32(v0))+4, uint32(i32(5)))
 		mem[uint32(v0+i32(21))] = byte(i32(0))
-		t27 := int64(load64(mem, uint64(uint32(i32(0)))+34890))
+		t27 := int64(load64(mem, uint64(uint32(i32(0)))+35400))
 		store64(mem, uint64(uint32(v0))+8, uint64(t27))
-		t28 := int64(load64(mem, uint64(uint32(i32(0)))+34895))
+		t28 := int64(load64(mem, uint64(uint32(i32(0)))+35405))
 		store64(mem, uint32(v0+i32(13)), uint64(t28))
 	}
 l8:
@@ -3384,9 +3384,9 @@ func (m *Module) _redisAppendFormattedCommand(v0, v1, v2 int32) int32 {
 		}
 		store32(mem, uint64(uint32(v0))+4, uint32(i32(5)))
 		mem[uint32(v0+i32(21))] = byte(i32(0))
-		t2 := int64(load64(mem, uint64(uint32(i32(0)))+34890))
+		t2 := int64(load64(mem, uint64(uint32(i32(0)))+35400))
 		store64(mem, uint64(uint32(v0))+8, uint64(t2))
-		t3 := int64(load64(mem, uint64(uint32(i32(0)))+34895))
+		t3 := int64(load64(mem, uint64(uint32(i32(0)))+35405))
 		store64(mem, uint32(v0+i32(13)), uint64(t3))
 		return i32(-1)
 	}
@@ -3397,7 +3397,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 	t0 := int32(load32(mem, uint32(v0)))
 	v3 = t0
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(101856)))+4))
+		t1 := int32(load32(mem, uint64(uint32(i32(102368)))+4))
 		t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v4 = t2
@@ -3418,7 +3418,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 				if v3 != i32(14) {
 					goto l1
 				}
-				t4 := int32(load32(mem, uint64(uint32(i32(0)))+101856))
+				t4 := int32(load32(mem, uint64(uint32(i32(0)))+102368))
 				t5 := m.t0[uint(t4)].(func(int32) int32)(v2 + i32(-3))
 				mem = m.memory
 				v3 = t5
@@ -3437,7 +3437,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 				goto l4
 			}
 		l2:
-			t10 := int32(load32(mem, uint64(uint32(i32(0)))+101856))
+			t10 := int32(load32(mem, uint64(uint32(i32(0)))+102368))
 			t11 := m.t0[uint(t10)].(func(int32) int32)(v2 + i32(1))
 			mem = m.memory
 			v3 = t11
@@ -3477,10 +3477,10 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 l0:
 	return i32(0)
 l1:
-	m.___assert_fail(i32(65111), i32(61853), i32(137), i32(38734))
+	m.___assert_fail(i32(65580), i32(62322), i32(137), i32(39244))
 	panic("unreachable")
 l6:
-	m.___assert_fail(i32(66632), i32(61853), i32(164), i32(38734))
+	m.___assert_fail(i32(67101), i32(62322), i32(164), i32(39244))
 	panic("unreachable")
 }
 func (m *Module) _createArrayObject(v0, v1 int32) int32 {
@@ -3490,7 +3490,7 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 	v2 = t0
 	v3 = i32(0)
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(101856)))+4))
+		t1 := int32(load32(mem, uint64(uint32(i32(102368)))+4))
 		t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v4 = t2
@@ -3502,7 +3502,7 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 			goto l1
 		}
 		if uint32(v1) < uint32(i32(0x40000000)) {
-			t3 := int32(load32(mem, uint64(uint32(i32(101856)))+4))
+			t3 := int32(load32(mem, uint64(uint32(i32(102368)))+4))
 			t4 := m.t0[uint(t3)].(func(int32, int32) int32)(v1, i32(4))
 			mem = m.memory
 			t5 := v4
@@ -3547,14 +3547,14 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 l0:
 	return v3
 l4:
-	m.___assert_fail(i32(66632), i32(61853), i32(196), i32(38663))
+	m.___assert_fail(i32(67101), i32(62322), i32(196), i32(39173))
 	panic("unreachable")
 }
 func (m *Module) _createIntegerObject(v0 int32, v1 int64) int32 {
 	var v2, v3, v4 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(101856)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(102368)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v2 = t1
@@ -3585,7 +3585,7 @@ func (m *Module) _createIntegerObject(v0 int32, v1 int64) int32 {
 l0:
 	return v2
 l1:
-	m.___assert_fail(i32(66632), i32(61853), i32(216), i32(38681))
+	m.___assert_fail(i32(67101), i32(62322), i32(216), i32(39191))
 	panic("unreachable")
 }
 func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
@@ -3596,7 +3596,7 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 		if v3 == i32(-1) {
 			goto l0
 		}
-		t0 := int32(load32(mem, uint64(uint32(i32(101856)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(102368)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v5 = t1
@@ -3605,7 +3605,7 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 		}
 		store64(mem, uint64(uint32(v5))+16, math.Float64bits(v1))
 		store32(mem, uint32(v5), uint32(i32(7)))
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+101856))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+102368))
 		t3 := m.t0[uint(t2)].(func(int32) int32)(v3 + i32(1))
 		mem = m.memory
 		t4 := v5
@@ -3648,14 +3648,14 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 l0:
 	return v4
 l3:
-	m.___assert_fail(i32(66632), i32(61853), i32(253), i32(38753))
+	m.___assert_fail(i32(67101), i32(62322), i32(253), i32(39263))
 	panic("unreachable")
 }
 func (m *Module) _createNilObject(v0 int32) int32 {
 	var v1, v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(101856)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(102368)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v1 = t1
@@ -3685,14 +3685,14 @@ func (m *Module) _createNilObject(v0 int32) int32 {
 l0:
 	return v1
 l1:
-	m.___assert_fail(i32(66632), i32(61853), i32(271), i32(38718))
+	m.___assert_fail(i32(67101), i32(62322), i32(271), i32(39228))
 	panic("unreachable")
 }
 func (m *Module) _createBoolObject(v0, v1 int32) int32 {
 	var v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(101856)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(102368)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v2 = t1
@@ -3728,14 +3728,14 @@ func (m *Module) _createBoolObject(v0, v1 int32) int32 {
 l0:
 	return v2
 l1:
-	m.___assert_fail(i32(66632), i32(61853), i32(291), i32(38701))
+	m.___assert_fail(i32(67101), i32(62322), i32(291), i32(39211))
 	panic("unreachable")
 }
 func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 	var v1, v2, v3, v4 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(101856)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(102368)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(184))
 		mem = m.memory
 		v1 = t1
@@ -3751,7 +3751,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 			if v2 == 0 {
 				goto l1
 			}
-			t4 := int32(load32(mem, uint64(uint32(i32(101856)))+4))
+			t4 := int32(load32(mem, uint64(uint32(i32(102368)))+4))
 			t5 := m.t0[uint(t4)].(func(int32, int32) int32)(i32(9), i32(4))
 			mem = m.memory
 			t6 := v1
@@ -3767,7 +3767,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 				}
 			l3:
 				{
-					t8 := int32(load32(mem, uint64(uint32(i32(101856)))+4))
+					t8 := int32(load32(mem, uint64(uint32(i32(102368)))+4))
 					t9 := m.t0[uint(t8)].(func(int32, int32) int32)(i32(1), i32(32))
 					mem = m.memory
 					v3 = t9
@@ -3827,7 +3827,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 					goto l6
 				}
 				t19 := int32(load32(mem, uint32(v2)))
-				t20 := int32(load32(mem, uint64(uint32(i32(101856)))+16))
+				t20 := int32(load32(mem, uint64(uint32(i32(102368)))+16))
 				m.t0[uint(t20)].(func(int32))(t19)
 				mem = m.memory
 				{
@@ -3841,7 +3841,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 					{
 						t22 := int32(load32(mem, uint64(uint32(v1))+160))
 						t23 := int32(load32(mem, uint32(t22+v2)))
-						t24 := int32(load32(mem, uint64(uint32(i32(101856)))+16))
+						t24 := int32(load32(mem, uint64(uint32(i32(102368)))+16))
 						m.t0[uint(t24)].(func(int32))(t23)
 						mem = m.memory
 						v2 = v2 + i32(4)
@@ -3857,7 +3857,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 				v2 = t26
 			}
 		l6:
-			t27 := int32(load32(mem, uint64(uint32(i32(101856)))+16))
+			t27 := int32(load32(mem, uint64(uint32(i32(102368)))+16))
 			m.t0[uint(t27)].(func(int32))(v2)
 			mem = m.memory
 		}
@@ -3865,7 +3865,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 		t28 := int32(load32(mem, uint64(uint32(v1))+132))
 		m._sdsfree(t28)
 		mem = m.memory
-		t29 := int32(load32(mem, uint64(uint32(i32(101856)))+16))
+		t29 := int32(load32(mem, uint64(uint32(i32(102368)))+16))
 		m.t0[uint(t29)].(func(int32))(v1)
 	}
 l0:
@@ -3910,7 +3910,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 					goto l3
 				}
 				t5 := int32(load32(mem, uint32(v1)))
-				t6 := int32(load32(mem, uint64(uint32(i32(101856)))+16))
+				t6 := int32(load32(mem, uint64(uint32(i32(102368)))+16))
 				m.t0[uint(t6)].(func(int32))(t5)
 				mem = m.memory
 				{
@@ -3924,7 +3924,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 					{
 						t8 := int32(load32(mem, uint64(uint32(v0))+160))
 						t9 := int32(load32(mem, uint32(t8+v1)))
-						t10 := int32(load32(mem, uint64(uint32(i32(101856)))+16))
+						t10 := int32(load32(mem, uint64(uint32(i32(102368)))+16))
 						m.t0[uint(t10)].(func(int32))(t9)
 						mem = m.memory
 						v1 = v1 + i32(4)
@@ -3940,7 +3940,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 				v1 = t12
 			}
 		l3:
-			t13 := int32(load32(mem, uint64(uint32(i32(101856)))+16))
+			t13 := int32(load32(mem, uint64(uint32(i32(102368)))+16))
 			m.t0[uint(t13)].(func(int32))(v1)
 			mem = m.memory
 		}
@@ -3948,7 +3948,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 		t14 := int32(load32(mem, uint64(uint32(v0))+132))
 		m._sdsfree(t14)
 		mem = m.memory
-		t15 := int32(load32(mem, uint64(uint32(i32(101856)))+16))
+		t15 := int32(load32(mem, uint64(uint32(i32(102368)))+16))
 		m.t0[uint(t15)].(func(int32))(v0)
 	}
 }
@@ -4093,9 +4093,9 @@ func (m *Module) _redisReaderFeed(v0, v1, v2 int32) int32 {
 		v3 = i32(-1)
 		store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 		mem[uint32(v0+i32(17))] = byte(i32(0))
-		t26 := int64(load64(mem, uint64(uint32(i32(0)))+34890))
+		t26 := int64(load64(mem, uint64(uint32(i32(0)))+35400))
 		store64(mem, uint64(uint32(v0))+4, uint64(t26))
-		t27 := int64(load64(mem, uint64(uint32(i32(0)))+34895))
+		t27 := int64(load64(mem, uint64(uint32(i32(0)))+35405))
 		store64(mem, uint32(v0+i32(9)), uint64(t27))
 	}
 l0:
@@ -4133,9 +4133,9 @@ l0:
 	store64(mem, uint64(uint32(v0))+132, uint64(i64(0)))
 	store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 	mem[uint32(v0+i32(17))] = byte(i32(0))
-	t4 := int64(load64(mem, uint64(uint32(i32(0)))+34890))
+	t4 := int64(load64(mem, uint64(uint32(i32(0)))+35400))
 	store64(mem, uint64(uint32(v0))+4, uint64(t4))
-	t5 := int64(load64(mem, uint64(uint32(i32(0)))+34895))
+	t5 := int64(load64(mem, uint64(uint32(i32(0)))+35405))
 	store64(mem, uint32(v0+i32(9)), uint64(t5))
 }
 func (m *Module) _redisReaderGetReply(v0, v1 int32) int32 {
@@ -4229,7 +4229,7 @@ l0:
 												goto l34
 											}
 										l31:
-											m.___assert_fail(i32(66428), i32(62017), i32(649), i32(51240))
+											m.___assert_fail(i32(66897), i32(62486), i32(649), i32(51750))
 											mem = m.memory
 											panic("unreachable")
 										}
@@ -4296,37 +4296,37 @@ l0:
 													fallthrough
 												case 27:
 													store32(mem, uint64(uint32(v2))+48, uint32(v5))
-													_ = m._snprintf(v2+i32(392), i32(8), i32(87020), v2+i32(48))
+													_ = m._snprintf(v2+i32(392), i32(8), i32(87530), v2+i32(48))
 													mem = m.memory
 													goto l28
 												case 3:
-													t17 := int32(mem[uint64(uint32(i32(0)))+86861])
+													t17 := int32(mem[uint64(uint32(i32(0)))+87371])
 													mem[uint32(v2+i32(396))] = byte(t17)
-													t18 := int32(load32(mem, uint64(uint32(i32(0)))+86857))
+													t18 := int32(load32(mem, uint64(uint32(i32(0)))+87367))
 													store32(mem, uint64(uint32(v2))+392, uint32(t18))
 													goto l28
 												case 6:
-													t19 := int32(mem[uint64(uint32(i32(0)))+86856])
+													t19 := int32(mem[uint64(uint32(i32(0)))+87366])
 													mem[uint32(v2+i32(396))] = byte(t19)
-													t20 := int32(load32(mem, uint64(uint32(i32(0)))+86852))
+													t20 := int32(load32(mem, uint64(uint32(i32(0)))+87362))
 													store32(mem, uint64(uint32(v2))+392, uint32(t20))
 													goto l28
 												case 2:
-													t21 := int32(mem[uint64(uint32(i32(0)))+86772])
+													t21 := int32(mem[uint64(uint32(i32(0)))+87282])
 													mem[uint32(v2+i32(396))] = byte(t21)
-													t22 := int32(load32(mem, uint64(uint32(i32(0)))+86768))
+													t22 := int32(load32(mem, uint64(uint32(i32(0)))+87278))
 													store32(mem, uint64(uint32(v2))+392, uint32(t22))
 													goto l28
 												case 0:
-													t23 := int32(mem[uint64(uint32(i32(0)))+87040])
+													t23 := int32(mem[uint64(uint32(i32(0)))+87550])
 													mem[uint32(v2+i32(396))] = byte(t23)
-													t24 := int32(load32(mem, uint64(uint32(i32(0)))+87036))
+													t24 := int32(load32(mem, uint64(uint32(i32(0)))+87546))
 													store32(mem, uint64(uint32(v2))+392, uint32(t24))
 													goto l28
 												case 1:
-													t25 := int32(mem[uint64(uint32(i32(0)))+87035])
+													t25 := int32(mem[uint64(uint32(i32(0)))+87545])
 													mem[uint32(v2+i32(396))] = byte(t25)
-													t26 := int32(load32(mem, uint64(uint32(i32(0)))+87031))
+													t26 := int32(load32(mem, uint64(uint32(i32(0)))+87541))
 													store32(mem, uint64(uint32(v2))+392, uint32(t26))
 													goto l28
 												}
@@ -4335,16 +4335,16 @@ l0:
 													goto l29
 												}
 												store32(mem, uint64(uint32(v2))+16, uint32(v5))
-												_ = m._snprintf(v2+i32(392), i32(8), i32(87026), v2+i32(16))
+												_ = m._snprintf(v2+i32(392), i32(8), i32(87536), v2+i32(16))
 												mem = m.memory
 												goto l28
 											l29:
 												store32(mem, uint64(uint32(v2))+32, uint32(v5&i32(255)))
-												_ = m._snprintf(v2+i32(392), i32(8), i32(86759), v2+i32(32))
+												_ = m._snprintf(v2+i32(392), i32(8), i32(87269), v2+i32(32))
 												mem = m.memory
 											l28:
 												store32(mem, uint32(v2), uint32(v2+i32(392)))
-												_ = m._snprintf(v2+i32(64), i32(128), i32(53462), v2)
+												_ = m._snprintf(v2+i32(64), i32(128), i32(53972), v2)
 												mem = m.memory
 												{
 													t30 := int32(load32(mem, uint32(v6)))
@@ -4477,11 +4477,11 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(21))] = byte(i32(0))
-												t225 := int64(load64(mem, uint64(uint32(i32(0)))+53200))
+												t225 := int64(load64(mem, uint64(uint32(i32(0)))+53710))
 												store64(mem, uint32(v8), uint64(t225))
-												t226 := int64(load64(mem, uint64(uint32(i32(0)))+53208))
+												t226 := int64(load64(mem, uint64(uint32(i32(0)))+53718))
 												store64(mem, uint32(v8+i32(8)), uint64(t226))
-												t227 := int32(mem[uint64(uint32(i32(0)))+53216])
+												t227 := int32(mem[uint64(uint32(i32(0)))+53726])
 												mem[uint32(v8+i32(16))] = byte(t227)
 												goto l1
 											case 1:
@@ -4533,9 +4533,9 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint64(uint32(v0))+17] = byte(i32(0))
-												t197 := int64(load64(mem, uint64(uint32(i32(0)))+53263))
+												t197 := int64(load64(mem, uint64(uint32(i32(0)))+53773))
 												store64(mem, uint32(v8), uint64(t197))
-												t198 := int64(load64(mem, uint64(uint32(i32(0)))+53268))
+												t198 := int64(load64(mem, uint64(uint32(i32(0)))+53778))
 												store64(mem, uint32(v8+i32(5)), uint64(t198))
 												goto l1
 											case 4:
@@ -4548,10 +4548,10 @@ l0:
 														default:
 															goto l98
 														case 0:
-															t210 := m._strcasecmp(v2+i32(64), i32(53021))
+															t210 := m._strcasecmp(v2+i32(64), i32(53531))
 															mem = m.memory
 															if t210 != 0 {
-																t212 := m._strcasecmp(v2+i32(64), i32(50999))
+																t212 := m._strcasecmp(v2+i32(64), i32(51509))
 																mem = m.memory
 																if t212 != 0 {
 																	goto l98
@@ -4562,10 +4562,10 @@ l0:
 															v22 = math.Float64frombits(0x7ff0000000000000)
 															goto l100
 														case 1:
-															t211 := m._strcasecmp(v2+i32(64), i32(53020))
+															t211 := m._strcasecmp(v2+i32(64), i32(53530))
 															mem = m.memory
 															if t211 != 0 {
-																t213 := m._strcasecmp(v2+i32(64), i32(50998))
+																t213 := m._strcasecmp(v2+i32(64), i32(51508))
 																mem = m.memory
 																if t213 != 0 {
 																	goto l98
@@ -4594,7 +4594,7 @@ l0:
 															}
 														}
 													l102:
-														m.___redisReaderSetError(v0, i32(4), i32(53301))
+														m.___redisReaderSetError(v0, i32(4), i32(53811))
 														mem = m.memory
 														goto l4
 													}
@@ -4645,13 +4645,13 @@ l0:
 												store64(mem, uint64(uint32(v0))+132, uint64(i64(0)))
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(29))] = byte(i32(0))
-												t206 := int64(load64(mem, uint64(uint32(i32(0)))+57226))
+												t206 := int64(load64(mem, uint64(uint32(i32(0)))+57736))
 												store64(mem, uint32(v8), uint64(t206))
-												t207 := int64(load64(mem, uint64(uint32(i32(0)))+57234))
+												t207 := int64(load64(mem, uint64(uint32(i32(0)))+57744))
 												store64(mem, uint32(v8+i32(8)), uint64(t207))
-												t208 := int64(load64(mem, uint64(uint32(i32(0)))+57242))
+												t208 := int64(load64(mem, uint64(uint32(i32(0)))+57752))
 												store64(mem, uint32(v8+i32(16)), uint64(t208))
-												t209 := int32(mem[uint64(uint32(i32(0)))+57250])
+												t209 := int32(mem[uint64(uint32(i32(0)))+57760])
 												mem[uint32(v8+i32(24))] = byte(t209)
 												goto l4
 											case 5:
@@ -4661,7 +4661,7 @@ l0:
 													}
 													t180 := int32(int8(mem[uint32(v17)]))
 													v5 = t180
-													t181 := m._memchr(i32(66864), v5, i32(5))
+													t181 := m._memchr(i32(67333), v5, i32(5))
 													mem = m.memory
 													if t181 != 0 {
 														v15 = i32(8)
@@ -4718,9 +4718,9 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(18))] = byte(i32(0))
-												t186 := int64(load64(mem, uint64(uint32(i32(0)))+0xd000))
+												t186 := int64(load64(mem, uint64(uint32(i32(0)))+53758))
 												store64(mem, uint32(v8), uint64(t186))
-												t187 := int64(load64(mem, uint64(uint32(i32(0)))+53254))
+												t187 := int64(load64(mem, uint64(uint32(i32(0)))+53764))
 												store64(mem, uint32(v8+i32(6)), uint64(t187))
 												goto l1
 											default:
@@ -4778,9 +4778,9 @@ l0:
 														v3 = i32(-1)
 														store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 														mem[uint32(v0+i32(20))] = byte(i32(0))
-														t54 := int64(load64(mem, uint64(uint32(i32(0)))+53231))
+														t54 := int64(load64(mem, uint64(uint32(i32(0)))+53741))
 														store64(mem, uint32(v8), uint64(t54))
-														t55 := int64(load64(mem, uint64(uint32(i32(0)))+53239))
+														t55 := int64(load64(mem, uint64(uint32(i32(0)))+53749))
 														store64(mem, uint32(v8+i32(8)), uint64(t55))
 														goto l1
 													}
@@ -4947,7 +4947,7 @@ l0:
 															v4 = i32(-1)
 															store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 															store32(mem, uint32(v0), uint32(i32(4)))
-															memory_copy(mem, uint32(v8), uint32(i32(75529)), uint32(i32(75)))
+															memory_copy(mem, uint32(v8), uint32(i32(76039)), uint32(i32(75)))
 															mem[uint64(uint32(v0))+79] = byte(i32(0))
 															goto l50
 														}
@@ -5000,9 +5000,9 @@ l0:
 													v4 = i32(-1)
 													store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 													mem[uint64(uint32(v0))+17] = byte(i32(0))
-													t106 := int64(load64(mem, uint64(uint32(i32(0)))+34890))
+													t106 := int64(load64(mem, uint64(uint32(i32(0)))+35400))
 													store64(mem, uint32(v8), uint64(t106))
-													t107 := int64(load64(mem, uint64(uint32(i32(0)))+34895))
+													t107 := int64(load64(mem, uint64(uint32(i32(0)))+35405))
 													store64(mem, uint32(v8+i32(5)), uint64(t107))
 													goto l50
 												}
@@ -5050,7 +5050,7 @@ l0:
 														v21 = int64(v17)
 														if t116 != v21 {
 															if v20 <= v21 {
-																m.___assert_fail(i32(39469), i32(62017), i32(259), i32(51972))
+																m.___assert_fail(i32(39979), i32(62486), i32(259), i32(52482))
 																mem = m.memory
 																panic("unreachable")
 															}
@@ -5103,13 +5103,13 @@ l0:
 											v4 = i32(-1)
 											store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 											mem[uint64(uint32(v0))+35] = byte(i32(0))
-											t82 := int64(load64(mem, uint64(uint32(i32(0)))+57316))
+											t82 := int64(load64(mem, uint64(uint32(i32(0)))+57826))
 											store64(mem, uint32(v8), uint64(t82))
-											t83 := int64(load64(mem, uint64(uint32(i32(0)))+57324))
+											t83 := int64(load64(mem, uint64(uint32(i32(0)))+57834))
 											store64(mem, uint32(v9), uint64(t83))
-											t84 := int64(load64(mem, uint64(uint32(i32(0)))+57332))
+											t84 := int64(load64(mem, uint64(uint32(i32(0)))+57842))
 											store64(mem, uint32(v11), uint64(t84))
-											t85 := int64(load64(mem, uint64(uint32(i32(0)))+57339))
+											t85 := int64(load64(mem, uint64(uint32(i32(0)))+57849))
 											store64(mem, uint32(v12), uint64(t85))
 											goto l50
 										}
@@ -5143,11 +5143,11 @@ l0:
 										v4 = i32(-1)
 										store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 										mem[uint64(uint32(v0))+26] = byte(i32(0))
-										t74 := int64(load64(mem, uint64(uint32(i32(0)))+52207))
+										t74 := int64(load64(mem, uint64(uint32(i32(0)))+52717))
 										store64(mem, uint32(v8), uint64(t74))
-										t75 := int64(load64(mem, uint64(uint32(i32(0)))+52215))
+										t75 := int64(load64(mem, uint64(uint32(i32(0)))+52725))
 										store64(mem, uint32(v9), uint64(t75))
-										t76 := int64(load64(mem, uint64(uint32(i32(0)))+52221))
+										t76 := int64(load64(mem, uint64(uint32(i32(0)))+52731))
 										store64(mem, uint32(v10), uint64(t76))
 										goto l50
 									}
@@ -5180,7 +5180,7 @@ l0:
 										}
 										t119 := v3
 										v4 = v5 + i32(9)
-										t120 := int32(load32(mem, uint64(uint32(i32(101856)))+8))
+										t120 := int32(load32(mem, uint64(uint32(i32(102368)))+8))
 										t121 := m.t0[uint(t120)].(func(int32, int32) int32)(t119, v4<<2)
 										mem = m.memory
 										v3 = t121
@@ -5194,7 +5194,7 @@ l0:
 										}
 									l73:
 										{
-											t123 := int32(load32(mem, uint64(uint32(i32(101856)))+4))
+											t123 := int32(load32(mem, uint64(uint32(i32(102368)))+4))
 											t124 := m.t0[uint(t123)].(func(int32, int32) int32)(i32(1), i32(32))
 											mem = m.memory
 											v3 = t124
@@ -5288,9 +5288,9 @@ l0:
 								v4 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint64(uint32(v0))+17] = byte(i32(0))
-								t142 := int64(load64(mem, uint64(uint32(i32(0)))+34890))
+								t142 := int64(load64(mem, uint64(uint32(i32(0)))+35400))
 								store64(mem, uint32(v8), uint64(t142))
-								t143 := int64(load64(mem, uint64(uint32(i32(0)))+34895))
+								t143 := int64(load64(mem, uint64(uint32(i32(0)))+35405))
 								store64(mem, uint32(v8+i32(5)), uint64(t143))
 								goto l50
 							}
@@ -5338,11 +5338,11 @@ l0:
 								v4 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint64(uint32(v0))+25] = byte(i32(0))
-								t151 := int64(load64(mem, uint64(uint32(i32(0)))+52185))
+								t151 := int64(load64(mem, uint64(uint32(i32(0)))+52695))
 								store64(mem, uint32(v8), uint64(t151))
-								t152 := int64(load64(mem, uint64(uint32(i32(0)))+52193))
+								t152 := int64(load64(mem, uint64(uint32(i32(0)))+52703))
 								store64(mem, uint32(v9), uint64(t152))
-								t153 := int64(load64(mem, uint64(uint32(i32(0)))+52198))
+								t153 := int64(load64(mem, uint64(uint32(i32(0)))+52708))
 								store64(mem, uint32(v8+i32(13)), uint64(t153))
 								goto l50
 							}
@@ -5396,13 +5396,13 @@ l0:
 								v4 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint64(uint32(v0))+34] = byte(i32(0))
-								t161 := int64(load64(mem, uint64(uint32(i32(0)))+57285))
+								t161 := int64(load64(mem, uint64(uint32(i32(0)))+57795))
 								store64(mem, uint32(v8), uint64(t161))
-								t162 := int64(load64(mem, uint64(uint32(i32(0)))+57293))
+								t162 := int64(load64(mem, uint64(uint32(i32(0)))+57803))
 								store64(mem, uint32(v9), uint64(t162))
-								t163 := int64(load64(mem, uint64(uint32(i32(0)))+57301))
+								t163 := int64(load64(mem, uint64(uint32(i32(0)))+57811))
 								store64(mem, uint32(v11), uint64(t163))
-								t164 := int64(load64(mem, uint64(uint32(i32(0)))+57307))
+								t164 := int64(load64(mem, uint64(uint32(i32(0)))+57817))
 								store64(mem, uint32(v13), uint64(t164))
 								goto l50
 							}
@@ -5503,7 +5503,7 @@ l0:
 						}
 						goto l88
 					l67:
-						m.___assert_fail(i32(66504), i32(62017), i32(254), i32(51972))
+						m.___assert_fail(i32(66973), i32(62486), i32(254), i32(52482))
 						mem = m.memory
 						panic("unreachable")
 					l39:
@@ -5547,11 +5547,11 @@ l0:
 								v3 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint32(v0+i32(27))] = byte(i32(0))
-								t237 := int64(load64(mem, uint64(uint32(i32(0)))+53277))
+								t237 := int64(load64(mem, uint64(uint32(i32(0)))+53787))
 								store64(mem, uint32(v8), uint64(t237))
-								t238 := int64(load64(mem, uint64(uint32(i32(0)))+53285))
+								t238 := int64(load64(mem, uint64(uint32(i32(0)))+53795))
 								store64(mem, uint32(v8+i32(8)), uint64(t238))
-								t239 := int64(load64(mem, uint64(uint32(i32(0)))+53292))
+								t239 := int64(load64(mem, uint64(uint32(i32(0)))+53802))
 								store64(mem, uint32(v8+i32(15)), uint64(t239))
 								goto l1
 							default:
@@ -5609,9 +5609,9 @@ l0:
 						v3 = i32(-1)
 						store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 						mem[uint64(uint32(v0))+17] = byte(i32(0))
-						t249 := int64(load64(mem, uint64(uint32(i32(0)))+34890))
+						t249 := int64(load64(mem, uint64(uint32(i32(0)))+35400))
 						store64(mem, uint32(v8), uint64(t249))
-						t250 := int64(load64(mem, uint64(uint32(i32(0)))+34895))
+						t250 := int64(load64(mem, uint64(uint32(i32(0)))+35405))
 						store64(mem, uint32(v8+i32(5)), uint64(t250))
 						goto l1
 					}
@@ -5668,7 +5668,7 @@ l0:
 				goto l88
 			l114:
 				if v20 <= v21 {
-					m.___assert_fail(i32(39469), i32(62017), i32(259), i32(51972))
+					m.___assert_fail(i32(39979), i32(62486), i32(259), i32(52482))
 					panic("unreachable")
 				}
 				store64(mem, uint64(uint32(v4))+8, uint64(i64(-1)))
@@ -5773,7 +5773,7 @@ l1:
 	m.___stack_pointer = v2 + i32(400)
 	return v3
 l113:
-	m.___assert_fail(i32(66504), i32(62017), i32(254), i32(51972))
+	m.___assert_fail(i32(66973), i32(62486), i32(254), i32(52482))
 	panic("unreachable")
 }
 func (m *Module) _string2ll(v0, v1, v2 int32) int32 {
@@ -5949,7 +5949,7 @@ func (m *Module) _moveToNextTask(v0 int32) {
 		return
 	l3:
 		if v5 <= v6 {
-			m.___assert_fail(i32(39469), i32(62017), i32(259), i32(51972))
+			m.___assert_fail(i32(39979), i32(62486), i32(259), i32(52482))
 			panic("unreachable")
 		}
 		store64(mem, uint64(uint32(v4))+8, uint64(i64(-1)))
@@ -5958,7 +5958,7 @@ func (m *Module) _moveToNextTask(v0 int32) {
 	}
 	return
 l2:
-	m.___assert_fail(i32(66504), i32(62017), i32(254), i32(51972))
+	m.___assert_fail(i32(66973), i32(62486), i32(254), i32(52482))
 	panic("unreachable")
 }
 func (m *Module) ___redisReaderSetError(v0, v1, v2 int32) {
@@ -6043,14 +6043,14 @@ l0:
 			p4 = t3
 		}
 		v3 = p4
-		t5 := int32(load32(mem, uint32(v3<<2+i32(87864))))
+		t5 := int32(load32(mem, uint32(v3<<2+i32(88376))))
 		v4 = t5
 		v5 = t2 + v4 + i32(1)
 		if uint32(v5) <= uint32(v1) {
 			goto l1
 		}
 		v2 = i32(0)
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+101856))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+102368))
 		t7 := m.t0[uint(t6)].(func(int32) int32)(v5)
 		mem = m.memory
 		v6 = t7
@@ -6111,7 +6111,7 @@ func (m *Module) _sdsempty() int32 {
 	var v0, v1 int32
 	v0 = i32(0)
 	{
-		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+101856))
+		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+102368))
 		t1 := m.t0[uint(t0)].(func(int32) int32)(i32(4))
 		v1 = t1
 		if v1 == 0 {
@@ -6137,11 +6137,11 @@ func (m *Module) _sdsfree(v0 int32) {
 			if uint32(v2) > uint32(i32(4)) {
 				goto l1
 			}
-			t1 := int32(load32(mem, uint32(v2<<2+i32(87884))))
+			t1 := int32(load32(mem, uint32(v2<<2+i32(88396))))
 			v1 = t1
 		}
 	l1:
-		t2 := int32(load32(mem, uint64(uint32(i32(101856)))+16))
+		t2 := int32(load32(mem, uint64(uint32(i32(102368)))+16))
 		m.t0[uint(t2)].(func(int32))(v0 + v1)
 	}
 }
@@ -6236,7 +6236,7 @@ l4:
 			if uint32(v4) > uint32(i32(4)) {
 				goto l12
 			}
-			t13 := int32(load32(mem, uint32(v4<<2+i32(87884))))
+			t13 := int32(load32(mem, uint32(v4<<2+i32(88396))))
 			v5 = t13
 		}
 	l12:
@@ -6307,7 +6307,7 @@ l4:
 				if v4 != v9 {
 					goto l19
 				}
-				t17 := int32(load32(mem, uint64(uint32(i32(101856)))+8))
+				t17 := int32(load32(mem, uint64(uint32(i32(102368)))+8))
 				t18 := m.t0[uint(t17)].(func(int32, int32) int32)(v1, v10)
 				mem = m.memory
 				v0 = t18
@@ -6321,7 +6321,7 @@ l4:
 			}
 		l19:
 			v3 = i32(0)
-			t20 := int32(load32(mem, uint64(uint32(i32(0)))+101856))
+			t20 := int32(load32(mem, uint64(uint32(i32(0)))+102368))
 			t21 := m.t0[uint(t20)].(func(int32) int32)(v10)
 			mem = m.memory
 			v4 = t21
@@ -6330,7 +6330,7 @@ l4:
 			}
 			v3 = v4 + v7
 			memory_copy(mem, uint32(v3), uint32(v0), uint32(v2+i32(1)))
-			t22 := int32(load32(mem, uint64(uint32(i32(101856)))+16))
+			t22 := int32(load32(mem, uint64(uint32(i32(102368)))+16))
 			m.t0[uint(t22)].(func(int32))(v1)
 			mem = m.memory
 			mem[uint32(v3+i32(-1))] = byte(v9)
@@ -7011,7 +7011,7 @@ l15:
 					goto l0
 				}
 				store32(mem, uint64(uint32(v3))+64, uint32(v8))
-				t3 := m._rlk_append(v1, v2, i32(83970), v3+i32(64))
+				t3 := m._rlk_append(v1, v2, i32(84480), v3+i32(64))
 				mem = m.memory
 				if t3 == 0 {
 					goto l2
@@ -7075,12 +7075,12 @@ l15:
 						t13 := int32(load32(mem, uint32(v10)))
 						store32(mem, uint64(uint32(v3))+52, uint32(t13))
 						t15 := v3
-						p14 := i32(87165)
+						p14 := i32(87675)
 						if v8 != 0 {
-							p14 = i32(87371)
+							p14 = i32(87881)
 						}
 						store32(mem, uint64(uint32(t15))+48, uint32(p14))
-						t16 := m._rlk_append(v1, v2, i32(44885), v3+i32(48))
+						t16 := m._rlk_append(v1, v2, i32(45395), v3+i32(48))
 						mem = m.memory
 						v18 = v18 & t16
 						v8 = v8 + i32(1)
@@ -7108,7 +7108,7 @@ l15:
 						goto l8
 					}
 					store32(mem, uint64(uint32(v3))+32, uint32(v9-v8))
-					t19 := m._rlk_append(v1, v2, i32(54038), v3+i32(32))
+					t19 := m._rlk_append(v1, v2, i32(54548), v3+i32(32))
 					mem = m.memory
 					v18 = v18 & t19
 				}
@@ -7130,7 +7130,7 @@ l15:
 					t21 := m._redlock_vote_name(v9)
 					mem = m.memory
 					store32(mem, uint64(uint32(v3))+16, uint32(t21))
-					t22 := m._rlk_append(v1, v2, i32(46325), v3+i32(16))
+					t22 := m._rlk_append(v1, v2, i32(46835), v3+i32(16))
 					mem = m.memory
 					v18 = v18 & t22
 				}
@@ -7145,7 +7145,7 @@ l15:
 					}
 					t23 := int32(load32(mem, uint32(v14)))
 					store32(mem, uint32(v3), uint32(t23))
-					t24 := m._rlk_append(v1, v2, i32(46325), v3)
+					t24 := m._rlk_append(v1, v2, i32(46835), v3)
 					mem = m.memory
 					if t24 != 0 {
 						goto l12
@@ -7317,7 +7317,7 @@ l0:
 					}
 					t20 := int32(load32(mem, uint64(uint32(v0))+84608))
 					store32(mem, uint32(v5), uint32(t20))
-					t21 := m._rlk_error(v4, i32(-1), i32(50230), v5)
+					t21 := m._rlk_error(v4, i32(-1), i32(50740), v5)
 					mem = m.memory
 					v6 = t21
 					goto l1
@@ -7412,13 +7412,13 @@ l0:
 				v6 = t39
 				t40 := int32(load32(mem, uint64(uint32(v0))+228))
 				t42 := v5
-				p41 := i32(58152)
+				p41 := i32(58621)
 				if t40 != 0 {
-					p41 = i32(65632)
+					p41 = i32(66101)
 				}
 				store32(mem, uint64(uint32(t42))+20, uint32(p41))
 				store32(mem, uint64(uint32(v5))+16, uint32(v6))
-				t43 := m._rlk_error(v4, i32(-1), i32(45823), v5+i32(16))
+				t43 := m._rlk_error(v4, i32(-1), i32(46333), v5+i32(16))
 				mem = m.memory
 				v6 = t43
 				goto l1
@@ -7592,7 +7592,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				goto l1
 			}
 		l0:
-			t1 := m._rlk_error(v6, i32(-1), i32(49850), i32(0))
+			t1 := m._rlk_error(v6, i32(-1), i32(50360), i32(0))
 			mem = m.memory
 			v3 = t1
 			goto l2
@@ -7638,7 +7638,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				goto l5
 			}
 			store32(mem, uint32(v7), uint32(i32(32)))
-			t12 := m._rlk_error(v6, i32(-1), i32(44182), v7)
+			t12 := m._rlk_error(v6, i32(-1), i32(44692), v7)
 			v3 = t12
 			goto l2
 		}
@@ -7675,7 +7675,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 		{
 			t4 := int32(load32(mem, uint64(uint32(v8))+76))
 			v9 = t4
-			p5 := i32(88012)
+			p5 := i32(88524)
 			if v9 != 0 {
 				p5 = v9
 			}
@@ -7688,7 +7688,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 			if v4 != 0 {
 				goto l1
 			}
-			t9 := m._rlk_error(v7, i32(-2), i32(34876), i32(0))
+			t9 := m._rlk_error(v7, i32(-2), i32(35386), i32(0))
 			mem = m.memory
 			v9 = t9
 			goto l0
@@ -7861,7 +7861,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 										t58 := m._rlk_identity_write(v4)
 										mem = m.memory
 										store32(mem, uint64(uint32(v4))+276, uint32(t58))
-										t59 := m._rlk_format_key(v9, i32(50700), i32(19), i32(0))
+										t59 := m._rlk_format_key(v9, i32(51210), i32(19), i32(0))
 										mem = m.memory
 										t60 := m._rlk_calloc(v4, t59+i32(1))
 										mem = m.memory
@@ -7877,7 +7877,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 											goto l9
 										}
 										if v1 != 0 {
-											_ = m._rlk_format_key(v9, i32(50700), i32(19), v1)
+											_ = m._rlk_format_key(v9, i32(51210), i32(19), v1)
 											mem = m.memory
 											store32(mem, uint64(uint32(v4))+240, uint32(i32(0)))
 											t66 := v4
@@ -7887,9 +7887,9 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 											store64(mem, uint64(uint32(v4))+184, uint64(t67))
 											v2 = v4 + i32(288)
 											t69 := v2
-											p68 := i32(88024)
+											p68 := i32(88536)
 											if v12 != 0 {
-												p68 = i32(88088)
+												p68 = i32(88600)
 											}
 											t70 := int32(load32(mem, uint64(uint32(v5))+4))
 											t71 := int64(load64(mem, uint64(uint32(v8))+168))
@@ -7992,7 +7992,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 													if t97 != 0 {
 														goto l12
 													}
-													t98 := m._rlk_error(v7, i32(-2), i32(34876), i32(0))
+													t98 := m._rlk_error(v7, i32(-2), i32(35386), i32(0))
 													mem = m.memory
 													v9 = t98
 													goto l6
@@ -8007,7 +8007,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 										}
 									}
 								l9:
-									t64 := m._rlk_error(v7, i32(-2), i32(34876), i32(0))
+									t64 := m._rlk_error(v7, i32(-2), i32(35386), i32(0))
 									mem = m.memory
 									v9 = t64
 									goto l6
@@ -8015,7 +8015,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 							}
 						}
 					l4:
-						t45 := m._rlk_error(v7, i32(-12), i32(41780), i32(0))
+						t45 := m._rlk_error(v7, i32(-12), i32(42290), i32(0))
 						mem = m.memory
 						v9 = t45
 						goto l6
@@ -8054,7 +8054,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 				goto l14
 			}
 			store32(mem, uint32(v8), uint32(v8+i32(176)))
-			m._rlk_warn(v4+i32(70112), i32(6), i64(0), i32(87862), i32(46327), v8)
+			m._rlk_warn(v4+i32(70112), i32(6), i64(0), i32(88372), i32(46837), v8)
 			mem = m.memory
 		}
 	l14:
@@ -8796,7 +8796,7 @@ func (m *Module) _redlock_client_close(v0, v1, v2 int32) int32 {
 			{
 				t0 := int32(mem[uint32(v0+i32(89514))])
 				if t0 != 0 {
-					m.___assert_fail(i32(86862), i32(61923), i32(186), i32(53922))
+					m.___assert_fail(i32(87372), i32(62392), i32(186), i32(54432))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -9006,7 +9006,7 @@ l0:
 		if v11 != 0 {
 			goto l3
 		}
-		t9 := m._rlk_error(v4, i32(-2), i32(34876), i32(0))
+		t9 := m._rlk_error(v4, i32(-2), i32(35386), i32(0))
 		mem = m.memory
 		v12 = t9
 		goto l4
@@ -9252,12 +9252,12 @@ l3:
 					store32(mem, uint64(uint32(v5))+36, uint32(v6))
 					store32(mem, uint64(uint32(v5))+32, uint32(v7))
 					t62 := v5
-					p61 := i32(87862)
+					p61 := i32(88372)
 					if uint32(v10) < uint32(v13) {
-						p61 = i32(56865)
+						p61 = i32(57375)
 					}
 					store32(mem, uint64(uint32(t62))+40, uint32(p61))
-					t63 := m._rlk_error(v4, i32(-1), i32(44491), v5+i32(32))
+					t63 := m._rlk_error(v4, i32(-1), i32(45001), v5+i32(32))
 					mem = m.memory
 					v12 = t63
 					if v12 != 0 {
@@ -9298,7 +9298,7 @@ l3:
 			l27:
 				t67 := int32(mem[uint32(v10)])
 				store32(mem, uint64(uint32(v5))+16, uint32(t67))
-				t68 := m._rlk_error(v4, i32(-1), i32(51258), v5+i32(16))
+				t68 := m._rlk_error(v4, i32(-1), i32(51768), v5+i32(16))
 				mem = m.memory
 				v12 = t68
 				if v12 != 0 {
@@ -9375,12 +9375,12 @@ l3:
 					t78 := v13
 					p77 := v5 + i32(176)
 					if t76 == i32(47) {
-						p77 = i32(87862)
+						p77 = i32(88372)
 					}
 					t79 := m.___stpcpy(t78, p77)
 					mem = m.memory
 					v7 = t79
-					t80 := m._strcspn(v15, i32(87858))
+					t80 := m._strcspn(v15, i32(88368))
 					mem = m.memory
 					t81 := v7
 					t82 := v15
@@ -9402,7 +9402,7 @@ l3:
 						v12 = t84
 						store32(mem, uint64(uint32(v5))+4, uint32(v6))
 						store32(mem, uint32(v5), uint32(v12))
-						t85 := m._rlk_error(v4, i32(-1), i32(46024), v5)
+						t85 := m._rlk_error(v4, i32(-1), i32(46534), v5)
 						mem = m.memory
 						v12 = t85
 					}
@@ -9648,7 +9648,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 						l8:
 							{
 								{
-									t9 := m._strcspn(v8, i32(87858))
+									t9 := m._strcspn(v8, i32(88368))
 									mem = m.memory
 									v7 = t9
 									if v7 != v13 {
@@ -9777,7 +9777,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 			l17:
 				t24 := int32(mem[uint32(v7)])
 				store32(mem, uint32(v5), uint32(t24))
-				t25 := m._rlk_error(v4, i32(-1), i32(51258), v5)
+				t25 := m._rlk_error(v4, i32(-1), i32(51768), v5)
 				mem = m.memory
 				v11 = t25
 				if v11 != 0 {
@@ -9842,7 +9842,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 			}
 		}
 	l11:
-		t38 := m._rlk_error(v4, i32(-1), i32(37319), i32(0))
+		t38 := m._rlk_error(v4, i32(-1), i32(37829), i32(0))
 		v11 = t38
 	}
 l10:
@@ -9939,7 +9939,7 @@ func (m *Module) _rlk_drain_strerror(v0, v1 int32) int32 {
 		if t1 != 0 {
 			goto l0
 		}
-		return i32(60518)
+		return i32(60987)
 	}
 l0:
 	t2 := m._redlock_strerror(v1)
@@ -10111,7 +10111,7 @@ l3:
 								}
 							}
 						l6:
-							t16 := int32(load32(mem, uint32(v6*i32(12)+i32(87908))))
+							t16 := int32(load32(mem, uint32(v6*i32(12)+i32(88420))))
 							v7 = t16
 							if v4 == 0 {
 								if uint32(v6+i32(-3)) < uint32(i32(2)) {
@@ -10156,7 +10156,7 @@ l3:
 										store32(mem, uint64(uint32(v2))+20, uint32(t42))
 										t43 := int32(uint32(v5) / uint32(i32(1000)))
 										store32(mem, uint64(uint32(v2))+16, uint32(t43))
-										_ = m._rlk_append(v0+i32(4), i32(1024), i32(41400), v2+i32(16))
+										_ = m._rlk_append(v0+i32(4), i32(1024), i32(41910), v2+i32(16))
 										mem = m.memory
 										t45 := m._rlk_next_step(i32(56))
 										mem = m.memory
@@ -10208,9 +10208,9 @@ l3:
 										}
 									}
 								l22:
-									_ = m._rlk_append(v0+i32(4), i32(1024), i32(42300), i32(0))
+									_ = m._rlk_append(v0+i32(4), i32(1024), i32(42810), i32(0))
 									mem = m.memory
-									v7 = i32(52008)
+									v7 = i32(52518)
 									goto l23
 								}
 							l13:
@@ -10276,9 +10276,9 @@ l3:
 							}
 						}
 					l7:
-						t18 := m._strcspn(v3, i32(87858))
+						t18 := m._strcspn(v3, i32(88368))
 						mem = m.memory
-						m._finish(v0, v2+i32(24), i32(87368), v3, t18)
+						m._finish(v0, v2+i32(24), i32(87878), v3, t18)
 						mem = m.memory
 						goto l0
 					}
@@ -10362,7 +10362,7 @@ l3:
 	l23:
 		t57 := m._strlen(v7)
 		mem = m.memory
-		m._finish(v0, v2+i32(24), i32(87178), v7, t57)
+		m._finish(v0, v2+i32(24), i32(87688), v7, t57)
 		mem = m.memory
 		goto l0
 	}
@@ -10379,10 +10379,10 @@ l27:
 		mem = m.memory
 	}
 l28:
-	store32(mem, uint64(uint32(v2))+8, uint32(i32(87862)))
+	store32(mem, uint64(uint32(v2))+8, uint32(i32(88372)))
 	store32(mem, uint64(uint32(v2))+4, uint32(i32(0)))
-	store32(mem, uint32(v2), uint32(i32(87862)))
-	_ = m._rlk_append(v5, i32(1024), i32(44215), v2)
+	store32(mem, uint32(v2), uint32(i32(88372)))
+	_ = m._rlk_append(v5, i32(1024), i32(44725), v2)
 l0:
 	m.___stack_pointer = v2 + i32(1216)
 }
@@ -10401,7 +10401,7 @@ func (m *Module) _code_of(v0, v1 int32) int32 {
 					v2 = i32(63)
 					t2 := int32(load32(mem, uint64(uint32(v0))+8))
 					t3 := int32(load32(mem, uint64(uint32(t2+v1<<5))+24))
-					t4 := m._strstr(t3, i32(39973))
+					t4 := m._strstr(t3, i32(40483))
 					if t4 != 0 {
 						goto l3
 					}
@@ -10454,7 +10454,7 @@ l1:
 	store32(mem, uint64(uint32(v5))+8, uint32(v3))
 	store32(mem, uint64(uint32(v5))+4, uint32(v4))
 	store32(mem, uint32(v5), uint32(v2))
-	_ = m._rlk_append(v6, i32(1024), i32(44215), v5)
+	_ = m._rlk_append(v6, i32(1024), i32(44725), v5)
 	m.___stack_pointer = v5 + i32(16)
 }
 func (m *Module) _rlk_explain_as(v0, v1, v2, v3, v4 int32) {
@@ -10497,9 +10497,9 @@ func (m *Module) _rlk_explain_as(v0, v1, v2, v3, v4 int32) {
 					if t2&i32(192) == i32(128) {
 						goto l5
 					}
-					t3 := int32(load32(mem, uint64(uint32(i32(0)))+86652))
+					t3 := int32(load32(mem, uint64(uint32(i32(0)))+87162))
 					store32(mem, uint32(v6+i32(3)), uint32(t3))
-					t4 := int32(load32(mem, uint64(uint32(i32(0)))+86649))
+					t4 := int32(load32(mem, uint64(uint32(i32(0)))+87159))
 					store32(mem, uint32(v6), uint32(t4))
 					v8 = v0 + i32(10)
 					v7 = v3
@@ -10522,9 +10522,9 @@ func (m *Module) _rlk_explain_as(v0, v1, v2, v3, v4 int32) {
 			}
 		l3:
 			v3 = i32(0)
-			t6 := int32(load32(mem, uint64(uint32(i32(0)))+86652))
+			t6 := int32(load32(mem, uint64(uint32(i32(0)))+87162))
 			store32(mem, uint32(v6+i32(3)), uint32(t6))
-			t7 := int32(load32(mem, uint64(uint32(i32(0)))+86649))
+			t7 := int32(load32(mem, uint64(uint32(i32(0)))+87159))
 			store32(mem, uint32(v6), uint32(t7))
 			v8 = v0 + i32(10)
 			if v7 == 0 {
@@ -10560,16 +10560,16 @@ func (m *Module) _rlk_explain_as(v0, v1, v2, v3, v4 int32) {
 		v3 = v7
 	l8:
 		t12 := v8
-		p11 := i32(87367)
+		p11 := i32(87877)
 		if uint32(v3) < uint32(v2) {
-			p11 = i32(87364)
+			p11 = i32(87874)
 		}
 		_ = m._strcpy(t12, p11)
 		mem = m.memory
 	}
 l1:
 	store32(mem, uint32(v5), uint32(v4))
-	_ = m._rlk_append(v6, i32(1024), i32(46327), v5)
+	_ = m._rlk_append(v6, i32(1024), i32(46837), v5)
 l0:
 	m.___stack_pointer = v5 + i32(16)
 }
@@ -10615,7 +10615,7 @@ l0:
 		if v0 == 0 {
 			goto l1
 		}
-		m._rlk_explain_as(v0, v2, v3, v4, i32(87862))
+		m._rlk_explain_as(v0, v2, v3, v4, i32(88372))
 		mem = m.memory
 		t5 := int32(load32(mem, uint32(v0)))
 		v2 = t5
@@ -10625,7 +10625,7 @@ l0:
 				t6 := m._redlock_strerror(i32(-8))
 				mem = m.memory
 				store32(mem, uint64(uint32(v6))+64, uint32(t6))
-				_ = m._rlk_append(v0+i32(4), i32(1024), i32(46327), v6+i32(64))
+				_ = m._rlk_append(v0+i32(4), i32(1024), i32(46837), v6+i32(64))
 				mem = m.memory
 				if v5 != 0 {
 					goto l5
@@ -10633,7 +10633,7 @@ l0:
 				goto l6
 			default:
 				v1 = v0 + i32(4)
-				v3 = i32(50207)
+				v3 = i32(50717)
 				switch v2 + i32(7) {
 				case 7:
 					goto l9
@@ -10643,13 +10643,13 @@ l0:
 					v3 = t8
 					goto l9
 				case 0:
-					v3 = i32(36408)
+					v3 = i32(36918)
 				}
 			l9:
 				store32(mem, uint64(uint32(v6))+48, uint32(v3))
-				t9 := int32(load32(mem, uint32(v7*i32(12)+i32(87904))))
+				t9 := int32(load32(mem, uint32(v7*i32(12)+i32(88416))))
 				store32(mem, uint64(uint32(v6))+52, uint32(t9))
-				_ = m._rlk_append(v1, i32(1024), i32(45517), v6+i32(48))
+				_ = m._rlk_append(v1, i32(1024), i32(46027), v6+i32(48))
 				mem = m.memory
 				if v5 != 0 {
 					goto l5
@@ -10670,7 +10670,7 @@ l0:
 							goto l11
 						}
 						store64(mem, uint64(uint32(v6))+96, uint64(v10))
-						_ = m._rlk_append(v0+i32(4), i32(1024), i32(41228), v6+i32(96))
+						_ = m._rlk_append(v0+i32(4), i32(1024), i32(41738), v6+i32(96))
 						mem = m.memory
 						if v5 != 0 {
 							goto l5
@@ -10689,7 +10689,7 @@ l0:
 						if t13 == 0 {
 							goto l11
 						}
-						v3 = i32(38112)
+						v3 = i32(38622)
 						t14 := int32(load32(mem, uint64(uint32(v5))+88))
 						if t14 != i32(-4) {
 							goto l11
@@ -10703,7 +10703,7 @@ l0:
 						if t15 == 0 {
 							goto l11
 						}
-						v3 = i32(56078)
+						v3 = i32(56588)
 						t16 := int32(load32(mem, uint64(uint32(v5))+88))
 						if t16 == i32(-4) {
 							goto l14
@@ -10713,7 +10713,7 @@ l0:
 					t17 := m._rlk_drain_strerror(v1, v2)
 					mem = m.memory
 					store32(mem, uint64(uint32(v6))+80, uint32(t17))
-					_ = m._rlk_append(v0+i32(4), i32(1024), i32(46327), v6+i32(80))
+					_ = m._rlk_append(v0+i32(4), i32(1024), i32(46837), v6+i32(80))
 					mem = m.memory
 					if v5 == 0 {
 						goto l6
@@ -10845,7 +10845,7 @@ l0:
 						store64(mem, uint64(uint32(v6))+20, uint64(v10))
 						store32(mem, uint64(uint32(v6))+28, uint32(v2))
 						store32(mem, uint64(uint32(v6))+16, uint32(v3))
-						_ = m._rlk_append(v0+i32(4), i32(1024), i32(75744), v6+i32(16))
+						_ = m._rlk_append(v0+i32(4), i32(1024), i32(76254), v6+i32(16))
 						mem = m.memory
 						if v1&i32(1) != 0 {
 							goto l23
@@ -10884,11 +10884,11 @@ l0:
 				v3 = t53
 				store32(mem, uint64(uint32(v6))+4, uint32(v2))
 				store32(mem, uint32(v6), uint32(v3))
-				_ = m._rlk_append(v0+i32(4), i32(1024), i32(76314), v6)
+				_ = m._rlk_append(v0+i32(4), i32(1024), i32(76824), v6)
 				goto l6
 			}
 		l23:
-			_ = m._rlk_append(v0+i32(4), i32(1024), i32(76119), i32(0))
+			_ = m._rlk_append(v0+i32(4), i32(1024), i32(76629), i32(0))
 		}
 	l6:
 		if v4|v7 == 0 {
@@ -11260,25 +11260,25 @@ func (m *Module) _rlk_mark_write(v0 int32, v1 int64) {
 	t0 := v0
 	v2 = int32(v1)
 	mem := m.memory
-	t1 := int32(mem[uint32(v2&i32(15)+i32(36086))])
+	t1 := int32(mem[uint32(v2&i32(15)+i32(36596))])
 	mem[uint64(uint32(t0))+9] = byte(t1)
-	t2 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(36086))])
+	t2 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(36596))])
 	mem[uint64(uint32(v0))+2] = byte(t2)
-	t3 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(36086))])
+	t3 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(36596))])
 	mem[uint64(uint32(v0))+8] = byte(t3)
-	t4 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(36086))])
+	t4 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(36596))])
 	mem[uint64(uint32(v0))+7] = byte(t4)
-	t5 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(36086))])
+	t5 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(36596))])
 	mem[uint64(uint32(v0))+6] = byte(t5)
-	t6 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(36086))])
+	t6 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(36596))])
 	mem[uint64(uint32(v0))+5] = byte(t6)
-	t7 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(36086))])
+	t7 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(36596))])
 	mem[uint64(uint32(v0))+4] = byte(t7)
-	t8 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(36086))])
+	t8 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(36596))])
 	mem[uint64(uint32(v0))+3] = byte(t8)
-	t9 := int32(mem[uint32(int32(int64(uint64(v1)>>32))&i32(15)+i32(36086))])
+	t9 := int32(mem[uint32(int32(int64(uint64(v1)>>32))&i32(15)+i32(36596))])
 	mem[uint64(uint32(v0))+1] = byte(t9)
-	t10 := int32(mem[uint32(int32(int64(uint64(v1)>>36))&i32(15)+i32(36086))])
+	t10 := int32(mem[uint32(int32(int64(uint64(v1)>>36))&i32(15)+i32(36596))])
 	mem[uint32(v0)] = byte(t10)
 }
 func (m *Module) _rlk_identity_write(v0 int32) int32 {
@@ -11314,16 +11314,16 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 					goto l1
 				}
 				store32(mem, uint64(uint32(v1))+112, uint32(v4))
-				_ = m._snprintf(v1+i32(256), i32(33), i32(36197), v1+i32(112))
+				_ = m._snprintf(v1+i32(256), i32(33), i32(36707), v1+i32(112))
 				mem = m.memory
 				goto l2
 			}
 		l1:
-			t9 := m._fopen(i32(58119), i32(54155))
+			t9 := m._fopen(i32(58588), i32(54665))
 			mem = m.memory
 			v5 = t9
 			store32(mem, uint64(uint32(v1))+160, uint32(v4))
-			_ = m._snprintf(v1+i32(256), i32(33), i32(36197), v1+i32(160))
+			_ = m._snprintf(v1+i32(256), i32(33), i32(36707), v1+i32(160))
 			mem = m.memory
 			if v5 == 0 {
 				goto l2
@@ -11337,7 +11337,7 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				}
 				store32(mem, uint64(uint32(v1))+148, uint32(v1+i32(572)))
 				store32(mem, uint64(uint32(v1))+144, uint32(v1+i32(176)))
-				t12 := m._sscanf(v1+i32(576), i32(69292), v1+i32(144))
+				t12 := m._sscanf(v1+i32(576), i32(69761), v1+i32(144))
 				mem = m.memory
 				if t12 != i32(2) {
 					goto l4
@@ -11348,7 +11348,7 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				}
 			}
 			store32(mem, uint64(uint32(v1))+128, uint32(v1+i32(176)))
-			_ = m._snprintf(v1+i32(256), i32(33), i32(46327), v1+i32(128))
+			_ = m._snprintf(v1+i32(256), i32(33), i32(46837), v1+i32(128))
 			mem = m.memory
 		l3:
 			_ = m._fclose(v5)
@@ -11377,51 +11377,51 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				p18 = v5 + i32(1)
 			}
 			store32(mem, uint64(uint32(t19))+100, uint32(p18))
-			_ = m._snprintf(v1+i32(176), i32(65), i32(44256), v1+i32(96))
+			_ = m._snprintf(v1+i32(176), i32(65), i32(44766), v1+i32(96))
 			mem = m.memory
 		}
 	l6:
 		t21 := m._getpid()
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+80, uint32(t21))
-		_ = m._snprintf(v1+i32(576), i32(24), i32(59860), v1+i32(80))
+		_ = m._snprintf(v1+i32(576), i32(24), i32(60329), v1+i32(80))
 		mem = m.memory
 		t23 := int32(load32(mem, uint64(uint32(v0))+188))
 		t24 := m.___stpcpy(v3, t23)
 		mem = m.memory
 		v5 = t24
-		store32(mem, uint64(uint32(v1))+64, uint32(i32(36698)))
-		t25 := m._sprintf(v5, i32(69036), v1+i32(64))
+		store32(mem, uint64(uint32(v1))+64, uint32(i32(37208)))
+		t25 := m._sprintf(v5, i32(69505), v1+i32(64))
 		mem = m.memory
-		t26 := m._rlk_percent_write(v5+t25, v1+i32(304), i32(64), i32(75700))
+		t26 := m._rlk_percent_write(v5+t25, v1+i32(304), i32(64), i32(76210))
 		mem = m.memory
 		v5 = t26
-		store32(mem, uint64(uint32(v1))+48, uint32(i32(59869)))
-		t27 := m._sprintf(v5, i32(69036), v1+i32(48))
+		store32(mem, uint64(uint32(v1))+48, uint32(i32(60338)))
+		t27 := m._sprintf(v5, i32(69505), v1+i32(48))
 		mem = m.memory
-		t28 := m._rlk_percent_write(v5+t27, v1+i32(576), i32(24), i32(75700))
+		t28 := m._rlk_percent_write(v5+t27, v1+i32(576), i32(24), i32(76210))
 		mem = m.memory
 		v5 = t28
-		store32(mem, uint64(uint32(v1))+32, uint32(i32(49078)))
-		t29 := m._sprintf(v5, i32(69036), v1+i32(32))
+		store32(mem, uint64(uint32(v1))+32, uint32(i32(49588)))
+		t29 := m._sprintf(v5, i32(69505), v1+i32(32))
 		mem = m.memory
-		t30 := m._rlk_percent_write(v5+t29, v1+i32(256), i32(32), i32(75700))
+		t30 := m._rlk_percent_write(v5+t29, v1+i32(256), i32(32), i32(76210))
 		mem = m.memory
 		v5 = t30
-		store32(mem, uint64(uint32(v1))+16, uint32(i32(46437)))
-		t31 := m._sprintf(v5, i32(69036), v1+i32(16))
+		store32(mem, uint64(uint32(v1))+16, uint32(i32(46947)))
+		t31 := m._sprintf(v5, i32(69505), v1+i32(16))
 		mem = m.memory
 		t33 := v5 + t31
 		p32 := v1 + i32(176)
 		if v2 != 0 {
 			p32 = v2
 		}
-		t34 := m._rlk_percent_write(t33, p32, i32(64), i32(75700))
+		t34 := m._rlk_percent_write(t33, p32, i32(64), i32(76210))
 		mem = m.memory
 		v5 = t34
 		store32(mem, uint64(uint32(v1))+4, uint32(v0+i32(84616)))
 		store32(mem, uint32(v1), uint32(i32(10)))
-		_ = m._sprintf(v5, i32(44222), v1)
+		_ = m._sprintf(v5, i32(44732), v1)
 	}
 l0:
 	m.___stack_pointer = v1 + i32(1600)
@@ -11432,17 +11432,17 @@ func (m *Module) _rlk_asked_write(v0 int32, v1 int64) {
 	t0 := v0
 	v2 = int32(v1)
 	mem := m.memory
-	t1 := int32(mem[uint32(v2&i32(15)+i32(36086))])
+	t1 := int32(mem[uint32(v2&i32(15)+i32(36596))])
 	mem[uint64(uint32(t0))+5] = byte(t1)
-	t2 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(36086))])
+	t2 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(36596))])
 	mem[uint64(uint32(v0))+4] = byte(t2)
-	t3 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(36086))])
+	t3 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(36596))])
 	mem[uint64(uint32(v0))+3] = byte(t3)
-	t4 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(36086))])
+	t4 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(36596))])
 	mem[uint64(uint32(v0))+2] = byte(t4)
-	t5 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(36086))])
+	t5 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(36596))])
 	mem[uint64(uint32(v0))+1] = byte(t5)
-	t6 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(36086))])
+	t6 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(36596))])
 	mem[uint32(v0)] = byte(t6)
 }
 func (m *Module) _rlk_client_refusal(v0 int32) int32 {
@@ -12450,7 +12450,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 			if t9 == 0 {
 				goto l4
 			}
-			t10 := m._strstr(v14, i32(74697))
+			t10 := m._strstr(v14, i32(75207))
 			mem = m.memory
 			if t10 != 0 {
 				goto l4
@@ -12461,7 +12461,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 				goto l4
 			}
 			store32(mem, uint64(uint32(v5))+64, uint32(v11+i32(1)))
-			t12 := m._rlk_error(v4, i32(-1), i32(74277), v5+i32(64))
+			t12 := m._rlk_error(v4, i32(-1), i32(74787), v5+i32(64))
 			mem = m.memory
 			v6 = t12
 			goto l1
@@ -12479,7 +12479,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 						}
 						memory_zero(mem, uint32(v5+i32(80)), uint32(i32(6928)))
 						v11 = v11 + i32(1)
-						v0 = i32(52852)
+						v0 = i32(53362)
 						goto l6
 					}
 				l5:
@@ -12496,7 +12496,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 						if v0 != 0 {
 							goto l20
 						}
-						t45 := m._rlk_error(v4, i32(-1), i32(36039), i32(0))
+						t45 := m._rlk_error(v4, i32(-1), i32(36549), i32(0))
 						mem = m.memory
 						v6 = t45
 						goto l1
@@ -12508,7 +12508,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 					if v0 != 0 {
 						goto l8
 					}
-					v0 = i32(52852)
+					v0 = i32(53362)
 					goto l6
 				l8:
 					t16 := int32(load32(mem, uint32(v1)))
@@ -12529,7 +12529,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 			l6:
 				store32(mem, uint64(uint32(v5))+52, uint32(v0))
 				store32(mem, uint64(uint32(v5))+48, uint32(v11))
-				t19 := m._rlk_error(v4, i32(-1), i32(45823), v5+i32(48))
+				t19 := m._rlk_error(v4, i32(-1), i32(46333), v5+i32(48))
 				mem = m.memory
 				v6 = t19
 				if v6 != 0 {
@@ -12594,7 +12594,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 										t35 := int32(mem[uint32(v9+v6)])
 										store32(mem, uint64(uint32(v5))+36, uint32(t35))
 										store32(mem, uint64(uint32(v5))+32, uint32(v11))
-										t36 := m._rlk_error(v4, i32(-1), i32(49724), v5+i32(32))
+										t36 := m._rlk_error(v4, i32(-1), i32(50234), v5+i32(32))
 										mem = m.memory
 										v6 = t36
 										if v6 == 0 {
@@ -12605,7 +12605,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 									t27 := int32(mem[uint32(v9+v6)])
 									store32(mem, uint64(uint32(v5))+20, uint32(t27))
 									store32(mem, uint64(uint32(v5))+16, uint32(v11))
-									t28 := m._rlk_error(v4, i32(-1), i32(52525), v5+i32(16))
+									t28 := m._rlk_error(v4, i32(-1), i32(53035), v5+i32(16))
 									mem = m.memory
 									v6 = t28
 									if v6 == 0 {
@@ -12616,7 +12616,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 							}
 						l13:
 							store32(mem, uint32(v5), uint32(v11))
-							t24 := m._rlk_error(v4, i32(-1), i32(39998), v5)
+							t24 := m._rlk_error(v4, i32(-1), i32(40508), v5)
 							mem = m.memory
 							v6 = t24
 							if v6 == 0 {
@@ -12694,7 +12694,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 			}
 		}
 	l23:
-		t48 := m._rlk_error(v4, i32(-1), i32(85912), i32(0))
+		t48 := m._rlk_error(v4, i32(-1), i32(86422), i32(0))
 		v6 = t48
 	}
 l1:
@@ -12768,7 +12768,7 @@ func (m *Module) _add_node(v0, v1, v2, v3, v4 int32) int32 {
 						l7:
 							store32(mem, uint64(uint32(v5))+16, uint32(v3))
 							store32(mem, uint64(uint32(v5))+20, uint32(v8+i32(1412)))
-							t21 := m._rlk_error(v4, i32(-1), i32(44007), v5+i32(16))
+							t21 := m._rlk_error(v4, i32(-1), i32(44517), v5+i32(16))
 							mem = m.memory
 							v6 = t21
 							goto l6
@@ -12780,13 +12780,13 @@ func (m *Module) _add_node(v0, v1, v2, v3, v4 int32) int32 {
 						store32(mem, uint64(uint32(v5))+44, uint32(v0+v7*i32(6928)+i32(1412)))
 						store32(mem, uint64(uint32(v5))+40, uint32(v8))
 						t14 := v5
-						p13 := i32(48595)
+						p13 := i32(49105)
 						if v2 != 0 {
-							p13 = i32(49836)
+							p13 = i32(50346)
 						}
 						store32(mem, uint64(uint32(t14))+36, uint32(p13))
 						store32(mem, uint64(uint32(v5))+32, uint32(v3))
-						t15 := m._rlk_error(v4, i32(-1), i32(58001), v5+i32(32))
+						t15 := m._rlk_error(v4, i32(-1), i32(58470), v5+i32(32))
 						mem = m.memory
 						v6 = t15
 						goto l6
@@ -12796,12 +12796,12 @@ func (m *Module) _add_node(v0, v1, v2, v3, v4 int32) int32 {
 				v8 = t4
 				store32(mem, uint32(v5), uint32(i32(32)))
 				t6 := v5
-				p5 := i32(87862)
+				p5 := i32(88372)
 				if uint32(v8) > uint32(i32(1)) {
-					p5 = i32(57521)
+					p5 = i32(58031)
 				}
 				store32(mem, uint64(uint32(t6))+4, uint32(p5))
-				t7 := m._rlk_error(v4, i32(-1), i32(44683), v5)
+				t7 := m._rlk_error(v4, i32(-1), i32(45193), v5)
 				mem = m.memory
 				v6 = t7
 				goto l4
@@ -13314,7 +13314,7 @@ func (m *Module) _rlk_clock_us() int64 {
 	m.___stack_pointer = v0
 	v1 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(99112), v0)
+		t1 := m._clock_gettime(i32(99624), v0)
 		if t1 != 0 {
 			goto l0
 		}
@@ -13343,7 +13343,7 @@ func (m *Module) _now_us(v0 int32) int64 {
 	m.___stack_pointer = v1
 	v2 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(99112), v1)
+		t1 := m._clock_gettime(i32(99624), v1)
 		if t1 != 0 {
 			goto l0
 		}
@@ -13364,7 +13364,7 @@ func (m *Module) _wall_us(v0 int32) int64 {
 	m.___stack_pointer = v1
 	v2 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(99108), v1)
+		t1 := m._clock_gettime(i32(99620), v1)
 		if t1 != 0 {
 			goto l0
 		}
@@ -13406,7 +13406,7 @@ func (m *Module) _token(v0, v1 int32) int32 {
 		t3 := v0
 		v3 = v3 + i32(-8)
 		store32(mem, uint64(uint32(t3))+85152, uint32(v3))
-		_ = m._clock_gettime(i32(99108), v2)
+		_ = m._clock_gettime(i32(99620), v2)
 		mem = m.memory
 		v3 = v0 + v3 + i32(84640)
 		{
@@ -13427,52 +13427,52 @@ func (m *Module) _token(v0, v1 int32) int32 {
 		store64(mem, uint32(v1+i32(8)), uint64(t8))
 		mem[uint64(uint32(v1))+32] = byte(i32(0))
 		t9 := int32(mem[uint32(v3)])
-		t10 := int32(mem[uint32(int32(uint32(t9)>>4)+i32(88160))])
+		t10 := int32(mem[uint32(int32(uint32(t9)>>4)+i32(88672))])
 		mem[uint64(uint32(v1))+16] = byte(t10)
 		t11 := int32(mem[uint32(v3)])
-		t12 := int32(mem[uint32(t11&i32(15)+i32(88160))])
+		t12 := int32(mem[uint32(t11&i32(15)+i32(88672))])
 		mem[uint64(uint32(v1))+17] = byte(t12)
 		t13 := int32(mem[uint64(uint32(v3))+1])
-		t14 := int32(mem[uint32(int32(uint32(t13)>>4)+i32(88160))])
+		t14 := int32(mem[uint32(int32(uint32(t13)>>4)+i32(88672))])
 		mem[uint64(uint32(v1))+18] = byte(t14)
 		t15 := int32(mem[uint64(uint32(v3))+1])
-		t16 := int32(mem[uint32(t15&i32(15)+i32(88160))])
+		t16 := int32(mem[uint32(t15&i32(15)+i32(88672))])
 		mem[uint64(uint32(v1))+19] = byte(t16)
 		t17 := int32(mem[uint64(uint32(v3))+2])
-		t18 := int32(mem[uint32(int32(uint32(t17)>>4)+i32(88160))])
+		t18 := int32(mem[uint32(int32(uint32(t17)>>4)+i32(88672))])
 		mem[uint64(uint32(v1))+20] = byte(t18)
 		t19 := int32(mem[uint64(uint32(v3))+2])
-		t20 := int32(mem[uint32(t19&i32(15)+i32(88160))])
+		t20 := int32(mem[uint32(t19&i32(15)+i32(88672))])
 		mem[uint64(uint32(v1))+21] = byte(t20)
 		t21 := int32(mem[uint64(uint32(v3))+3])
-		t22 := int32(mem[uint32(int32(uint32(t21)>>4)+i32(88160))])
+		t22 := int32(mem[uint32(int32(uint32(t21)>>4)+i32(88672))])
 		mem[uint64(uint32(v1))+22] = byte(t22)
 		t23 := int32(mem[uint64(uint32(v3))+3])
-		t24 := int32(mem[uint32(t23&i32(15)+i32(88160))])
+		t24 := int32(mem[uint32(t23&i32(15)+i32(88672))])
 		mem[uint64(uint32(v1))+23] = byte(t24)
 		t25 := int32(mem[uint64(uint32(v3))+4])
-		t26 := int32(mem[uint32(int32(uint32(t25)>>4)+i32(88160))])
+		t26 := int32(mem[uint32(int32(uint32(t25)>>4)+i32(88672))])
 		mem[uint64(uint32(v1))+24] = byte(t26)
 		t27 := int32(mem[uint64(uint32(v3))+4])
-		t28 := int32(mem[uint32(t27&i32(15)+i32(88160))])
+		t28 := int32(mem[uint32(t27&i32(15)+i32(88672))])
 		mem[uint64(uint32(v1))+25] = byte(t28)
 		t29 := int32(mem[uint64(uint32(v3))+5])
-		t30 := int32(mem[uint32(int32(uint32(t29)>>4)+i32(88160))])
+		t30 := int32(mem[uint32(int32(uint32(t29)>>4)+i32(88672))])
 		mem[uint64(uint32(v1))+26] = byte(t30)
 		t31 := int32(mem[uint64(uint32(v3))+5])
-		t32 := int32(mem[uint32(t31&i32(15)+i32(88160))])
+		t32 := int32(mem[uint32(t31&i32(15)+i32(88672))])
 		mem[uint64(uint32(v1))+27] = byte(t32)
 		t33 := int32(mem[uint64(uint32(v3))+6])
-		t34 := int32(mem[uint32(int32(uint32(t33)>>4)+i32(88160))])
+		t34 := int32(mem[uint32(int32(uint32(t33)>>4)+i32(88672))])
 		mem[uint64(uint32(v1))+28] = byte(t34)
 		t35 := int32(mem[uint64(uint32(v3))+6])
-		t36 := int32(mem[uint32(t35&i32(15)+i32(88160))])
+		t36 := int32(mem[uint32(t35&i32(15)+i32(88672))])
 		mem[uint64(uint32(v1))+29] = byte(t36)
 		t37 := int32(mem[uint64(uint32(v3))+7])
-		t38 := int32(mem[uint32(int32(uint32(t37)>>4)+i32(88160))])
+		t38 := int32(mem[uint32(int32(uint32(t37)>>4)+i32(88672))])
 		mem[uint64(uint32(v1))+30] = byte(t38)
 		t39 := int32(mem[uint64(uint32(v3))+7])
-		t40 := int32(mem[uint32(t39&i32(15)+i32(88160))])
+		t40 := int32(mem[uint32(t39&i32(15)+i32(88672))])
 		mem[uint64(uint32(v1))+31] = byte(t40)
 		store64(mem, uint32(v3), uint64(i64(0)))
 		v4 = i32(1)
@@ -13676,7 +13676,7 @@ l8:
 		v16 = t11
 		v17 = v3 + v10
 		v18 = v17 + i32(85184)
-		store32(mem, uint32(v18), uint32(i32(87862)))
+		store32(mem, uint32(v18), uint32(i32(88372)))
 		v19 = v17 + i32(85176)
 		store64(mem, uint32(v19), uint64(v4))
 		store32(mem, uint32(v17+i32(85168)), uint32(v15))
@@ -13693,7 +13693,7 @@ l8:
 				}
 				store64(mem, uint32(v19), uint64(i64(-1)))
 				v7 = i32(1)
-				v13 = i32(50972)
+				v13 = i32(51482)
 				goto l5
 			}
 		l4:
@@ -13904,7 +13904,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		if v1&i32(255) != 0 {
 			goto l5
 		}
-		store32(mem, uint64(uint32(v0))+4, uint32(i32(34843)))
+		store32(mem, uint64(uint32(v0))+4, uint32(i32(35353)))
 		store32(mem, uint32(v0), uint32(i32(1)))
 		goto l6
 	l5:
@@ -13917,7 +13917,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 			v1 = t5 + p4
 			t6 := int32(mem[uint64(uint32(v1))+4])
 			if t6 == 0 {
-				store32(mem, uint64(uint32(v0))+4, uint32(i32(35151)))
+				store32(mem, uint64(uint32(v0))+4, uint32(i32(35661)))
 				store32(mem, uint32(v0), uint32(i32(10)))
 				goto l6
 			}
@@ -13927,7 +13927,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 			goto l6
 		}
 	case 2:
-		t8 := int64(load64(mem, uint64(uint32(i32(0)))+88224))
+		t8 := int64(load64(mem, uint64(uint32(i32(0)))+88736))
 		store64(mem, uint64(uint32(v5))+8, uint64(t8))
 		m._why_silent(v5+i32(24), v6, v5+i32(8))
 		mem = m.memory
@@ -13953,7 +13953,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 			goto l6
 		}
 	case 1:
-		t16 := int64(load64(mem, uint64(uint32(i32(0)))+88232))
+		t16 := int64(load64(mem, uint64(uint32(i32(0)))+88744))
 		store64(mem, uint64(uint32(v5))+16, uint64(t16))
 		m._why_silent(v0, v6, v5+i32(16))
 		mem = m.memory
@@ -13981,7 +13981,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		mem = m.memory
 		goto l6
 	default:
-		store32(mem, uint64(uint32(v0))+4, uint32(i32(87862)))
+		store32(mem, uint64(uint32(v0))+4, uint32(i32(88372)))
 		store32(mem, uint32(v0), uint32(i32(0)))
 	}
 l6:
@@ -14229,7 +14229,7 @@ func (m *Module) _rlk_report_pending(v0, v1, v2 int32) int32 {
 			}
 		l1:
 			v7 = i32(9)
-			v8 = i32(38370)
+			v8 = i32(38880)
 			v9 = i32(0)
 			t9 := int32(load32(mem, uint32(v0+i32(89432))))
 			if t9 != i32(3) {
@@ -14279,7 +14279,7 @@ func (m *Module) _why_silent(v0, v1, v2 int32) {
 		default:
 			goto l1
 		case 0, 3, 5, 7, 12, 29, 55, 57:
-			t2 := m._strstr(v3+i32(700), i32(39973))
+			t2 := m._strstr(v3+i32(700), i32(40483))
 			mem = m.memory
 			if t2 == 0 {
 				goto l1
@@ -14360,11 +14360,11 @@ l1:
 		{
 			t23 := int32(load32(mem, uint32(v1+i32(1676))))
 			if t23 != 0 {
-				t25 := int64(load64(mem, uint64(uint32(i32(0)))+88248))
+				t25 := int64(load64(mem, uint64(uint32(i32(0)))+88760))
 				store64(mem, uint32(v0), uint64(t25))
 				return
 			}
-			t24 := int64(load64(mem, uint64(uint32(i32(0)))+88240))
+			t24 := int64(load64(mem, uint64(uint32(i32(0)))+88752))
 			store64(mem, uint32(v0), uint64(t24))
 			return
 		}
@@ -14440,9 +14440,9 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 						}
 					l0:
 						v6 = v14 << 3
-						t18 := int32(load32(mem, uint32(v6+i32(88196))))
+						t18 := int32(load32(mem, uint32(v6+i32(88708))))
 						v14 = t18
-						t19 := int32(load32(mem, uint32(v6+i32(88192))))
+						t19 := int32(load32(mem, uint32(v6+i32(88704))))
 						v6 = t19
 						goto l4
 					}
@@ -14461,7 +14461,7 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 				if t22 == 0 {
 					goto l1
 				}
-				v14 = i32(57622)
+				v14 = i32(58132)
 				v6 = i32(66)
 			}
 		l4:
@@ -14469,7 +14469,7 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			t23 := int64(uint64(v3) / uint64(i64(1000000)))
 			store64(mem, uint64(uint32(v5))+8, uint64(t23+i64(1)))
 			v1 = v1 + v2*i32(96) + i32(86312)
-			_ = m._snprintf(v1, i32(96), i32(46330), v5)
+			_ = m._snprintf(v1, i32(96), i32(46840), v5)
 			mem = m.memory
 			goto l5
 		}
@@ -14483,7 +14483,7 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			t27 := int64(uint64(v3) / uint64(i64(1000000)))
 			store64(mem, uint64(uint32(v5))+64, uint64(t27+i64(1)))
 			v1 = v1 + v2*i32(96) + i32(86312)
-			_ = m._snprintf(v1, i32(96), i32(46350), v5+i32(64))
+			_ = m._snprintf(v1, i32(96), i32(46860), v5+i32(64))
 			mem = m.memory
 			v6 = i32(62)
 			goto l5
@@ -14499,7 +14499,7 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			t31 := int64(uint64(v3) / uint64(i64(1000000)))
 			store64(mem, uint64(uint32(v5))+16, uint64(t31+i64(1)))
 			v1 = v1 + v2*i32(96) + i32(86312)
-			_ = m._snprintf(v1, i32(96), i32(76335), v5+i32(16))
+			_ = m._snprintf(v1, i32(96), i32(76845), v5+i32(16))
 			mem = m.memory
 			v6 = i32(51)
 			goto l5
@@ -14527,9 +14527,9 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			if v13&i32(255) != 0 {
 				goto l8
 			}
-			v13 = i32(50862)
+			v13 = i32(51372)
 			v6 = i32(53)
-			v11 = i32(87862)
+			v11 = i32(88372)
 			goto l9
 		l8:
 			p38 := i32(52)
@@ -14537,17 +14537,17 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 				p38 = i32(51)
 			}
 			v6 = p38
-			v13 = i32(50879)
-			v11 = i32(87862)
+			v13 = i32(51389)
+			v11 = i32(88372)
 			switch v4 + i32(-1) {
 			default:
 				goto l9
 			case 0:
-				v11 = i32(76093)
+				v11 = i32(76603)
 				v6 = i32(54)
 				goto l9
 			case 1:
-				v11 = i32(56967)
+				v11 = i32(57477)
 				v6 = i32(55)
 			}
 		}
@@ -14557,13 +14557,13 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 		t39 := int64(uint64(v3) / uint64(i64(1000000)))
 		store64(mem, uint64(uint32(v5))+40, uint64(t39+i64(1)))
 		t41 := v5
-		p40 := i32(87127)
+		p40 := i32(87637)
 		if v14 != 0 {
-			p40 = i32(87862)
+			p40 = i32(88372)
 		}
 		store32(mem, uint64(uint32(t41))+32, uint32(p40))
 		v1 = v1 + v2*i32(96) + i32(86312)
-		_ = m._snprintf(v1, i32(96), i32(44890), v5+i32(32))
+		_ = m._snprintf(v1, i32(96), i32(45400), v5+i32(32))
 		mem = m.memory
 	}
 l5:
@@ -15586,7 +15586,7 @@ func (m *Module) _rlk_set_nodes_check(v0 int32) int32 {
 		if uint64(v4) < uint64(t9) {
 			goto l0
 		}
-		m._rlk_warn(v0+i32(70112), i32(7), i64(0), i32(87862), i32(42534), i32(0))
+		m._rlk_warn(v0+i32(70112), i32(7), i64(0), i32(88372), i32(43044), i32(0))
 	}
 l0:
 	return v2
@@ -15620,12 +15620,12 @@ func (m *Module) _rlk_set_nodes_leave(v0, v1, v2 int32) int32 {
 			case 0:
 				t5 := m._needs_lost_nodes(v1, v5)
 				t7 := v3
-				p6 := i32(87862)
+				p6 := i32(88372)
 				if t5 != 0 {
-					p6 = i32(75945)
+					p6 = i32(76455)
 				}
 				store32(m.memory, uint32(t7), uint32(p6))
-				_ = m._rlk_error(v2, i32(-5), i32(44408), v3)
+				_ = m._rlk_error(v2, i32(-5), i32(44918), v3)
 				t9 := int32(load32(m.memory, uint32(v5+i32(48))))
 				t10 := int32(load32(m.memory, uint64(uint32(v5))+44))
 				m._rlk_report_set(v0, t9|t10, v3+i32(16))
@@ -15636,7 +15636,7 @@ func (m *Module) _rlk_set_nodes_leave(v0, v1, v2 int32) int32 {
 				store32(m.memory, uint32(v2), uint32(i32(-6)))
 				goto l3
 			case 1:
-				_ = m._rlk_error(v2, i32(-6), i32(60287), i32(0))
+				_ = m._rlk_error(v2, i32(-6), i32(60756), i32(0))
 			}
 		}
 	l3:
@@ -15766,12 +15766,12 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 					v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
 					v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
 					store32(mem, uint64(uint32(t20))+16, uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)))
-					t21 := m._rlk_error(v6, i32(-1), i32(37447), v7+i32(16))
+					t21 := m._rlk_error(v6, i32(-1), i32(37957), v7+i32(16))
 					mem = m.memory
 					v1 = t21
 					goto l12
 				case 1:
-					t22 := m._rlk_error(v6, i32(-1), i32(42329), i32(0))
+					t22 := m._rlk_error(v6, i32(-1), i32(42839), i32(0))
 					mem = m.memory
 					v1 = t22
 				}
@@ -15791,7 +15791,7 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				v2 = t23
 				store32(mem, uint64(uint32(v7))+4, uint32(v6+i32(4)))
 				store32(mem, uint32(v7), uint32(v2))
-				_ = m._rlk_error(v6, v1, i32(46042), v7)
+				_ = m._rlk_error(v6, v1, i32(46552), v7)
 				mem = m.memory
 				goto l2
 			}
@@ -16054,11 +16054,11 @@ func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
 			}
 		l1:
 			store32(mem, uint64(uint32(v2))+4, uint32(v0))
-			store32(mem, uint32(v2), uint32(i32(62280)))
+			store32(mem, uint32(v2), uint32(i32(62749)))
 			t13 := int64(uint64(v7+i64(999)) / uint64(i64(1000)))
 			store32(mem, uint64(uint32(v2))+8, uint32(t13))
 			v0 = v3 + v4*i32(96) + i32(86312)
-			_ = m._snprintf(v0, i32(96), i32(41245), v2)
+			_ = m._snprintf(v0, i32(96), i32(41755), v2)
 			mem = m.memory
 			goto l3
 		}
@@ -16078,9 +16078,9 @@ func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
 		t17 := int64(uint64(v8+i64(999)) / uint64(i64(1000)))
 		store32(mem, uint64(uint32(v2))+24, uint32(t17))
 		store32(mem, uint64(uint32(v2))+20, uint32(v0))
-		store32(mem, uint64(uint32(v2))+16, uint32(i32(44261)))
+		store32(mem, uint64(uint32(v2))+16, uint32(i32(44771)))
 		v0 = v3 + v4*i32(96) + i32(86312)
-		_ = m._snprintf(v0, i32(96), i32(41245), v2+i32(16))
+		_ = m._snprintf(v0, i32(96), i32(41755), v2+i32(16))
 		mem = m.memory
 	}
 l3:
@@ -16470,147 +16470,147 @@ l0:
 		if t3 != 0 {
 			goto l1
 		}
-		store32(mem, uint64(uint32(v4))+320, uint32(i32(51674)))
-		store32(mem, uint64(uint32(v4))+324, uint32(i32(75146)))
-		store32(mem, uint64(uint32(v4))+328, uint32(i32(51674)))
-		store32(mem, uint64(uint32(v4))+332, uint32(i32(48693)))
+		store32(mem, uint64(uint32(v4))+320, uint32(i32(52184)))
+		store32(mem, uint64(uint32(v4))+324, uint32(i32(75656)))
+		store32(mem, uint64(uint32(v4))+328, uint32(i32(52184)))
+		store32(mem, uint64(uint32(v4))+332, uint32(i32(49203)))
 		t4 := int64(load64(mem, uint64(uint32(v4))+336))
 		v5 = t4
-		m._put(v4+i32(480), i32(87393), v4+i32(320))
+		m._put(v4+i32(480), i32(87903), v4+i32(320))
 		mem = m.memory
-		m._line(v4+i32(480), i32(51674), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(52184), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+304, uint32(i32(51689)))
-		store32(mem, uint64(uint32(v4))+308, uint32(i32(75404)))
-		store32(mem, uint64(uint32(v4))+312, uint32(i32(51689)))
-		store32(mem, uint64(uint32(v4))+316, uint32(i32(48693)))
+		store32(mem, uint64(uint32(v4))+304, uint32(i32(52199)))
+		store32(mem, uint64(uint32(v4))+308, uint32(i32(75914)))
+		store32(mem, uint64(uint32(v4))+312, uint32(i32(52199)))
+		store32(mem, uint64(uint32(v4))+316, uint32(i32(49203)))
 		t5 := int64(load64(mem, uint64(uint32(v4))+344))
 		v5 = t5
-		m._put(v4+i32(480), i32(87393), v4+i32(304))
+		m._put(v4+i32(480), i32(87903), v4+i32(304))
 		mem = m.memory
-		m._line(v4+i32(480), i32(51689), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(52199), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+300, uint32(i32(48693)))
-		store32(mem, uint64(uint32(v4))+296, uint32(i32(51790)))
-		store32(mem, uint64(uint32(v4))+292, uint32(i32(75048)))
-		store32(mem, uint64(uint32(v4))+288, uint32(i32(51790)))
-		m._put(v4+i32(480), i32(87393), v4+i32(288))
+		store32(mem, uint64(uint32(v4))+300, uint32(i32(49203)))
+		store32(mem, uint64(uint32(v4))+296, uint32(i32(52300)))
+		store32(mem, uint64(uint32(v4))+292, uint32(i32(75558)))
+		store32(mem, uint64(uint32(v4))+288, uint32(i32(52300)))
+		m._put(v4+i32(480), i32(87903), v4+i32(288))
 		mem = m.memory
 		t6 := int64(load64(mem, uint64(uint32(v4))+352))
-		m._line(v4+i32(480), i32(51790), i32(0), i32(50200), i32(59844), t6)
+		m._line(v4+i32(480), i32(52300), i32(0), i32(50710), i32(60313), t6)
 		mem = m.memory
 		t7 := int64(load64(mem, uint64(uint32(v4))+360))
-		m._line(v4+i32(480), i32(51790), i32(0), i32(50200), i32(51112), t7)
+		m._line(v4+i32(480), i32(52300), i32(0), i32(50710), i32(51622), t7)
 		mem = m.memory
 		t8 := int64(load64(mem, uint64(uint32(v4))+368))
-		m._line(v4+i32(480), i32(51790), i32(0), i32(50200), i32(53658), t8)
+		m._line(v4+i32(480), i32(52300), i32(0), i32(50710), i32(54168), t8)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+284, uint32(i32(48693)))
-		store32(mem, uint64(uint32(v4))+280, uint32(i32(51702)))
-		store32(mem, uint64(uint32(v4))+276, uint32(i32(75318)))
-		store32(mem, uint64(uint32(v4))+272, uint32(i32(51702)))
-		m._put(v4+i32(480), i32(87393), v4+i32(272))
+		store32(mem, uint64(uint32(v4))+284, uint32(i32(49203)))
+		store32(mem, uint64(uint32(v4))+280, uint32(i32(52212)))
+		store32(mem, uint64(uint32(v4))+276, uint32(i32(75828)))
+		store32(mem, uint64(uint32(v4))+272, uint32(i32(52212)))
+		m._put(v4+i32(480), i32(87903), v4+i32(272))
 		mem = m.memory
 		t9 := int64(load64(mem, uint64(uint32(v4))+376))
-		m._line(v4+i32(480), i32(51702), i32(0), i32(35638), i32(37767), t9)
+		m._line(v4+i32(480), i32(52212), i32(0), i32(36148), i32(38277), t9)
 		mem = m.memory
 		t10 := int64(load64(mem, uint64(uint32(v4))+384))
-		m._line(v4+i32(480), i32(51702), i32(0), i32(35638), i32(55896), t10)
+		m._line(v4+i32(480), i32(52212), i32(0), i32(36148), i32(56406), t10)
 		mem = m.memory
 		t11 := int64(load64(mem, uint64(uint32(v4))+392))
-		m._line(v4+i32(480), i32(51702), i32(0), i32(35638), i32(41950), t11)
+		m._line(v4+i32(480), i32(52212), i32(0), i32(36148), i32(42460), t11)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+256, uint32(i32(51892)))
-		store32(mem, uint64(uint32(v4))+260, uint32(i32(75268)))
-		store32(mem, uint64(uint32(v4))+264, uint32(i32(51892)))
-		store32(mem, uint64(uint32(v4))+268, uint32(i32(48693)))
+		store32(mem, uint64(uint32(v4))+256, uint32(i32(52402)))
+		store32(mem, uint64(uint32(v4))+260, uint32(i32(75778)))
+		store32(mem, uint64(uint32(v4))+264, uint32(i32(52402)))
+		store32(mem, uint64(uint32(v4))+268, uint32(i32(49203)))
 		t12 := int64(load64(mem, uint64(uint32(v4))+400))
 		v5 = t12
-		m._put(v4+i32(480), i32(87393), v4+i32(256))
+		m._put(v4+i32(480), i32(87903), v4+i32(256))
 		mem = m.memory
-		m._line(v4+i32(480), i32(51892), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(52402), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+240, uint32(i32(51876)))
-		store32(mem, uint64(uint32(v4))+244, uint32(i32(74837)))
-		store32(mem, uint64(uint32(v4))+248, uint32(i32(51876)))
-		store32(mem, uint64(uint32(v4))+252, uint32(i32(48693)))
+		store32(mem, uint64(uint32(v4))+240, uint32(i32(52386)))
+		store32(mem, uint64(uint32(v4))+244, uint32(i32(75347)))
+		store32(mem, uint64(uint32(v4))+248, uint32(i32(52386)))
+		store32(mem, uint64(uint32(v4))+252, uint32(i32(49203)))
 		t13 := int64(load64(mem, uint64(uint32(v4))+408))
 		v5 = t13
-		m._put(v4+i32(480), i32(87393), v4+i32(240))
+		m._put(v4+i32(480), i32(87903), v4+i32(240))
 		mem = m.memory
-		m._line(v4+i32(480), i32(51876), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(52386), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+236, uint32(i32(48693)))
-		store32(mem, uint64(uint32(v4))+232, uint32(i32(51775)))
-		store32(mem, uint64(uint32(v4))+228, uint32(i32(75175)))
-		store32(mem, uint64(uint32(v4))+224, uint32(i32(51775)))
-		m._put(v4+i32(480), i32(87393), v4+i32(224))
+		store32(mem, uint64(uint32(v4))+236, uint32(i32(49203)))
+		store32(mem, uint64(uint32(v4))+232, uint32(i32(52285)))
+		store32(mem, uint64(uint32(v4))+228, uint32(i32(75685)))
+		store32(mem, uint64(uint32(v4))+224, uint32(i32(52285)))
+		m._put(v4+i32(480), i32(87903), v4+i32(224))
 		mem = m.memory
 		t14 := int64(load64(mem, uint64(uint32(v4))+416))
-		m._line(v4+i32(480), i32(51775), i32(0), i32(56046), i32(51987), t14)
+		m._line(v4+i32(480), i32(52285), i32(0), i32(56556), i32(52497), t14)
 		mem = m.memory
 		t15 := int64(load64(mem, uint64(uint32(v4))+424))
-		m._line(v4+i32(480), i32(51775), i32(0), i32(56046), i32(60659), t15)
+		m._line(v4+i32(480), i32(52285), i32(0), i32(56556), i32(61128), t15)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+208, uint32(i32(51818)))
-		store32(mem, uint64(uint32(v4))+212, uint32(i32(75387)))
-		store32(mem, uint64(uint32(v4))+216, uint32(i32(51818)))
-		store32(mem, uint64(uint32(v4))+220, uint32(i32(48693)))
+		store32(mem, uint64(uint32(v4))+208, uint32(i32(52328)))
+		store32(mem, uint64(uint32(v4))+212, uint32(i32(75897)))
+		store32(mem, uint64(uint32(v4))+216, uint32(i32(52328)))
+		store32(mem, uint64(uint32(v4))+220, uint32(i32(49203)))
 		t16 := int64(load64(mem, uint64(uint32(v4))+432))
 		v5 = t16
-		m._put(v4+i32(480), i32(87393), v4+i32(208))
+		m._put(v4+i32(480), i32(87903), v4+i32(208))
 		mem = m.memory
-		m._line(v4+i32(480), i32(51818), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(52328), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+192, uint32(i32(51805)))
-		store32(mem, uint64(uint32(v4))+196, uint32(i32(75109)))
-		store32(mem, uint64(uint32(v4))+200, uint32(i32(51805)))
-		store32(mem, uint64(uint32(v4))+204, uint32(i32(48693)))
+		store32(mem, uint64(uint32(v4))+192, uint32(i32(52315)))
+		store32(mem, uint64(uint32(v4))+196, uint32(i32(75619)))
+		store32(mem, uint64(uint32(v4))+200, uint32(i32(52315)))
+		store32(mem, uint64(uint32(v4))+204, uint32(i32(49203)))
 		t17 := int64(load64(mem, uint64(uint32(v4))+440))
 		v5 = t17
-		m._put(v4+i32(480), i32(87393), v4+i32(192))
+		m._put(v4+i32(480), i32(87903), v4+i32(192))
 		mem = m.memory
-		m._line(v4+i32(480), i32(51805), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(52315), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+176, uint32(i32(41706)))
-		store32(mem, uint64(uint32(v4))+180, uint32(i32(74902)))
-		store32(mem, uint64(uint32(v4))+184, uint32(i32(41706)))
-		store32(mem, uint64(uint32(v4))+188, uint32(i32(57196)))
+		store32(mem, uint64(uint32(v4))+176, uint32(i32(42216)))
+		store32(mem, uint64(uint32(v4))+180, uint32(i32(75412)))
+		store32(mem, uint64(uint32(v4))+184, uint32(i32(42216)))
+		store32(mem, uint64(uint32(v4))+188, uint32(i32(57706)))
 		t18 := int64(load64(mem, uint64(uint32(v4))+448))
 		v5 = t18
-		m._put(v4+i32(480), i32(87393), v4+i32(176))
+		m._put(v4+i32(480), i32(87903), v4+i32(176))
 		mem = m.memory
-		m._line(v4+i32(480), i32(41706), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(42216), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+160, uint32(i32(59795)))
-		store32(mem, uint64(uint32(v4))+164, uint32(i32(75364)))
-		store32(mem, uint64(uint32(v4))+168, uint32(i32(59795)))
-		store32(mem, uint64(uint32(v4))+172, uint32(i32(57196)))
+		store32(mem, uint64(uint32(v4))+160, uint32(i32(60264)))
+		store32(mem, uint64(uint32(v4))+164, uint32(i32(75874)))
+		store32(mem, uint64(uint32(v4))+168, uint32(i32(60264)))
+		store32(mem, uint64(uint32(v4))+172, uint32(i32(57706)))
 		t19 := int64(load64(mem, uint64(uint32(v4))+456))
 		v5 = t19
-		m._put(v4+i32(480), i32(87393), v4+i32(160))
+		m._put(v4+i32(480), i32(87903), v4+i32(160))
 		mem = m.memory
-		m._line(v4+i32(480), i32(59795), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(60264), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+144, uint32(i32(52795)))
-		store32(mem, uint64(uint32(v4))+148, uint32(i32(74701)))
-		store32(mem, uint64(uint32(v4))+152, uint32(i32(52795)))
-		store32(mem, uint64(uint32(v4))+156, uint32(i32(57196)))
+		store32(mem, uint64(uint32(v4))+144, uint32(i32(53305)))
+		store32(mem, uint64(uint32(v4))+148, uint32(i32(75211)))
+		store32(mem, uint64(uint32(v4))+152, uint32(i32(53305)))
+		store32(mem, uint64(uint32(v4))+156, uint32(i32(57706)))
 		t20 := int64(load64(mem, uint64(uint32(v4))+464))
 		v5 = t20
-		m._put(v4+i32(480), i32(87393), v4+i32(144))
+		m._put(v4+i32(480), i32(87903), v4+i32(144))
 		mem = m.memory
-		m._line(v4+i32(480), i32(52795), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(53305), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+128, uint32(i32(39588)))
-		store32(mem, uint64(uint32(v4))+132, uint32(i32(75463)))
-		store32(mem, uint64(uint32(v4))+136, uint32(i32(39588)))
-		store32(mem, uint64(uint32(v4))+140, uint32(i32(57196)))
+		store32(mem, uint64(uint32(v4))+128, uint32(i32(40098)))
+		store32(mem, uint64(uint32(v4))+132, uint32(i32(75973)))
+		store32(mem, uint64(uint32(v4))+136, uint32(i32(40098)))
+		store32(mem, uint64(uint32(v4))+140, uint32(i32(57706)))
 		t21 := int64(load64(mem, uint64(uint32(v4))+472))
 		v5 = t21
-		m._put(v4+i32(480), i32(87393), v4+i32(128))
+		m._put(v4+i32(480), i32(87903), v4+i32(128))
 		mem = m.memory
-		m._line(v4+i32(480), i32(39588), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(40098), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
 		t22 := m._redlock_client_node_count(v0)
 		mem = m.memory
@@ -16618,11 +16618,11 @@ l0:
 		t23 := m._redlock_client_node_count(v0)
 		mem = m.memory
 		v3 = t23
-		store32(mem, uint64(uint32(v4))+112, uint32(i32(49842)))
-		store32(mem, uint64(uint32(v4))+116, uint32(i32(74759)))
-		store32(mem, uint64(uint32(v4))+120, uint32(i32(49842)))
-		store32(mem, uint64(uint32(v4))+124, uint32(i32(57196)))
-		m._put(v4+i32(480), i32(87393), v4+i32(112))
+		store32(mem, uint64(uint32(v4))+112, uint32(i32(50352)))
+		store32(mem, uint64(uint32(v4))+116, uint32(i32(75269)))
+		store32(mem, uint64(uint32(v4))+120, uint32(i32(50352)))
+		store32(mem, uint64(uint32(v4))+124, uint32(i32(57706)))
+		m._put(v4+i32(480), i32(87903), v4+i32(112))
 		mem = m.memory
 		if v3 == 0 {
 			goto l2
@@ -16678,7 +16678,7 @@ l0:
 					v7 = p37
 				}
 			l5:
-				m._line(v4+i32(480), i32(49842), v6, i32(0), i32(0), int64(uint32(v7)))
+				m._line(v4+i32(480), i32(50352), v6, i32(0), i32(0), int64(uint32(v7)))
 				mem = m.memory
 			}
 		l4:
@@ -16688,11 +16688,11 @@ l0:
 				goto l6
 			}
 		}
-		store32(mem, uint64(uint32(v4))+108, uint32(i32(57196)))
-		store32(mem, uint64(uint32(v4))+104, uint32(i32(53511)))
-		store32(mem, uint64(uint32(v4))+100, uint32(i32(74942)))
-		store32(mem, uint64(uint32(v4))+96, uint32(i32(53511)))
-		m._put(v4+i32(480), i32(87393), v4+i32(96))
+		store32(mem, uint64(uint32(v4))+108, uint32(i32(57706)))
+		store32(mem, uint64(uint32(v4))+104, uint32(i32(54021)))
+		store32(mem, uint64(uint32(v4))+100, uint32(i32(75452)))
+		store32(mem, uint64(uint32(v4))+96, uint32(i32(54021)))
+		m._put(v4+i32(480), i32(87903), v4+i32(96))
 		mem = m.memory
 		v2 = i32(0)
 	l9:
@@ -16713,7 +16713,7 @@ l0:
 			l7:
 				t42 := int32(load32(mem, uint64(uint32(v4))+504))
 				t43 := int64(load64(mem, uint64(uint32(v4))+760))
-				m._line(v4+i32(480), i32(53511), t42, i32(0), i32(0), t43)
+				m._line(v4+i32(480), i32(54021), t42, i32(0), i32(0), t43)
 				mem = m.memory
 			}
 		l8:
@@ -16725,11 +16725,11 @@ l0:
 			goto l10
 		}
 	l2:
-		store32(mem, uint64(uint32(v4))+92, uint32(i32(57196)))
-		store32(mem, uint64(uint32(v4))+88, uint32(i32(53511)))
-		store32(mem, uint64(uint32(v4))+84, uint32(i32(74942)))
-		store32(mem, uint64(uint32(v4))+80, uint32(i32(53511)))
-		m._put(v4+i32(480), i32(87393), v4+i32(80))
+		store32(mem, uint64(uint32(v4))+92, uint32(i32(57706)))
+		store32(mem, uint64(uint32(v4))+88, uint32(i32(54021)))
+		store32(mem, uint64(uint32(v4))+84, uint32(i32(75452)))
+		store32(mem, uint64(uint32(v4))+80, uint32(i32(54021)))
+		m._put(v4+i32(480), i32(87903), v4+i32(80))
 		mem = m.memory
 	l10:
 		v6 = i32(0)
@@ -16737,21 +16737,21 @@ l0:
 		{
 			t45 := v4
 			v2 = v6 << 4
-			t46 := int32(load32(mem, uint32(v2+i32(88324))))
+			t46 := int32(load32(mem, uint32(v2+i32(88836))))
 			store32(mem, uint64(uint32(t45))+76, uint32(t46))
-			t47 := int32(load32(mem, uint32(v2+i32(88320))))
+			t47 := int32(load32(mem, uint32(v2+i32(88832))))
 			t48 := v4
 			v3 = t47
 			store32(mem, uint64(uint32(t48))+72, uint32(v3))
-			t49 := int32(load32(mem, uint32(v2+i32(88328))))
+			t49 := int32(load32(mem, uint32(v2+i32(88840))))
 			store32(mem, uint64(uint32(v4))+68, uint32(t49))
 			store32(mem, uint64(uint32(v4))+64, uint32(v3))
-			m._put(v4+i32(480), i32(87393), v4+i32(64))
+			m._put(v4+i32(480), i32(87903), v4+i32(64))
 			mem = m.memory
 			if v1 == 0 {
 				goto l11
 			}
-			v7 = v2 + i32(88332)
+			v7 = v2 + i32(88844)
 			v2 = i32(0)
 		l12:
 			{
@@ -16772,11 +16772,11 @@ l0:
 			if v6 != i32(9) {
 				goto l13
 			}
-			store32(mem, uint64(uint32(v4))+60, uint32(i32(51345)))
-			store32(mem, uint64(uint32(v4))+56, uint32(i32(43972)))
-			store32(mem, uint64(uint32(v4))+52, uint32(i32(74995)))
-			store32(mem, uint64(uint32(v4))+48, uint32(i32(43972)))
-			m._put(v4+i32(480), i32(87393), v4+i32(48))
+			store32(mem, uint64(uint32(v4))+60, uint32(i32(51855)))
+			store32(mem, uint64(uint32(v4))+56, uint32(i32(44482)))
+			store32(mem, uint64(uint32(v4))+52, uint32(i32(75505)))
+			store32(mem, uint64(uint32(v4))+48, uint32(i32(44482)))
+			m._put(v4+i32(480), i32(87903), v4+i32(48))
 			mem = m.memory
 			v8 = v4 + i32(600)
 			v9 = i32(0)
@@ -16796,9 +16796,9 @@ l0:
 							if v2 != i32(19) {
 								goto l14
 							}
-							t57 := int32(mem[uint64(uint32(i32(0)))+53029])
+							t57 := int32(mem[uint64(uint32(i32(0)))+53539])
 							mem[uint64(uint32(v4))+772] = byte(t57)
-							t58 := int32(load32(mem, uint64(uint32(i32(0)))+53025))
+							t58 := int32(load32(mem, uint64(uint32(i32(0)))+53535))
 							store32(mem, uint64(uint32(v4))+768, uint32(t58))
 							goto l15
 						}
@@ -16809,12 +16809,12 @@ l0:
 						v6 = t60
 						store32(mem, uint64(uint32(t59))+32, uint32(v6))
 						store32(mem, uint64(uint32(v4))+36, uint32(v7-v6*i32(1000000)))
-						_ = m._snprintf(v4+i32(768), i32(24), i32(36201), v4+i32(32))
+						_ = m._snprintf(v4+i32(768), i32(24), i32(36711), v4+i32(32))
 						mem = m.memory
 					}
 				l15:
 					t62 := int32(load32(mem, uint64(uint32(v4))+504))
-					m._line(v4+i32(480), i32(38543), t62, i32(57168), v4+i32(768), v5)
+					m._line(v4+i32(480), i32(39053), t62, i32(57678), v4+i32(768), v5)
 					mem = m.memory
 					v3 = v3 + i32(8)
 					v2 = v2 + i32(1)
@@ -16822,7 +16822,7 @@ l0:
 						goto l16
 					}
 				}
-				m._put(v4+i32(480), i32(51083), i32(0))
+				m._put(v4+i32(480), i32(51593), i32(0))
 				mem = m.memory
 				t63 := int32(load32(mem, uint64(uint32(v4))+504))
 				m._put_labels(v4+i32(480), t63, i32(0), i32(0))
@@ -16834,10 +16834,10 @@ l0:
 				v11 = t66
 				store64(mem, uint64(uint32(t65))+16, uint64(v11))
 				store64(mem, uint64(uint32(v4))+24, uint64(v10-v11*i64(1000000)))
-				m._put(v4+i32(480), i32(87374), v4+i32(16))
+				m._put(v4+i32(480), i32(87884), v4+i32(16))
 				mem = m.memory
 				t67 := int32(load32(mem, uint64(uint32(v4))+504))
-				m._line(v4+i32(480), i32(37229), t67, i32(0), i32(0), v5)
+				m._line(v4+i32(480), i32(37739), t67, i32(0), i32(0), v5)
 				mem = m.memory
 				v9 = v9 + i32(1)
 				if v9 != v1 {
@@ -16851,11 +16851,11 @@ l0:
 				goto l13
 			}
 		}
-		store32(mem, uint64(uint32(v4))+12, uint32(i32(51345)))
-		store32(mem, uint64(uint32(v4))+8, uint32(i32(43972)))
-		store32(mem, uint64(uint32(v4))+4, uint32(i32(74995)))
-		store32(mem, uint32(v4), uint32(i32(43972)))
-		m._put(v4+i32(480), i32(87393), v4)
+		store32(mem, uint64(uint32(v4))+12, uint32(i32(51855)))
+		store32(mem, uint64(uint32(v4))+8, uint32(i32(44482)))
+		store32(mem, uint64(uint32(v4))+4, uint32(i32(75505)))
+		store32(mem, uint32(v4), uint32(i32(44482)))
+		m._put(v4+i32(480), i32(87903), v4)
 		mem = m.memory
 	}
 l1:
@@ -16932,7 +16932,7 @@ func (m *Module) _line(v0, v1, v2, v3, v4 int32, v5 int64) {
 			p6 = v8
 		}
 		v8 = p6
-		memory_copy(mem, uint32(t5), uint32(i32(62297)), uint32(v8))
+		memory_copy(mem, uint32(t5), uint32(i32(62766)), uint32(v8))
 		t7 := int32(load32(mem, uint32(v0)))
 		t8 := int32(load32(mem, uint64(uint32(v0))+8))
 		mem[uint32(t7+(t8+v8))] = byte(i32(0))
@@ -16983,7 +16983,7 @@ l1:
 	m._put_labels(v0, v2, v3, v4)
 	mem = m.memory
 	store64(mem, uint32(v6), uint64(v5))
-	m._put(v0, i32(87387), v6)
+	m._put(v0, i32(87897), v6)
 	m.___stack_pointer = v6 + i32(16)
 }
 func (m *Module) _put_labels(v0, v1, v2, v3 int32) {
@@ -16993,15 +16993,15 @@ func (m *Module) _put_labels(v0, v1, v2, v3 int32) {
 	m.___stack_pointer = v4
 	mem := m.memory
 	store32(mem, uint32(v4+i32(20)), uint32(v3))
-	store32(mem, uint32(v4), uint32(i32(37767)))
+	store32(mem, uint32(v4), uint32(i32(38277)))
 	store32(mem, uint64(uint32(v4))+16, uint32(v2))
 	store32(mem, uint64(uint32(v4))+12, uint32(v1))
-	store32(mem, uint64(uint32(v4))+8, uint32(i32(57637)))
+	store32(mem, uint64(uint32(v4))+8, uint32(i32(58147)))
 	t1 := int32(load32(mem, uint64(uint32(v0))+12))
 	t2 := v4
 	v5 = t1
 	store32(mem, uint64(uint32(t2))+4, uint32(v5))
-	v6 = i32(34646)
+	v6 = i32(35156)
 	v1 = i32(0)
 l10:
 	{
@@ -17091,7 +17091,7 @@ l10:
 				p31 = v2
 			}
 			v2 = p31
-			memory_copy(mem, uint32(t30), uint32(i32(87044)), uint32(v2))
+			memory_copy(mem, uint32(t30), uint32(i32(87554)), uint32(v2))
 			t32 := int32(load32(mem, uint32(v0)))
 			t33 := int32(load32(mem, uint64(uint32(v0))+8))
 			mem[uint32(t32+(t33+v2))] = byte(i32(0))
@@ -17189,7 +17189,7 @@ l10:
 				p63 = 1
 			}
 			v2 = p63
-			memory_copy(mem, uint32(t62), uint32(i32(87045)), uint32(v2))
+			memory_copy(mem, uint32(t62), uint32(i32(87555)), uint32(v2))
 			t64 := int32(load32(mem, uint32(v0)))
 			t65 := int32(load32(mem, uint64(uint32(v0))+8))
 			mem[uint32(t64+(t65+v2))] = byte(i32(0))
@@ -17204,7 +17204,7 @@ l10:
 			p68 = v2
 		}
 		store32(mem, uint64(uint32(t67))+8, uint32(p68))
-		v6 = i32(75706)
+		v6 = i32(76216)
 	}
 l0:
 	{
@@ -17239,9 +17239,9 @@ l9:
 		}
 		t76 := int32(load32(mem, uint32(v0)))
 		t78 := t76 + v1
-		p77 := i32(87372)
+		p77 := i32(87882)
 		if v3 != 0 {
-			p77 = i32(87047)
+			p77 = i32(87557)
 		}
 		t79 := v2
 		v1 = v6 + (v1 ^ i32(-1))
@@ -17359,7 +17359,7 @@ func (m *Module) _put_value(v0, v1 int32) {
 				if uint32(v5) > uint32(i32(1114111)) {
 					goto l1
 				}
-				t5 := int32(load32(mem, uint32(v6<<3+i32(88292))))
+				t5 := int32(load32(mem, uint32(v6<<3+i32(88804))))
 				if uint32(v5) < uint32(t5) {
 					goto l1
 				}
@@ -17413,9 +17413,9 @@ func (m *Module) _put_value(v0, v1 int32) {
 				}
 				mem[uint64(uint32(v2))+13] = byte(i32(120))
 				store16(mem, uint64(uint32(v2))+11, uint16(i32(23644)))
-				t21 := int32(mem[uint32(v3&i32(15)+i32(88256))])
+				t21 := int32(mem[uint32(v3&i32(15)+i32(88768))])
 				mem[uint64(uint32(v2))+15] = byte(t21)
-				t22 := int32(mem[uint32(int32(uint32(v3)>>4)+i32(88256))])
+				t22 := int32(mem[uint32(int32(uint32(v3)>>4)+i32(88768))])
 				mem[uint64(uint32(v2))+14] = byte(t22)
 				{
 					t23 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -17449,14 +17449,14 @@ func (m *Module) _put_value(v0, v1 int32) {
 				goto l13
 			}
 		l11:
-			v8 = i32(51009)
+			v8 = i32(51519)
 			switch v3 {
 			case 0:
 				goto l13
 			default:
-				p33 := i32(62799)
+				p33 := i32(63268)
 				if v6 == i32(34) {
-					p33 = i32(87041)
+					p33 = i32(87551)
 				}
 				v8 = p33
 				fallthrough
@@ -17546,13 +17546,13 @@ func (m *Module) _rlk_tls_is_used(v0 int32) int32 {
 }
 func (m *Module) _rlk_tls_first_option(v0, v1 int32) int32 {
 	var v2 int32
-	v2 = i32(41521)
+	v2 = i32(42031)
 	mem := m.memory
 	{
 		if v1 != 0 {
 			goto l0
 		}
-		v2 = i32(56357)
+		v2 = i32(56867)
 		t0 := int32(load32(mem, uint64(uint32(v0))+72))
 		if t0 != 0 {
 			goto l0
@@ -17560,7 +17560,7 @@ func (m *Module) _rlk_tls_first_option(v0, v1 int32) int32 {
 		t1 := int32(load32(mem, uint64(uint32(v0))+76))
 		p2 := i32(0)
 		if t1 != 0 {
-			p2 = i32(56326)
+			p2 = i32(56836)
 		}
 		v2 = p2
 	}
@@ -17584,7 +17584,7 @@ func (m *Module) _rlk_tls_warn_if_unused(v0, v1 int32) {
 			goto l0
 		}
 		store32(mem, uint64(uint32(v2))+16, uint32(v3))
-		_ = m._rlk_error(v2+i32(24), i32(0), i32(59961), v2+i32(16))
+		_ = m._rlk_error(v2+i32(24), i32(0), i32(60430), v2+i32(16))
 		mem = m.memory
 		if v1 == 0 {
 			goto l1
@@ -17593,7 +17593,7 @@ func (m *Module) _rlk_tls_warn_if_unused(v0, v1 int32) {
 		mem = m.memory
 	l1:
 		store32(mem, uint32(v2), uint32(v2+i32(24)|i32(4)))
-		m._rlk_warn(v0+i32(70112), i32(4), i64(0), v3, i32(46327), v2)
+		m._rlk_warn(v0+i32(70112), i32(4), i64(0), v3, i32(46837), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(1056)
@@ -17652,7 +17652,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 				goto l3
 			}
 			v5 = i32(0)
-			v1 = i32(96400)
+			v1 = i32(96912)
 		l6:
 			{
 				t8 := m._rlk_option_text(v5, v4)
@@ -17672,7 +17672,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 						if t10 != 0 {
 							goto l5
 						}
-						t11 := m._strstr(v6, i32(87146))
+						t11 := m._strstr(v6, i32(87656))
 						mem = m.memory
 						if t11 == 0 {
 							goto l4
@@ -17686,12 +17686,12 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 					v5 = t13
 					store32(mem, uint64(uint32(v3))+16, uint32(v1))
 					t15 := v3
-					p14 := i32(39430)
+					p14 := i32(39940)
 					if v5 != 0 {
-						p14 = i32(66184)
+						p14 = i32(66653)
 					}
 					store32(mem, uint64(uint32(t15))+20, uint32(p14))
-					_ = m._snprintf(v3+i32(32), i32(1024), i32(45437), v3+i32(16))
+					_ = m._snprintf(v3+i32(32), i32(1024), i32(45947), v3+i32(16))
 					mem = m.memory
 					goto l3
 				}
@@ -17711,7 +17711,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 			goto l2
 		}
 		store32(mem, uint32(v3), uint32(v3+i32(32)))
-		t17 := m._rlk_error(v2, v7, i32(46327), v3)
+		t17 := m._rlk_error(v2, v7, i32(46837), v3)
 		v4 = t17
 	}
 l2:
@@ -17761,7 +17761,7 @@ func (m *Module) _rlk_tls_check_change(v0, v1, v2 int32) int32 {
 		}
 		t5 := int32(mem[uint32(v1+v5+i32(221712))])
 		store32(mem, uint32(v3), uint32(t5))
-		t6 := m._rlk_error(v2, i32(-1), i32(55709), v3)
+		t6 := m._rlk_error(v2, i32(-1), i32(56219), v3)
 		v4 = t6
 	}
 l2:
@@ -17802,7 +17802,7 @@ func (m *Module) _rlk_key_format_is_disputed(v0 int32) int32 {
 		if t2 != t3 {
 			goto l0
 		}
-		t4 := m._getenv(i32(64446))
+		t4 := m._getenv(i32(64915))
 		v2 = t4
 		if v2 == 0 {
 			goto l0
@@ -17826,8 +17826,8 @@ func (m *Module) _rlk_key_format_refuse_variable(v0 int32) int32 {
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(16)
 	m.___stack_pointer = v1
-	store32(m.memory, uint32(v1), uint32(i32(64446)))
-	t1 := m._rlk_error(v0, i32(-1), i32(57001), v1)
+	store32(m.memory, uint32(v1), uint32(i32(64915)))
+	t1 := m._rlk_error(v0, i32(-1), i32(57511), v1)
 	v0 = t1
 	m.___stack_pointer = v1 + i32(16)
 	return v0
@@ -17840,7 +17840,7 @@ func (m *Module) _rlk_environment_warning(v0, v1 int32) int32 {
 	v3 = i32(0)
 	mem := m.memory
 	mem[uint32(v0)] = byte(i32(0))
-	v4 = i32(96400)
+	v4 = i32(96912)
 l7:
 	{
 		t1 := int32(load32(mem, uint32(v4+i32(4))))
@@ -17890,13 +17890,13 @@ l7:
 			mem = m.memory
 			t9 := v2
 			v5 = t8
-			p10 := i32(87862)
+			p10 := i32(88372)
 			if v5 != 0 {
-				p10 = i32(87371)
+				p10 = i32(87881)
 			}
 			store32(mem, uint64(uint32(t9))+48, uint32(p10))
 			store32(mem, uint64(uint32(v2))+52, uint32(v2+i32(128)))
-			_ = m._snprintf(v0+v5, i32(640)-v5, i32(44885), v2+i32(48))
+			_ = m._snprintf(v0+v5, i32(640)-v5, i32(45395), v2+i32(48))
 			mem = m.memory
 		}
 	l1:
@@ -17912,7 +17912,7 @@ l7:
 		if t14 == 0 {
 			goto l0
 		}
-		t15 := m._memcmp(v2+i32(64), i32(64479), i32(15))
+		t15 := m._memcmp(v2+i32(64), i32(64948), i32(15))
 		mem = m.memory
 		if t15 == 0 {
 			goto l0
@@ -17929,7 +17929,7 @@ l7:
 				goto l4
 			}
 			store32(mem, uint64(uint32(v2))+32, uint32(v5))
-			_ = m._snprintf(v2+i32(192), i32(32), i32(41003), v2+i32(32))
+			_ = m._snprintf(v2+i32(192), i32(32), i32(41513), v2+i32(32))
 			mem = m.memory
 			v5 = v2 + i32(192)
 		}
@@ -17966,13 +17966,13 @@ l7:
 		mem = m.memory
 		t24 := v2
 		v5 = t23
-		p25 := i32(87862)
+		p25 := i32(88372)
 		if v5 != 0 {
-			p25 = i32(87371)
+			p25 = i32(87881)
 		}
 		store32(mem, uint64(uint32(t24))+16, uint32(p25))
 		store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(64)))
-		_ = m._snprintf(v0+v5, i32(640)-v5, i32(44885), v2+i32(16))
+		_ = m._snprintf(v0+v5, i32(640)-v5, i32(45395), v2+i32(16))
 		mem = m.memory
 	}
 l0:
@@ -17994,14 +17994,14 @@ l0:
 		t28 := m._strlen(v0)
 		mem = m.memory
 		v4 = t28
-		store32(mem, uint64(uint32(v2))+4, uint32(i32(61289)))
+		store32(mem, uint64(uint32(v2))+4, uint32(i32(61758)))
 		t30 := v2
-		p29 := i32(87862)
+		p29 := i32(88372)
 		if v4 != 0 {
-			p29 = i32(87368)
+			p29 = i32(87878)
 		}
 		store32(mem, uint32(t30), uint32(p29))
-		_ = m._snprintf(v0+v4, i32(640)-v4, i32(44885), v2)
+		_ = m._snprintf(v0+v4, i32(640)-v4, i32(45395), v2)
 	}
 l9:
 	m.___stack_pointer = v2 + i32(368)
@@ -18014,7 +18014,7 @@ func (m *Module) _look_up(v0, v1 int32) int32 {
 	m.___stack_pointer = v2
 	mem := m.memory
 	store32(mem, uint32(v2), uint32(v1))
-	_ = m._snprintf(v0, i32(64), i32(45088), v2)
+	_ = m._snprintf(v0, i32(64), i32(45598), v2)
 	mem = m.memory
 	v1 = v0
 l2:
@@ -18076,7 +18076,7 @@ func (m *Module) _rlk_key_format_check(v0, v1, v2 int32) int32 {
 	v3 = t0 - i32(1888)
 	m.___stack_pointer = v3
 	mem := m.memory
-	memory_copy(mem, uint32(v3+i32(1744)), uint32(i32(97900)), uint32(i32(140)))
+	memory_copy(mem, uint32(v3+i32(1744)), uint32(i32(98412)), uint32(i32(140)))
 	memory_zero(mem, uint32(v3+i32(528)), uint32(i32(1212)))
 	store32(mem, uint32(v3+i32(1068)), uint32(v3+i32(1744)))
 	{
@@ -18088,7 +18088,7 @@ func (m *Module) _rlk_key_format_check(v0, v1, v2 int32) int32 {
 		}
 		{
 			t2 := int32(load32(mem, uint64(uint32(v3))+1796))
-			t3 := int32(load32(mem, uint64(uint32(i32(97900)))+52))
+			t3 := int32(load32(mem, uint64(uint32(i32(98412)))+52))
 			v5 = t3
 			t4 := m._strcmp(t2, v5)
 			mem = m.memory
@@ -18127,7 +18127,7 @@ func (m *Module) _rlk_key_format_check(v0, v1, v2 int32) int32 {
 			store32(mem, uint32(v3), uint32(t11))
 			t12 := int32(load32(mem, uint32(v3+i32(1076))))
 			store32(mem, uint64(uint32(v3))+4, uint32(t12))
-			t13 := m._rlk_error(v2, i32(-1), i32(56450), v3)
+			t13 := m._rlk_error(v2, i32(-1), i32(56960), v3)
 			v4 = t13
 			goto l0
 		}
@@ -18405,7 +18405,7 @@ func (m *Module) _redlock_options_init_sized(v0, v1 int32) {
 	v2 = t0 - i32(144)
 	m.___stack_pointer = v2
 	mem := m.memory
-	memory_copy(mem, uint32(v2), uint32(i32(97900)), uint32(i32(140)))
+	memory_copy(mem, uint32(v2), uint32(i32(98412)), uint32(i32(140)))
 	m._rlk_options_unset(v2)
 	mem = m.memory
 	{
@@ -18473,7 +18473,7 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 	v2 = t0 - i32(176)
 	m.___stack_pointer = v2
 	v3 = i32(0)
-	v4 = i32(96400)
+	v4 = i32(96912)
 	mem := m.memory
 	{
 	l3:
@@ -18488,7 +18488,7 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 			memory_zero(mem, uint32(v0), uint32(i32(128)))
 			store32(mem, uint64(uint32(v0))+128, uint32(v1))
 			store32(mem, uint64(uint32(v2))+32, uint32(v2+i32(48)))
-			_ = m._snprintf(v0, i32(128), i32(46327), v2+i32(32))
+			_ = m._snprintf(v0, i32(128), i32(46837), v2+i32(32))
 			mem = m.memory
 			store32(mem, uint64(uint32(v0))+132, uint32(v3))
 			goto l1
@@ -18519,13 +18519,13 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 				goto l2
 			}
 			store32(mem, uint64(uint32(v2))+16, uint32(v5))
-			_ = m._snprintf(v2+i32(48), i32(128), i32(41335), v2+i32(16))
+			_ = m._snprintf(v2+i32(48), i32(128), i32(41845), v2+i32(16))
 			mem = m.memory
 			memory_zero(mem, uint32(v0), uint32(i32(128)))
-			t11 := int32(load32(mem, uint64(uint32(i32(96400)))+360))
+			t11 := int32(load32(mem, uint64(uint32(i32(96912)))+360))
 			store32(mem, uint64(uint32(v0))+128, uint32(t11))
 			store32(mem, uint32(v2), uint32(v2+i32(48)))
-			_ = m._snprintf(v0, i32(128), i32(46327), v2)
+			_ = m._snprintf(v0, i32(128), i32(46837), v2)
 			mem = m.memory
 			store32(mem, uint64(uint32(v0))+132, uint32(i32(6)))
 			goto l1
@@ -18573,23 +18573,23 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 				goto l9
 			}
 		l8:
-			t16 := int32(load32(mem, uint64(uint32(i32(0)))+96400))
+			t16 := int32(load32(mem, uint64(uint32(i32(0)))+96912))
 			store32(mem, uint64(uint32(v0))+128, uint32(t16))
 			memory_zero(mem, uint32(v0+i32(52)), uint32(i32(76)))
 			store32(mem, uint64(uint32(v0))+132, uint32(i32(0)))
-			t17 := int32(load32(mem, uint64(uint32(i32(0)))+76271))
+			t17 := int32(load32(mem, uint64(uint32(i32(0)))+76781))
 			store32(mem, uint32(v0+i32(48)), uint32(t17))
-			t18 := int64(load64(mem, uint64(uint32(i32(0)))+76263))
+			t18 := int64(load64(mem, uint64(uint32(i32(0)))+76773))
 			store64(mem, uint32(v0+i32(40)), uint64(t18))
-			t19 := int64(load64(mem, uint64(uint32(i32(0)))+76255))
+			t19 := int64(load64(mem, uint64(uint32(i32(0)))+76765))
 			store64(mem, uint32(v0+i32(32)), uint64(t19))
-			t20 := int64(load64(mem, uint64(uint32(i32(0)))+76247))
+			t20 := int64(load64(mem, uint64(uint32(i32(0)))+76757))
 			store64(mem, uint32(v0+i32(24)), uint64(t20))
-			t21 := int64(load64(mem, uint64(uint32(i32(0)))+76239))
+			t21 := int64(load64(mem, uint64(uint32(i32(0)))+76749))
 			store64(mem, uint32(v0+i32(16)), uint64(t21))
-			t22 := int64(load64(mem, uint64(uint32(i32(0)))+76231))
+			t22 := int64(load64(mem, uint64(uint32(i32(0)))+76741))
 			store64(mem, uint32(v0+i32(8)), uint64(t22))
-			t23 := int64(load64(mem, uint64(uint32(i32(0)))+76223))
+			t23 := int64(load64(mem, uint64(uint32(i32(0)))+76733))
 			store64(mem, uint32(v0), uint64(t23))
 			goto l1
 		}
@@ -18600,19 +18600,19 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 			if uint32(t24) < uint32(i32(1025)) {
 				goto l10
 			}
-			t25 := int32(load32(mem, uint64(uint32(i32(0)))+96400))
+			t25 := int32(load32(mem, uint64(uint32(i32(0)))+96912))
 			store32(mem, uint64(uint32(v0))+128, uint32(t25))
 			memory_zero(mem, uint32(v0+i32(34)), uint32(i32(94)))
 			store32(mem, uint64(uint32(v0))+132, uint32(i32(0)))
-			t26 := int32(load16(mem, uint64(uint32(i32(0)))+41858))
+			t26 := int32(load16(mem, uint64(uint32(i32(0)))+42368))
 			store16(mem, uint32(v0+i32(32)), uint16(t26))
-			t27 := int64(load64(mem, uint64(uint32(i32(0)))+41850))
+			t27 := int64(load64(mem, uint64(uint32(i32(0)))+42360))
 			store64(mem, uint32(v0+i32(24)), uint64(t27))
-			t28 := int64(load64(mem, uint64(uint32(i32(0)))+41842))
+			t28 := int64(load64(mem, uint64(uint32(i32(0)))+42352))
 			store64(mem, uint32(v0+i32(16)), uint64(t28))
-			t29 := int64(load64(mem, uint64(uint32(i32(0)))+41834))
+			t29 := int64(load64(mem, uint64(uint32(i32(0)))+42344))
 			store64(mem, uint32(v0+i32(8)), uint64(t29))
-			t30 := int64(load64(mem, uint64(uint32(i32(0)))+41826))
+			t30 := int64(load64(mem, uint64(uint32(i32(0)))+42336))
 			store64(mem, uint32(v0), uint64(t30))
 			goto l1
 		}
@@ -18659,15 +18659,15 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 				}
 			l14:
 				store32(mem, uint64(uint32(v0))+132, uint32(i32(25)))
-				store32(mem, uint64(uint32(v0))+128, uint32(i32(46383)))
+				store32(mem, uint64(uint32(v0))+128, uint32(i32(46893)))
 				memory_zero(mem, uint32(v0+i32(32)), uint32(i32(96)))
-				t37 := int64(load64(mem, uint64(uint32(i32(0)))+60863))
+				t37 := int64(load64(mem, uint64(uint32(i32(0)))+61332))
 				store64(mem, uint32(v0+i32(24)), uint64(t37))
-				t38 := int64(load64(mem, uint64(uint32(i32(0)))+60855))
+				t38 := int64(load64(mem, uint64(uint32(i32(0)))+61324))
 				store64(mem, uint32(v0+i32(16)), uint64(t38))
-				t39 := int64(load64(mem, uint64(uint32(i32(0)))+60847))
+				t39 := int64(load64(mem, uint64(uint32(i32(0)))+61316))
 				store64(mem, uint32(v0+i32(8)), uint64(t39))
-				t40 := int64(load64(mem, uint64(uint32(i32(0)))+60839))
+				t40 := int64(load64(mem, uint64(uint32(i32(0)))+61308))
 				store64(mem, uint32(v0), uint64(t40))
 				goto l1
 			}
@@ -18689,33 +18689,33 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 					goto l1
 				}
 				store32(mem, uint64(uint32(v0))+132, uint32(i32(25)))
-				store32(mem, uint64(uint32(v0))+128, uint32(i32(56298)))
+				store32(mem, uint64(uint32(v0))+128, uint32(i32(56808)))
 				memory_zero(mem, uint32(v0+i32(20)), uint32(i32(108)))
-				t45 := int32(load32(mem, uint64(uint32(i32(0)))+49287))
+				t45 := int32(load32(mem, uint64(uint32(i32(0)))+49797))
 				store32(mem, uint32(v0+i32(16)), uint32(t45))
-				t46 := int64(load64(mem, uint64(uint32(i32(0)))+49279))
+				t46 := int64(load64(mem, uint64(uint32(i32(0)))+49789))
 				store64(mem, uint32(v0+i32(8)), uint64(t46))
-				t47 := int64(load64(mem, uint64(uint32(i32(0)))+49271))
+				t47 := int64(load64(mem, uint64(uint32(i32(0)))+49781))
 				store64(mem, uint32(v0), uint64(t47))
 				goto l1
 			}
 		}
 	l11:
-		t48 := int32(load32(mem, uint64(uint32(i32(96400)))+480))
+		t48 := int32(load32(mem, uint64(uint32(i32(96912)))+480))
 		store32(mem, uint64(uint32(v0))+128, uint32(t48))
 		memory_zero(mem, uint32(v0+i32(45)), uint32(i32(83)))
 		store32(mem, uint64(uint32(v0))+132, uint32(i32(8)))
-		t49 := int64(load64(mem, uint64(uint32(i32(0)))+43964))
+		t49 := int64(load64(mem, uint64(uint32(i32(0)))+44474))
 		store64(mem, uint32(v0+i32(37)), uint64(t49))
-		t50 := int64(load64(mem, uint64(uint32(i32(0)))+43959))
+		t50 := int64(load64(mem, uint64(uint32(i32(0)))+44469))
 		store64(mem, uint32(v0+i32(32)), uint64(t50))
-		t51 := int64(load64(mem, uint64(uint32(i32(0)))+43951))
+		t51 := int64(load64(mem, uint64(uint32(i32(0)))+44461))
 		store64(mem, uint32(v0+i32(24)), uint64(t51))
-		t52 := int64(load64(mem, uint64(uint32(i32(0)))+43943))
+		t52 := int64(load64(mem, uint64(uint32(i32(0)))+44453))
 		store64(mem, uint32(v0+i32(16)), uint64(t52))
-		t53 := int64(load64(mem, uint64(uint32(i32(0)))+43935))
+		t53 := int64(load64(mem, uint64(uint32(i32(0)))+44445))
 		store64(mem, uint32(v0+i32(8)), uint64(t53))
-		t54 := int64(load64(mem, uint64(uint32(i32(0)))+43927))
+		t54 := int64(load64(mem, uint64(uint32(i32(0)))+44437))
 		store64(mem, uint32(v0), uint64(t54))
 	}
 l1:
@@ -18727,7 +18727,7 @@ func (m *Module) _rlk_options_copy(v0, v1, v2 int32) int32 {
 	v3 = t0 - i32(144)
 	m.___stack_pointer = v3
 	mem := m.memory
-	memory_copy(mem, uint32(v3), uint32(i32(97900)), uint32(i32(140)))
+	memory_copy(mem, uint32(v3), uint32(i32(98412)), uint32(i32(140)))
 	m._rlk_options_unset(v3)
 	mem = m.memory
 	if v0 == 0 {
@@ -18777,7 +18777,7 @@ l0:
 			}
 		}
 	l2:
-		t6 := m._rlk_error(v2, i32(-1), i32(34904), i32(0))
+		t6 := m._rlk_error(v2, i32(-1), i32(35414), i32(0))
 		v4 = t6
 	}
 l1:
@@ -18790,7 +18790,7 @@ func (m *Module) _rlk_options_import(v0, v1, v2 int32) int32 {
 	v3 = t0 - i32(160)
 	m.___stack_pointer = v3
 	mem := m.memory
-	memory_copy(mem, uint32(v3+i32(16)), uint32(i32(97900)), uint32(i32(140)))
+	memory_copy(mem, uint32(v3+i32(16)), uint32(i32(98412)), uint32(i32(140)))
 	m._rlk_options_unset(v3 + i32(16))
 	mem = m.memory
 	if v0 == 0 {
@@ -18840,7 +18840,7 @@ l0:
 				}
 			}
 		l2:
-			t6 := m._rlk_error(v2, i32(-1), i32(34904), i32(0))
+			t6 := m._rlk_error(v2, i32(-1), i32(35414), i32(0))
 			mem = m.memory
 			v1 = t6
 			if v1 != 0 {
@@ -18848,7 +18848,7 @@ l0:
 			}
 		}
 	l1:
-		m._rlk_options_fill(v0, i32(97900))
+		m._rlk_options_fill(v0, i32(98412))
 		mem = m.memory
 		{
 			t7 := int32(load32(mem, uint64(uint32(v0))+52))
@@ -18856,7 +18856,7 @@ l0:
 			if t8 != 0 {
 				goto l5
 			}
-			t9 := m._rlk_key_format_is_disputed(i32(87862))
+			t9 := m._rlk_key_format_is_disputed(i32(88372))
 			mem = m.memory
 			if t9 == 0 {
 				goto l5
@@ -18881,7 +18881,7 @@ l0:
 		t12 := int32(load32(mem, uint64(uint32(v3))+144))
 		store32(mem, uint32(v3), uint32(t12))
 		store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(16)))
-		t13 := m._rlk_error(v2, i32(-1), i32(46042), v3)
+		t13 := m._rlk_error(v2, i32(-1), i32(46552), v3)
 		v1 = t13
 	}
 l4:
@@ -18947,7 +18947,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 				}
 				t9 := int32(load32(mem, uint64(uint32(p7))+60))
 				store32(mem, uint64(uint32(t8))+60, uint32(t9))
-				v3 = i32(34974)
+				v3 = i32(35484)
 				goto l4
 			}
 		l0:
@@ -18957,7 +18957,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 				if v4 == 0 {
 					goto l5
 				}
-				v3 = i32(41796)
+				v3 = i32(42306)
 				t11 := int32(load32(mem, uint64(uint32(v0))+36))
 				v1 = t11
 				if uint32(v1+i32(-65)) < uint32(i32(-64)) {
@@ -18967,16 +18967,16 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 					if v1 != i32(14) {
 						goto l6
 					}
-					t12 := m._memcmp(v4, i32(60503), i32(14))
+					t12 := m._memcmp(v4, i32(60972), i32(14))
 					mem = m.memory
 					if t12 != 0 {
 						goto l6
 					}
-					v3 = i32(49105)
+					v3 = i32(49615)
 					goto l4
 				}
 			l6:
-				v3 = i32(49169)
+				v3 = i32(49679)
 				t13 := int32(mem[uint64(uint32(v0))+64])
 				if t13 != 0 {
 					goto l4
@@ -18988,7 +18988,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 			if t14 == 0 {
 				goto l7
 			}
-			v3 = i32(49291)
+			v3 = i32(49801)
 			t15 := int32(mem[uint64(uint32(v0))+25])
 			if t15 == 0 {
 				goto l7
@@ -18998,7 +18998,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 		t16 := int32(load32(mem, uint64(uint32(v0))+60))
 		v4 = t16
 		store32(mem, uint32(v2), uint32(v3))
-		t17 := m._rlk_error(v4, i32(-1), i32(46327), v2)
+		t17 := m._rlk_error(v4, i32(-1), i32(46837), v2)
 		v4 = t17
 	}
 l7:
@@ -19021,7 +19021,7 @@ func (m *Module) _rlk_lock_ttl_check(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(v3))+4, uint32(v4))
 			store32(mem, uint32(v3), uint32(v1))
-			t2 := m._rlk_error(v2, i32(-1), i32(43813), v3)
+			t2 := m._rlk_error(v2, i32(-1), i32(44323), v3)
 			mem = m.memory
 			v4 = t2
 			goto l1
@@ -19053,7 +19053,7 @@ func (m *Module) _rlk_lock_ttl_check(v0, v1, v2 int32) int32 {
 		}
 	l2:
 		store32(mem, uint64(uint32(v3))+16, uint32(v1))
-		t8 := m._rlk_error(v2, i32(-1), i32(41327), v3+i32(16))
+		t8 := m._rlk_error(v2, i32(-1), i32(41837), v3+i32(16))
 		v4 = t8
 	}
 l1:
@@ -19086,16 +19086,16 @@ func (m *Module) _rlk_settings_place(v0, v1 int32) {
 			t3 := int32(load32(mem, uint64(uint32(v2))+44))
 			store32(mem, uint64(uint32(v2))+40, uint32(t3))
 			store32(mem, uint64(uint32(v2))+32, uint32(v5))
-			t4 := int32(load32(mem, uint64(uint32(i32(96400)+v4*i32(60)))+4))
+			t4 := int32(load32(mem, uint64(uint32(i32(96912)+v4*i32(60)))+4))
 			store32(mem, uint64(uint32(v2))+36, uint32(t4))
-			_ = m._snprintf(v2+i32(48), i32(1024), i32(46008), v2+i32(32))
+			_ = m._snprintf(v2+i32(48), i32(1024), i32(46518), v2+i32(32))
 			mem = m.memory
 			t6 := int32(load32(mem, uint32(v1)))
 			v4 = t6
 			t7 := int32(load32(mem, uint32(v0+i32(1240))))
 			store32(mem, uint64(uint32(v2))+16, uint32(t7))
 			store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(48)))
-			_ = m._rlk_error(v1, v4, i32(46042), v2+i32(16))
+			_ = m._rlk_error(v1, v4, i32(46552), v2+i32(16))
 			mem = m.memory
 			goto l0
 		}
@@ -19106,7 +19106,7 @@ func (m *Module) _rlk_settings_place(v0, v1 int32) {
 		t10 := int32(load32(mem, uint32(v1)))
 		v0 = t10
 		store32(mem, uint32(v2), uint32(v2+i32(48)))
-		_ = m._rlk_error(v1, v0, i32(46327), v2)
+		_ = m._rlk_error(v1, v0, i32(46837), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(1072)
@@ -19122,7 +19122,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 			if v0 != 0 {
 				goto l0
 			}
-			t1 := m._rlk_error(v2, i32(-1), i32(66383), i32(0))
+			t1 := m._rlk_error(v2, i32(-1), i32(66852), i32(0))
 			mem = m.memory
 			v1 = t1
 			goto l1
@@ -19162,7 +19162,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 		m._redlock_options_init_sized(v6, v5)
 		mem = m.memory
 		t7 := int32(load32(mem, uint64(uint32(v4))+568))
-		m._rlk_options_fill(t7, i32(97900))
+		m._rlk_options_fill(t7, i32(98412))
 		mem = m.memory
 		t8 := int32(load32(mem, uint64(uint32(v4))+568))
 		store32(mem, uint32(t8), uint32(v1))
@@ -19173,7 +19173,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 			{
 				{
 					{
-						t10 := m._rlk_environment_get(i32(66849))
+						t10 := m._rlk_environment_get(i32(67318))
 						mem = m.memory
 						v1 = t10
 						if v1 != 0 {
@@ -19182,12 +19182,12 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							if t11 != 0 {
 								goto l5
 							}
-							t12 := m._rlk_error(v2, i32(-1), i32(56823), i32(0))
+							t12 := m._rlk_error(v2, i32(-1), i32(57333), i32(0))
 							mem = m.memory
 							v1 = t12
 							goto l6
 						}
-						v6 = i32(53002)
+						v6 = i32(53512)
 						goto l5
 					}
 				l5:
@@ -19209,7 +19209,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 					t16 := m._open(v6, i32(0x4000000), i32(0))
 					mem = m.memory
 					v5 = t16
-					t17 := int32(load32(mem, uint32(m.___tls_base+i32(104968))))
+					t17 := int32(load32(mem, uint32(m.___tls_base+i32(105480))))
 					v6 = t17
 					{
 						var p18 int32
@@ -19232,7 +19232,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						if v7 != 0 {
 							goto l10
 						}
-						v1 = i32(51355)
+						v1 = i32(51865)
 						{
 							if v6 == i32(2) {
 								goto l11
@@ -19248,7 +19248,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						v6 = t21
 						store32(mem, uint64(uint32(v3))+68, uint32(v1))
 						store32(mem, uint64(uint32(v3))+64, uint32(v6))
-						t22 := m._rlk_error(v2, i32(-1), i32(46042), v3+i32(64))
+						t22 := m._rlk_error(v2, i32(-1), i32(46552), v3+i32(64))
 						mem = m.memory
 						v1 = t22
 						goto l6
@@ -19269,9 +19269,9 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						t26 := m._rlk_path_shown(v3+i32(832), v6)
 						mem = m.memory
 						v1 = t26
-						store32(mem, uint64(uint32(v3))+180, uint32(i32(52230)))
+						store32(mem, uint64(uint32(v3))+180, uint32(i32(52740)))
 						store32(mem, uint64(uint32(v3))+176, uint32(v1))
-						t27 := m._rlk_error(v2, i32(-1), i32(46042), v3+i32(176))
+						t27 := m._rlk_error(v2, i32(-1), i32(46552), v3+i32(176))
 						mem = m.memory
 						v1 = t27
 						goto l13
@@ -19298,7 +19298,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							if v1 > i32(-1) {
 								goto l15
 							}
-							t31 := int32(load32(mem, uint32(m.___tls_base+i32(104968))))
+							t31 := int32(load32(mem, uint32(m.___tls_base+i32(105480))))
 							t32 := m._strerror(t31)
 							mem = m.memory
 							v1 = t32
@@ -19308,7 +19308,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							v7 = t34
 							store32(mem, uint64(uint32(v3))+84, uint32(v1))
 							store32(mem, uint64(uint32(v3))+80, uint32(v7))
-							t35 := m._rlk_error(v2, i32(-1), i32(46042), v3+i32(80))
+							t35 := m._rlk_error(v2, i32(-1), i32(46552), v3+i32(80))
 							mem = m.memory
 							v1 = t35
 							goto l16
@@ -19322,9 +19322,9 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							t37 := m._rlk_path_shown(v3+i32(832), t36)
 							mem = m.memory
 							v1 = t37
-							store32(mem, uint64(uint32(v3))+100, uint32(i32(68781)))
+							store32(mem, uint64(uint32(v3))+100, uint32(i32(69250)))
 							store32(mem, uint64(uint32(v3))+96, uint32(v1))
-							t38 := m._rlk_error(v2, i32(-1), i32(46042), v3+i32(96))
+							t38 := m._rlk_error(v2, i32(-1), i32(46552), v3+i32(96))
 							mem = m.memory
 							v1 = t38
 							goto l16
@@ -19341,7 +19341,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							mem = m.memory
 							store32(mem, uint64(uint32(v3))+160, uint32(t41))
 							store32(mem, uint64(uint32(v3))+164, uint32(v3+i32(320)))
-							t42 := m._rlk_error(v2, i32(-1), i32(46042), v3+i32(160))
+							t42 := m._rlk_error(v2, i32(-1), i32(46552), v3+i32(160))
 							mem = m.memory
 							v1 = t42
 							goto l16
@@ -19372,10 +19372,10 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 									goto l20
 								}
 								store32(mem, uint64(uint32(v3))+144, uint32(v7))
-								t47 := int32(load32(mem, uint64(uint32(i32(96400)+v1*i32(60)))+4))
+								t47 := int32(load32(mem, uint64(uint32(i32(96912)+v1*i32(60)))+4))
 								store32(mem, uint64(uint32(v3))+148, uint32(t47))
 								store32(mem, uint64(uint32(v3))+152, uint32(v3+i32(184)))
-								_ = m._snprintf(v3+i32(320), i32(512), i32(46008), v3+i32(144))
+								_ = m._snprintf(v3+i32(320), i32(512), i32(46518), v3+i32(144))
 								mem = m.memory
 								goto l21
 							}
@@ -19383,7 +19383,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							t49 := int32(load32(mem, uint64(uint32(v3))+312))
 							store32(mem, uint64(uint32(v3))+128, uint32(t49))
 							store32(mem, uint64(uint32(v3))+132, uint32(v3+i32(184)))
-							_ = m._snprintf(v3+i32(320), i32(512), i32(46042), v3+i32(128))
+							_ = m._snprintf(v3+i32(320), i32(512), i32(46552), v3+i32(128))
 							mem = m.memory
 						}
 					l21:
@@ -19392,7 +19392,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						mem = m.memory
 						store32(mem, uint64(uint32(v3))+112, uint32(t52))
 						store32(mem, uint64(uint32(v3))+116, uint32(v3+i32(320)))
-						t53 := m._rlk_error(v2, i32(-1), i32(46042), v3+i32(112))
+						t53 := m._rlk_error(v2, i32(-1), i32(46552), v3+i32(112))
 						mem = m.memory
 						v1 = t53
 					}
@@ -19452,7 +19452,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 					goto l25
 				}
 			l9:
-				t62 := m._rlk_environment_get(i32(64624))
+				t62 := m._rlk_environment_get(i32(65093))
 				mem = m.memory
 				v1 = t62
 				store32(mem, uint64(uint32(v4))+1236, uint32(v4+i32(32)))
@@ -19465,7 +19465,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						if v1 == 0 {
 							goto l26
 						}
-						store32(mem, uint32(v4+i32(968)), uint32(i32(64624)))
+						store32(mem, uint32(v4+i32(968)), uint32(i32(65093)))
 						t65 := v4
 						v6 = v4 + i32(700)
 						store32(mem, uint64(uint32(t65))+1236, uint32(v6))
@@ -19481,7 +19481,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 								if t67 != 0 {
 									goto l28
 								}
-								v1 = i32(75635)
+								v1 = i32(76145)
 								goto l27
 							}
 						l28:
@@ -19494,7 +19494,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						}
 					l27:
 						store32(mem, uint64(uint32(v3))+48, uint32(v1))
-						t69 := m._rlk_error(v2, i32(-1), i32(46312), v3+i32(48))
+						t69 := m._rlk_error(v2, i32(-1), i32(46822), v3+i32(48))
 						mem = m.memory
 						v1 = t69
 						goto l30
@@ -19513,16 +19513,16 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						if t72 != 0 {
 							goto l31
 						}
-						store32(mem, uint64(uint32(v3))+32, uint32(i32(43117)))
-						t73 := m._rlk_error(v2, i32(-1), i32(56739), v3+i32(32))
+						store32(mem, uint64(uint32(v3))+32, uint32(i32(43627)))
+						t73 := m._rlk_error(v2, i32(-1), i32(57249), v3+i32(32))
 						mem = m.memory
 						v1 = t73
 						goto l30
 					}
 				l31:
 					store32(mem, uint64(uint32(v3))+20, uint32(v6))
-					store32(mem, uint64(uint32(v3))+16, uint32(i32(43117)))
-					t74 := m._rlk_error(v2, i32(-1), i32(64498), v3+i32(16))
+					store32(mem, uint64(uint32(v3))+16, uint32(i32(43627)))
+					t74 := m._rlk_error(v2, i32(-1), i32(64967), v3+i32(16))
 					mem = m.memory
 					v1 = t74
 				}
@@ -19570,7 +19570,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 				store32(mem, uint64(uint32(v3))+4, uint32(v6))
 				store32(mem, uint32(v3), uint32(v8))
 				v1 = i32(-1)
-				_ = m._rlk_error(v2, i32(-1), i32(45803), v3)
+				_ = m._rlk_error(v2, i32(-1), i32(46313), v3)
 				mem = m.memory
 				m._rlk_settings_place(v4, v2)
 				mem = m.memory
@@ -19625,7 +19625,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 				goto l35
 			}
 			t99 := int32(load32(mem, uint64(uint32(v4))+8))
-			store32(mem, uint64(uint32(t99))+52, uint32(i32(87862)))
+			store32(mem, uint64(uint32(t99))+52, uint32(i32(88372)))
 		}
 	l35:
 		store32(mem, uint32(v0), uint32(v4))
@@ -19714,7 +19714,7 @@ func (m *Module) _rlk_settings_for(v0, v1, v2 int32) int32 {
 			store32(mem, uint64(uint32(v3))+8, uint32(v4))
 			store32(mem, uint64(uint32(v3))+4, uint32(v6))
 			store32(mem, uint32(v3), uint32(v5))
-			t13 := m._rlk_error(v2, i32(-1), i32(43698), v3)
+			t13 := m._rlk_error(v2, i32(-1), i32(44208), v3)
 			mem = m.memory
 			v1 = t13
 			if v1 == 0 {
@@ -19753,12 +19753,12 @@ func (m *Module) _rlk_machine_read(v0, v1 int32) int32 {
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(656)
 	m.___stack_pointer = v2
-	t1 := m._rlk_environment_get(i32(66849))
+	t1 := m._rlk_environment_get(i32(67318))
 	v3 = t1
-	t2 := m._rlk_environment_get(i32(64624))
+	t2 := m._rlk_environment_get(i32(65093))
 	v4 = t2
 	t4 := v0
-	p3 := i32(53002)
+	p3 := i32(53512)
 	if v3 != 0 {
 		p3 = v3
 	}
@@ -19860,7 +19860,7 @@ func (m *Module) _export_list(v0, v1, v2, v3, v4 int32) int32 {
 					if t1 != 0 {
 						goto l1
 					}
-					v3 = i32(57608)
+					v3 = i32(58118)
 					goto l0
 				}
 			l1:
@@ -19874,7 +19874,7 @@ func (m *Module) _export_list(v0, v1, v2, v3, v4 int32) int32 {
 		l0:
 			store32(mem, uint64(uint32(v5))+4, uint32(v3))
 			store32(mem, uint32(v5), uint32(v2))
-			t3 := m._rlk_error(v4, i32(-1), i32(46042), v5)
+			t3 := m._rlk_error(v4, i32(-1), i32(46552), v5)
 			mem = m.memory
 			v3 = t3
 			goto l3
@@ -19977,18 +19977,18 @@ func (m *Module) _redlock_nodes_parse(v0, v1, v2 int32) int32 {
 			}
 		l0:
 			t2 := v3
-			p1 := i32(43921)
+			p1 := i32(44431)
 			if v0 != 0 {
-				p1 = i32(36363)
+				p1 = i32(36873)
 			}
 			store32(mem, uint32(t2), uint32(p1))
-			t3 := m._rlk_error(v2, i32(-1), i32(66398), v3)
+			t3 := m._rlk_error(v2, i32(-1), i32(66867), v3)
 			v0 = t3
 			goto l2
 		}
 	l1:
 		t4 := m._rlk_node_list_add(v3+i32(8), v1)
-		t5 := m._export_list(v0, v3+i32(8), i32(43921), t4, v2)
+		t5 := m._export_list(v0, v3+i32(8), i32(44431), t4, v2)
 		v0 = t5
 	}
 l2:
@@ -20010,7 +20010,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 				goto l0
 			}
 			store32(mem, uint64(uint32(v5))+272, uint32(v1))
-			_ = m._snprintf(v3, v4, i32(46327), v5+i32(272))
+			_ = m._snprintf(v3, v4, i32(46837), v5+i32(272))
 			mem = m.memory
 			v1 = i32(0)
 			goto l1
@@ -20031,7 +20031,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 		{
 			if v1 == 0 {
 				v1 = i32(0)
-				_ = m._snprintf(v3, v4, i32(34876), i32(0))
+				_ = m._snprintf(v3, v4, i32(35386), i32(0))
 				mem = m.memory
 				goto l1
 			}
@@ -20047,7 +20047,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			v11 = v0 + i32(544)
 			v12 = v0 + i32(648)
 			v13 = v0 + i32(644)
-			t9 := int32(load32(mem, uint32(i32(96400)+i32(328))))
+			t9 := int32(load32(mem, uint32(i32(96912)+i32(328))))
 			v14 = t9
 			v15 = i32(1)
 			v7 = v4
@@ -20072,16 +20072,16 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 				v2 = v2 + i32(1)
 				{
 					{
-						t11 := m._rlk_line_is_utf8(v17, i32(69289))
+						t11 := m._rlk_line_is_utf8(v17, i32(69758))
 						mem = m.memory
 						if t11 != 0 {
 							goto l6
 						}
-						store32(mem, uint64(uint32(v5))+268, uint32(i32(69638)))
-						store32(mem, uint64(uint32(v5))+264, uint32(i32(87862)))
-						store32(mem, uint64(uint32(v5))+260, uint32(i32(87862)))
+						store32(mem, uint64(uint32(v5))+268, uint32(i32(70148)))
+						store32(mem, uint64(uint32(v5))+264, uint32(i32(88372)))
+						store32(mem, uint64(uint32(v5))+260, uint32(i32(88372)))
 						store32(mem, uint64(uint32(v5))+256, uint32(v2))
-						_ = m._snprintf(v8, v7, i32(44745), v5+i32(256))
+						_ = m._snprintf(v8, v7, i32(45255), v5+i32(256))
 						mem = m.memory
 						goto l7
 					}
@@ -20161,7 +20161,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 						t23 := m._rlk_skip_export(v1)
 						mem = m.memory
 						v1 = t23
-						t24 := m._strncmp(v1, i32(75692), i32(2))
+						t24 := m._strncmp(v1, i32(76202), i32(2))
 						mem = m.memory
 						t25 := v1
 						var p26 int32
@@ -20211,7 +20211,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 													goto l19
 												}
 												if v23 == 0 {
-													t34 := m._strncmp(v22, i32(75683), i32(8))
+													t34 := m._strncmp(v22, i32(76193), i32(8))
 													mem = m.memory
 													t35 := v22
 													var p36 int32
@@ -20281,16 +20281,16 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 															}
 														}
 													l27:
-														store32(mem, uint64(uint32(v5))+248, uint32(i32(87862)))
-														store32(mem, uint64(uint32(v5))+244, uint32(i32(87862)))
+														store32(mem, uint64(uint32(v5))+248, uint32(i32(88372)))
+														store32(mem, uint64(uint32(v5))+244, uint32(i32(88372)))
 														store32(mem, uint64(uint32(v5))+240, uint32(v2))
 														t41 := v5
-														p40 := i32(74087)
+														p40 := i32(74597)
 														if v1&i32(255) != 0 {
-															p40 = i32(74293)
+															p40 = i32(74803)
 														}
 														store32(mem, uint64(uint32(t41))+252, uint32(p40))
-														_ = m._snprintf(v8, v7, i32(44745), v5+i32(240))
+														_ = m._snprintf(v8, v7, i32(45255), v5+i32(240))
 														mem = m.memory
 														goto l7
 													}
@@ -20308,7 +20308,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 															if v1 == 0 {
 																goto l69
 															}
-															t86 := m._strstr(v17, i32(74697))
+															t86 := m._strstr(v17, i32(75207))
 															mem = m.memory
 															if t86 == 0 {
 																goto l69
@@ -20364,24 +20364,24 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																goto l23
 															}
 															store32(mem, uint64(uint32(v5))+108, uint32(v17))
-															store32(mem, uint64(uint32(v5))+104, uint32(i32(87368)))
-															store32(mem, uint64(uint32(v5))+100, uint32(i32(43921)))
+															store32(mem, uint64(uint32(v5))+104, uint32(i32(87878)))
+															store32(mem, uint64(uint32(v5))+100, uint32(i32(44431)))
 															store32(mem, uint64(uint32(v5))+96, uint32(v2))
-															_ = m._snprintf(v8, v7, i32(44745), v5+i32(96))
+															_ = m._snprintf(v8, v7, i32(45255), v5+i32(96))
 															mem = m.memory
 															goto l7
 														}
 													l69:
-														store32(mem, uint64(uint32(v5))+92, uint32(i32(45157)))
-														store32(mem, uint64(uint32(v5))+88, uint32(i32(87862)))
-														store32(mem, uint64(uint32(v5))+84, uint32(i32(87862)))
+														store32(mem, uint64(uint32(v5))+92, uint32(i32(45667)))
+														store32(mem, uint64(uint32(v5))+88, uint32(i32(88372)))
+														store32(mem, uint64(uint32(v5))+84, uint32(i32(88372)))
 														store32(mem, uint64(uint32(v5))+80, uint32(v2))
-														_ = m._snprintf(v8, v7, i32(44745), v5+i32(80))
+														_ = m._snprintf(v8, v7, i32(45255), v5+i32(80))
 														mem = m.memory
 														goto l7
 													}
 												l28:
-													v18 = i32(96400) + i32(4)
+													v18 = i32(96912) + i32(4)
 													v1 = i32(0)
 													v22 = v11
 												l35:
@@ -20404,9 +20404,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																goto l33
 															}
 														l31:
-															p45 := i32(57637)
+															p45 := i32(58147)
 															if v1 == i32(25) {
-																p45 = i32(43921)
+																p45 = i32(44431)
 															}
 															v23 = p45
 														}
@@ -20476,7 +20476,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																					goto l51
 																				}
 																				v18 = i32(1)
-																				t62 := m._memchr(i32(62282), v23<<24>>24, i32(4))
+																				t62 := m._memchr(i32(62751), v23<<24>>24, i32(4))
 																				mem = m.memory
 																				if t62 != 0 {
 																					goto l52
@@ -20507,7 +20507,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																			}
 																		}
 																	l52:
-																		v20 = i32(53548)
+																		v20 = i32(54058)
 																		v19 = v19 + v18
 																		t67 := int32(mem[uint32(v19)])
 																		v22 = t67
@@ -20518,7 +20518,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																	l58:
 																		{
 																			{
-																				t68 := m._memchr(i32(62282), v22<<24>>24, i32(4))
+																				t68 := m._memchr(i32(62751), v22<<24>>24, i32(4))
 																				mem = m.memory
 																				if t68 != 0 {
 																					if v22&i32(255) != v23 {
@@ -20660,20 +20660,20 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																	store32(mem, uint64(uint32(v5))+172, uint32(v17))
 																	store32(mem, uint64(uint32(v5))+160, uint32(v2))
 																	t56 := v5
-																	p55 := i32(57637)
+																	p55 := i32(58147)
 																	if v1 == i32(25) {
-																		p55 = i32(43921)
+																		p55 = i32(44431)
 																	}
 																	v1 = p55
 																	store32(mem, uint64(uint32(t56))+164, uint32(v1))
 																	t57 := int32(mem[uint32(v1)])
 																	t59 := v5
-																	p58 := i32(87862)
+																	p58 := i32(88372)
 																	if t57 != 0 {
-																		p58 = i32(87368)
+																		p58 = i32(87878)
 																	}
 																	store32(mem, uint64(uint32(t59))+168, uint32(p58))
-																	_ = m._snprintf(v8, v7, i32(44745), v5+i32(160))
+																	_ = m._snprintf(v8, v7, i32(45255), v5+i32(160))
 																	mem = m.memory
 																	goto l7
 																}
@@ -20692,11 +20692,11 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 													goto l36
 												l29:
 													if v1 == 0 {
-														store32(mem, uint64(uint32(v5))+220, uint32(i32(66190)))
-														store32(mem, uint64(uint32(v5))+216, uint32(i32(87862)))
-														store32(mem, uint64(uint32(v5))+212, uint32(i32(87862)))
+														store32(mem, uint64(uint32(v5))+220, uint32(i32(66659)))
+														store32(mem, uint64(uint32(v5))+216, uint32(i32(88372)))
+														store32(mem, uint64(uint32(v5))+212, uint32(i32(88372)))
 														store32(mem, uint64(uint32(v5))+208, uint32(v2))
-														_ = m._snprintf(v8, v7, i32(44745), v5+i32(208))
+														_ = m._snprintf(v8, v7, i32(45255), v5+i32(208))
 														mem = m.memory
 														v16 = i32(0)
 														goto l7
@@ -20751,10 +20751,10 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 												l64:
 													if v23 != 0 {
 														store32(mem, uint64(uint32(v5))+236, uint32(v23))
-														store32(mem, uint64(uint32(v5))+232, uint32(i32(87368)))
-														store32(mem, uint64(uint32(v5))+228, uint32(i32(43921)))
+														store32(mem, uint64(uint32(v5))+232, uint32(i32(87878)))
+														store32(mem, uint64(uint32(v5))+228, uint32(i32(44431)))
 														store32(mem, uint64(uint32(v5))+224, uint32(v2))
-														_ = m._snprintf(v8, v7, i32(44745), v5+i32(224))
+														_ = m._snprintf(v8, v7, i32(45255), v5+i32(224))
 														mem = m.memory
 														goto l7
 													}
@@ -20769,7 +20769,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 												if v22 == 0 {
 													goto l60
 												}
-												v20 = i32(53570)
+												v20 = i32(54080)
 												if uint32(v22) > uint32(i32(63)) {
 													goto l54
 												}
@@ -20779,8 +20779,8 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											}
 										l60:
 											mem[uint32(v18)] = byte(i32(0))
-											v20 = i32(69638)
-											t94 := m._rlk_line_is_utf8(v19, i32(87862))
+											v20 = i32(70148)
+											t94 := m._rlk_line_is_utf8(v19, i32(88372))
 											mem = m.memory
 											if t94 == 0 {
 												goto l54
@@ -20812,7 +20812,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 														}
 													l81:
 														{
-															t120 := int32(load32(mem, uint64(uint32(i32(96400)+v1*i32(60)))+8))
+															t120 := int32(load32(mem, uint64(uint32(i32(96912)+v1*i32(60)))+8))
 															if t120 != i32(6) {
 																if v20 != 0 {
 																	goto l54
@@ -20847,7 +20847,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																		}
 																	}
 																l84:
-																	v20 = i32(56369)
+																	v20 = i32(56879)
 																	if v22 != i32(92) {
 																		goto l54
 																	}
@@ -20857,7 +20857,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																	}
 																	goto l23
 																}
-																v20 = i32(0xcc88)
+																v20 = i32(52870)
 																goto l54
 															}
 														}
@@ -20866,7 +20866,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 													t97 := v0
 													v18 = t96
 													store32(mem, uint64(uint32(t97))+664, uint32(v18+i32(1)))
-													v20 = i32(36560)
+													v20 = i32(37070)
 													if v18 == i32(32) {
 														goto l76
 													}
@@ -20935,7 +20935,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																}
 															}
 														l80:
-															v20 = i32(56369)
+															v20 = i32(56879)
 															if v22 != i32(92) {
 																goto l76
 															}
@@ -20945,11 +20945,11 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 															}
 															goto l76
 														}
-														v20 = i32(0xcc88)
+														v20 = i32(52870)
 														goto l76
 													}
 												}
-												v20 = i32(53218)
+												v20 = i32(53728)
 												goto l54
 											}
 										}
@@ -20957,15 +20957,15 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										if v17 == 0 {
 											goto l76
 										}
-										p126 := i32(57637)
+										p126 := i32(58147)
 										if v1 == i32(25) {
-											p126 = i32(43921)
+											p126 = i32(44431)
 										}
 										v1 = p126
 										goto l85
 									}
 								l76:
-									t127 := int32(load32(mem, uint64(uint32(i32(96400)+v1*i32(60)))+4))
+									t127 := int32(load32(mem, uint64(uint32(i32(96912)+v1*i32(60)))+4))
 									v1 = t127
 								}
 							l85:
@@ -20975,46 +20975,46 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 								store32(mem, uint64(uint32(v5))+180, uint32(v1))
 								store32(mem, uint64(uint32(v5))+176, uint32(v2))
 								t130 := v5
-								p129 := i32(87862)
+								p129 := i32(88372)
 								if v18 != 0 {
-									p129 = i32(87368)
+									p129 = i32(87878)
 								}
 								store32(mem, uint64(uint32(t130))+184, uint32(p129))
-								_ = m._snprintf(v8, v7, i32(44745), v5+i32(176))
+								_ = m._snprintf(v8, v7, i32(45255), v5+i32(176))
 								mem = m.memory
 								goto l7
 							}
 						l42:
-							p132 := i32(57637)
+							p132 := i32(58147)
 							if v22 == i32(25) {
-								p132 = i32(43921)
+								p132 = i32(44431)
 							}
 							v1 = p132
 						}
 					l43:
 						t133 := int32(mem[uint32(v1)])
 						v18 = t133
-						store32(mem, uint64(uint32(v5))+204, uint32(i32(55834)))
+						store32(mem, uint64(uint32(v5))+204, uint32(i32(56344)))
 						store32(mem, uint64(uint32(v5))+196, uint32(v1))
 						store32(mem, uint64(uint32(v5))+192, uint32(v2))
 						t135 := v5
-						p134 := i32(87862)
+						p134 := i32(88372)
 						if v18 != 0 {
-							p134 = i32(87368)
+							p134 = i32(87878)
 						}
 						store32(mem, uint64(uint32(t135))+200, uint32(p134))
-						_ = m._snprintf(v8, v7, i32(44745), v5+i32(192))
+						_ = m._snprintf(v8, v7, i32(45255), v5+i32(192))
 						mem = m.memory
 						goto l7
 					}
 				l36:
-					memory_copy(mem, uint32(v5+i32(288)), uint32(i32(88464)), uint32(i32(384)))
-					v23 = i32(43921)
-					v17 = i32(87862)
+					memory_copy(mem, uint32(v5+i32(288)), uint32(i32(88976)), uint32(i32(384)))
+					v23 = i32(44431)
+					v17 = i32(88372)
 					v1 = i32(4)
 				l87:
 					{
-						t137 := int32(load32(mem, uint32(i32(96400)+v1)))
+						t137 := int32(load32(mem, uint32(i32(96912)+v1)))
 						v22 = t137
 						if v22 == 0 {
 							goto l86
@@ -21024,9 +21024,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 						v18 = t138
 						store32(mem, uint64(uint32(v5))+148, uint32(v23))
 						store32(mem, uint64(uint32(v5))+144, uint32(v17))
-						_ = m._snprintf(v18+(v5+i32(288)), i32(384)-v18, i32(44885), v5+i32(144))
+						_ = m._snprintf(v18+(v5+i32(288)), i32(384)-v18, i32(45395), v5+i32(144))
 						mem = m.memory
-						v17 = i32(87371)
+						v17 = i32(87881)
 						v23 = v22
 					}
 				l86:
@@ -21038,13 +21038,13 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 					mem = m.memory
 					v1 = t140
 					store32(mem, uint64(uint32(v5))+128, uint32(v23))
-					_ = m._snprintf(v1+(v5+i32(288)), i32(384)-v1, i32(45795), v5+i32(128))
+					_ = m._snprintf(v1+(v5+i32(288)), i32(384)-v1, i32(46305), v5+i32(128))
 					mem = m.memory
-					store32(mem, uint64(uint32(v5))+120, uint32(i32(87862)))
-					store32(mem, uint64(uint32(v5))+116, uint32(i32(87862)))
+					store32(mem, uint64(uint32(v5))+120, uint32(i32(88372)))
+					store32(mem, uint64(uint32(v5))+116, uint32(i32(88372)))
 					store32(mem, uint64(uint32(v5))+112, uint32(v2))
 					store32(mem, uint64(uint32(v5))+124, uint32(v5+i32(288)))
-					_ = m._snprintf(v8, v7, i32(44745), v5+i32(112))
+					_ = m._snprintf(v8, v7, i32(45255), v5+i32(112))
 					mem = m.memory
 				}
 			l7:
@@ -21098,23 +21098,23 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			}
 			t152 := int32(load32(mem, uint32(t151+p150+i32(544))))
 			v1 = t152
-			store32(mem, uint64(uint32(v5))+76, uint32(i32(63192)))
+			store32(mem, uint64(uint32(v5))+76, uint32(i32(63661)))
 			store32(mem, uint64(uint32(v5))+64, uint32(v1))
 			t154 := v5
-			p153 := i32(57637)
+			p153 := i32(58147)
 			if v2 != 0 {
-				p153 = i32(43921)
+				p153 = i32(44431)
 			}
 			v1 = p153
 			store32(mem, uint64(uint32(t154))+68, uint32(v1))
 			t155 := int32(mem[uint32(v1)])
 			t157 := v5
-			p156 := i32(87862)
+			p156 := i32(88372)
 			if t155 != 0 {
-				p156 = i32(87368)
+				p156 = i32(87878)
 			}
 			store32(mem, uint64(uint32(t157))+72, uint32(p156))
-			_ = m._snprintf(v8, v7, i32(44745), v5+i32(64))
+			_ = m._snprintf(v8, v7, i32(45255), v5+i32(64))
 			mem = m.memory
 			v1 = i32(0)
 			goto l1
@@ -21128,7 +21128,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 				goto l91
 			}
 			store32(mem, uint64(uint32(v5))+48, uint32(v2))
-			_ = m._snprintf(v8, v7, i32(46327), v5+i32(48))
+			_ = m._snprintf(v8, v7, i32(46837), v5+i32(48))
 			mem = m.memory
 			v1 = i32(0)
 			goto l1
@@ -21142,22 +21142,22 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 				if v2 == 0 {
 					goto l93
 				}
-				t169 := int32(load32(mem, uint32(i32(96400)+i32(184))))
+				t169 := int32(load32(mem, uint32(i32(96912)+i32(184))))
 				v1 = t169
 				t170 := int32(mem[uint32(v1)])
 				v2 = t170
 				t171 := int32(load32(mem, uint32(v0+i32(556))))
 				v18 = t171
-				store32(mem, uint64(uint32(v5))+28, uint32(i32(49925)))
+				store32(mem, uint64(uint32(v5))+28, uint32(i32(50435)))
 				store32(mem, uint64(uint32(v5))+20, uint32(v1))
 				store32(mem, uint64(uint32(v5))+16, uint32(v18))
 				t173 := v5
-				p172 := i32(87862)
+				p172 := i32(88372)
 				if v2 != 0 {
-					p172 = i32(87368)
+					p172 = i32(87878)
 				}
 				store32(mem, uint64(uint32(t173))+24, uint32(p172))
-				_ = m._snprintf(v8, v7, i32(44745), v5+i32(16))
+				_ = m._snprintf(v8, v7, i32(45255), v5+i32(16))
 				mem = m.memory
 				v1 = i32(0)
 				goto l1
@@ -21165,22 +21165,22 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			if v2 != 0 {
 				goto l93
 			}
-			t163 := int32(load32(mem, uint32(i32(96400)+i32(124))))
+			t163 := int32(load32(mem, uint32(i32(96912)+i32(124))))
 			v1 = t163
 			t164 := int32(mem[uint32(v1)])
 			v2 = t164
 			t165 := int32(load32(mem, uint32(v0+i32(552))))
 			v18 = t165
-			store32(mem, uint64(uint32(v5))+44, uint32(i32(49906)))
+			store32(mem, uint64(uint32(v5))+44, uint32(i32(50416)))
 			store32(mem, uint64(uint32(v5))+36, uint32(v1))
 			store32(mem, uint64(uint32(v5))+32, uint32(v18))
 			t167 := v5
-			p166 := i32(87862)
+			p166 := i32(88372)
 			if v2 != 0 {
-				p166 = i32(87368)
+				p166 = i32(87878)
 			}
 			store32(mem, uint64(uint32(t167))+40, uint32(p166))
-			_ = m._snprintf(v8, v7, i32(44745), v5+i32(32))
+			_ = m._snprintf(v8, v7, i32(45255), v5+i32(32))
 			mem = m.memory
 			v1 = i32(0)
 			goto l1
@@ -21197,26 +21197,26 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			if v2 == 0 {
 				goto l94
 			}
-			t178 := int32(load32(mem, uint32(i32(96400)+i32(364))))
+			t178 := int32(load32(mem, uint32(i32(96912)+i32(364))))
 			v1 = t178
 			t179 := int32(mem[uint32(v1)])
 			v18 = t179
 			t180 := int32(load32(mem, uint32(v0+i32(564))))
 			t182 := v5
-			p181 := i32(37814)
+			p181 := i32(38324)
 			if t180 != 0 {
-				p181 = i32(51432)
+				p181 = i32(51942)
 			}
 			store32(mem, uint64(uint32(t182))+12, uint32(p181))
 			store32(mem, uint64(uint32(v5))+4, uint32(v1))
 			store32(mem, uint32(v5), uint32(v2))
 			t184 := v5
-			p183 := i32(87862)
+			p183 := i32(88372)
 			if v18 != 0 {
-				p183 = i32(87368)
+				p183 = i32(87878)
 			}
 			store32(mem, uint64(uint32(t184))+8, uint32(p183))
-			_ = m._snprintf(v8, v7, i32(44745), v5)
+			_ = m._snprintf(v8, v7, i32(45255), v5)
 			v1 = i32(0)
 			goto l1
 		}
@@ -22351,7 +22351,7 @@ func (m *Module) _rlk_answers_add(v0, v1, v2, v3 int32) int32 {
 		store64(mem, uint32(v5+i32(20)), uint64(t29))
 		t30 := int64(load64(mem, uint32(v4+i32(4)+i32(8))))
 		store64(mem, uint32(v5+i32(12)), uint64(t30))
-		store32(mem, uint32(v6), uint32(i32(87862)))
+		store32(mem, uint32(v6), uint32(i32(88372)))
 		{
 			t31 := int32(load32(mem, uint32(v7)))
 			v5 = t31
@@ -22490,7 +22490,7 @@ l1:
 		}
 		memory_zero(mem, uint32(v7), uint32(v6))
 		store32(mem, uint64(uint32(v7))+40, uint32(v0))
-		store32(mem, uint32(v7), uint32(i32(88848)))
+		store32(mem, uint32(v7), uint32(i32(89360)))
 		store32(mem, uint64(uint32(v7))+104, uint32(v7+v5))
 		t8 := int64(load64(mem, uint64(uint32(v0))+84))
 		store64(mem, uint64(uint32(v7))+72, uint64(t8))
@@ -22683,7 +22683,7 @@ l0:
 		v6 = v0 + v1*i32(40)
 		t12 := int32(mem[uint32(v6+i32(129))])
 		if t12 != 0 {
-			m.___assert_fail(i32(59929), i32(61834), i32(416), i32(52136))
+			m.___assert_fail(i32(60398), i32(62303), i32(416), i32(52646))
 			panic("unreachable")
 		}
 		t13 := int32(load32(mem, uint64(uint32(v0))+40))
@@ -23058,7 +23058,7 @@ l0:
 		t16 := int32(load32(mem, uint64(uint32(v0))+32))
 		v4 = t16
 		if v4 == 0 {
-			m.___assert_fail(i32(40981), i32(61834), i32(50), i32(50770))
+			m.___assert_fail(i32(41491), i32(62303), i32(50), i32(51280))
 			panic("unreachable")
 		}
 		t17 := v0
@@ -23182,7 +23182,7 @@ func (m *Module) _rlk_attempt_abandon(v0 int32) {
 					}
 					t19 := int32(mem[uint32(v2+i32(-5))])
 					if t19 != 0 {
-						m.___assert_fail(i32(59929), i32(61834), i32(416), i32(52136))
+						m.___assert_fail(i32(60398), i32(62303), i32(416), i32(52646))
 						panic("unreachable")
 					}
 					t20 := int32(load32(mem, uint64(uint32(v0))+32))
@@ -23209,7 +23209,7 @@ func (m *Module) _rlk_attempt_abandon(v0 int32) {
 		t27 := int32(load32(mem, uint64(uint32(v0))+32))
 		v2 = t27
 		if v2 == 0 {
-			m.___assert_fail(i32(40981), i32(61834), i32(50), i32(50770))
+			m.___assert_fail(i32(41491), i32(62303), i32(50), i32(51280))
 			panic("unreachable")
 		}
 		t28 := v0
@@ -23428,7 +23428,7 @@ l0:
 				t14 := int32(load32(mem, uint64(uint32(v4))+4))
 				v5 = t14
 				t15 := int32(load32(mem, uint32(v5)))
-				if t15 != i32(88848) {
+				if t15 != i32(89360) {
 					goto l5
 				}
 				t16 := int32(mem[uint64(uint32(v5))+37])
@@ -23687,7 +23687,7 @@ l1:
 		t13 := int32(load32(mem, uint32(v1+i32(-80))))
 		v0 = t13
 		if v0 == 0 {
-			m.___assert_fail(i32(40981), i32(61834), i32(50), i32(50770))
+			m.___assert_fail(i32(41491), i32(62303), i32(50), i32(51280))
 			panic("unreachable")
 		}
 		v1 = v1 + i32(-112)
@@ -24402,7 +24402,7 @@ l23:
 		}
 		v6 = p47
 		if uint32(t48) < uint32(v6) {
-			m.___assert_fail(i32(40981), i32(61834), i32(50), i32(50770))
+			m.___assert_fail(i32(41491), i32(62303), i32(50), i32(51280))
 			panic("unreachable")
 		}
 		t49 := v0
@@ -24703,7 +24703,7 @@ func (m *Module) _rlk_check_answer(v0, v1, v2 int32, v3 int64) {
 			if t8 != 0 {
 				goto l5
 			}
-			store32(mem, uint64(uint32(v0))+1844, uint32(i32(88856)))
+			store32(mem, uint64(uint32(v0))+1844, uint32(i32(89368)))
 			m._rlk_node_wake_by(v0, v3)
 			mem = m.memory
 			return
@@ -24821,7 +24821,7 @@ func (m *Module) _rlk_check_read(v0, v1 int32, v2 int64) {
 			v4 = t22
 			t23 := int32(load32(mem, uint64(uint32(v0))+4))
 			store32(mem, uint32(v3), uint32(t23+i32(1)))
-			m._rlk_trace(v4, i32(50780), v3)
+			m._rlk_trace(v4, i32(51290), v3)
 			mem = m.memory
 			mem[uint64(uint32(v0))+1690] = byte(i32(1))
 			t24 := int64(load64(mem, uint32(v1)))
@@ -25099,7 +25099,7 @@ func (m *Module) _rlk_check_reviewed(v0, v1 int32) {
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(16)
 	m.___stack_pointer = v2
-	v3 = i32(89248)
+	v3 = i32(89760)
 	mem := m.memory
 	{
 		t1 := int32(load32(mem, uint64(uint32(v1))+4))
@@ -25114,7 +25114,7 @@ func (m *Module) _rlk_check_reviewed(v0, v1 int32) {
 		if t3 != 0 {
 			goto l0
 		}
-		v3 = i32(89444)
+		v3 = i32(89956)
 		t4 := m._rlk_guard_is_same_process(v0, v1)
 		mem = m.memory
 		if t4 == 0 {
@@ -25135,11 +25135,11 @@ func (m *Module) _rlk_check_reviewed(v0, v1 int32) {
 		t10 := int64(load64(mem, uint32(v1+i32(184))))
 		t11 := v4
 		v5 = t10
-		p12 := i32(89444)
+		p12 := i32(89956)
 		if uint64(t11) <= uint64(v5+i64(2)) {
 			p12 = i32(0)
 		}
-		p13 := i32(89444)
+		p13 := i32(89956)
 		if uint64(v5) <= uint64(v4+i64(2)) {
 			p13 = p12
 		}
@@ -25254,7 +25254,7 @@ l4:
 			if t44 == 0 {
 				goto l7
 			}
-			v3 = i32(89052)
+			v3 = i32(89564)
 			t45 := int32(mem[uint64(uint32(v2))+8])
 			t46 := int32(mem[uint64(uint32(v2))+9])
 			if t45|t46&i32(1) == 0 {
@@ -25554,7 +25554,7 @@ func (m *Module) _rlk_cluster_init(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 	mem := m.memory
 	{
 		if v6 == i64(0) {
-			m.___assert_fail(i32(73856), i32(61888), i32(150), i32(37864))
+			m.___assert_fail(i32(74366), i32(62357), i32(150), i32(38374))
 			panic("unreachable")
 		}
 		v8 = i32(0)
@@ -25606,7 +25606,7 @@ func (m *Module) _rlk_cluster_init(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 		t13 := m._rlk_random(v3)
 		mem = m.memory
 		store64(mem, uint32(v7), uint64(int64(uint64(t13)>>16)))
-		_ = m._snprintf(v0+i32(328), i32(13), i32(35910), v7)
+		_ = m._snprintf(v0+i32(328), i32(13), i32(36420), v7)
 		mem = m.memory
 		m._rlk_locks_init(v0)
 		mem = m.memory
@@ -25971,7 +25971,7 @@ func (m *Module) _rlk_cluster_fini(v0 int32) {
 		if t0 == 0 {
 			goto l0
 		}
-		m.___assert_fail(i32(66326), i32(61888), i32(239), i32(52163))
+		m.___assert_fail(i32(66795), i32(62357), i32(239), i32(52673))
 		panic("unreachable")
 	}
 l0:
@@ -29808,7 +29808,7 @@ func (m *Module) _rlk_group_answered(v0, v1, v2, v3, v4 int32) {
 		mem[uint64(uint32(v1))+566] = byte(i32(0))
 		t1 := int32(load32(mem, uint64(uint32(v1))+568))
 		store32(mem, uint64(uint32(v1))+568, uint32(t1+i32(1)))
-		memory_copy(mem, uint32(v1+i32(572)), uint32(i32(89640)), uint32(i32(196)))
+		memory_copy(mem, uint32(v1+i32(572)), uint32(i32(90152)), uint32(i32(196)))
 		m._rlk_term_wake(v0)
 		mem = m.memory
 		return
@@ -30292,7 +30292,7 @@ l1:
 						mem = m.memory
 					}
 				l26:
-					m._rlk_node_down(v9, i32(89836))
+					m._rlk_node_down(v9, i32(90348))
 					mem = m.memory
 					goto l27
 				}
@@ -30301,7 +30301,7 @@ l1:
 				if t88 == 0 {
 					goto l27
 				}
-				m._log_in_again(v9, i32(90032))
+				m._log_in_again(v9, i32(90544))
 				mem = m.memory
 			}
 		l27:
@@ -30350,10 +30350,10 @@ l1:
 							store32(mem, uint32(v2), uint32(v21+i32(1)))
 							store32(mem, uint64(uint32(v2))+4, uint32(v8+i32(44)))
 							store32(mem, uint64(uint32(v2))+8, uint32(v19))
-							m._rlk_trace(v20, i32(36153), v2)
+							m._rlk_trace(v20, i32(36663), v2)
 							mem = m.memory
 							store64(mem, uint32(v9+i32(1968)), uint64(i64(0)))
-							m._log_in_again(v9, i32(90228))
+							m._log_in_again(v9, i32(90740))
 							mem = m.memory
 							goto l31
 						}
@@ -30768,7 +30768,7 @@ l1:
 					t187 := v6
 					v10 = t186 + i32(1)
 					store32(mem, uint64(uint32(t187))+568, uint32(v10))
-					memory_copy(mem, uint32(v6+i32(572)), uint32(i32(90424)), uint32(i32(196)))
+					memory_copy(mem, uint32(v6+i32(572)), uint32(i32(90936)), uint32(i32(196)))
 				}
 			l57:
 				v4 = i64(1)
@@ -31101,7 +31101,7 @@ l1:
 				v14 = t250
 			}
 		l78:
-			memory_copy(mem, uint32(v2+i32(24)), uint32(i32(90424)), uint32(i32(196)))
+			memory_copy(mem, uint32(v2+i32(24)), uint32(i32(90936)), uint32(i32(196)))
 			{
 				if uint64(v14) > uint64(v1) {
 					goto l80
@@ -32046,7 +32046,7 @@ func (m *Module) _rlk_overlap_bars(v0, v1 int32) int32 {
 		}
 		store32(mem, uint32(v1), uint32(i32(35)))
 		store32(mem, uint32(v2), uint32(v12))
-		_ = m._snprintf(v1+i32(4), i32(192), i32(36845), v2)
+		_ = m._snprintf(v1+i32(4), i32(192), i32(37355), v2)
 		v8 = i32(1)
 	}
 l20:
@@ -33774,7 +33774,7 @@ func (m *Module) _rlk_term_screen(v0, v1, v2 int32, v3 int64) int32 {
 		if uint64(v5) < uint64(v6) {
 			p6 = t5
 		}
-		p7 := i32(90672)
+		p7 := i32(91184)
 		if uint64(p6) > uint64(v3) {
 			p7 = t2
 		}
@@ -36004,15 +36004,15 @@ l7:
 		v7 = t91
 		t92 := int64(load64(mem, uint64(uint32(v0))+72))
 		t94 := v3 + i32(16)
-		p93 := i32(87862)
+		p93 := i32(88372)
 		if uint64(t92) < uint64(v10) {
-			p93 = i32(35119)
+			p93 = i32(35629)
 		}
 		store32(mem, uint32(t94), uint32(p93))
 		t95 := int64(uint64(v10-v2) / uint64(i64(1000)))
 		store64(mem, uint64(uint32(v3))+8, uint64(t95))
 		store32(mem, uint32(v3), uint32(v7+i32(1)))
-		m._rlk_trace(v1, i32(44371), v3)
+		m._rlk_trace(v1, i32(44881), v3)
 		mem = m.memory
 		mem[uint64(uint32(v0))+192] = byte(i32(0))
 		v10 = i64(-1)
@@ -36153,7 +36153,7 @@ func (m *Module) _rlk_guard_erased(v0, v1 int32, v2, v3 int64) {
 		t16 := int64(uint64(v7-v3) / uint64(i64(1000)))
 		store64(mem, uint64(uint32(v4))+8, uint64(t16))
 		store32(mem, uint32(v4), uint32(v9+i32(1)))
-		m._rlk_trace(v5, i32(41168), v4)
+		m._rlk_trace(v5, i32(41678), v4)
 		mem = m.memory
 		v7 = i64(1)
 	}
@@ -36347,12 +36347,12 @@ func (m *Module) _rlk_guard_rechecked(v0, v1 int32) int32 {
 		t17 := int32(load32(mem, uint64(uint32(v0))+4))
 		store32(mem, uint32(v2), uint32(t17+i32(1)))
 		t19 := v2
-		p18 := i32(41860)
+		p18 := i32(42370)
 		if uint64(v5) < uint64(v6) {
-			p18 = i32(87862)
+			p18 = i32(88372)
 		}
 		store32(mem, uint64(uint32(t19))+4, uint32(p18))
-		m._rlk_trace(v4, i32(45064), v2)
+		m._rlk_trace(v4, i32(45574), v2)
 		mem = m.memory
 		t20 := int64(load64(mem, uint64(uint32(v1))+8))
 		v6 = t20
@@ -36807,13 +36807,13 @@ func (m *Module) _rlk_guard_is_same_process(v0, v1 int32) int32 {
 		v3 = t5
 		store32(mem, uint64(uint32(v2))+16, uint32(v1))
 		store32(mem, uint64(uint32(v2))+20, uint32(v3+i32(1)))
-		_ = m._snprintf(v2+i32(32), i32(64), i32(36223), v2+i32(16))
+		_ = m._snprintf(v2+i32(32), i32(64), i32(36733), v2+i32(16))
 		mem = m.memory
 		goto l1
 	}
 l0:
 	store32(mem, uint32(v2), uint32(v1))
-	_ = m._snprintf(v2+i32(32), i32(64), i32(46327), v2)
+	_ = m._snprintf(v2+i32(32), i32(64), i32(46837), v2)
 l1:
 	t8 := m._strcmp(v2+i32(32), v0+i32(568))
 	v0 = t8
@@ -36840,7 +36840,7 @@ func (m *Module) _rlk_guard_logged_in(v0, v1 int32, v2 int64) {
 	t3 := v0
 	v5 = t2
 	mem[uint64(uint32(t3))+15] = byte(v5)
-	v4 = i32(87862)
+	v4 = i32(88372)
 	{
 		if v5 != 0 {
 			goto l0
@@ -36867,13 +36867,13 @@ l0:
 		v5 = t8
 		store32(mem, uint64(uint32(v3))+64, uint32(v4))
 		store32(mem, uint64(uint32(v3))+68, uint32(v5+i32(1)))
-		_ = m._snprintf(v3+i32(80), i32(64), i32(36223), v3+i32(64))
+		_ = m._snprintf(v3+i32(80), i32(64), i32(36733), v3+i32(64))
 		mem = m.memory
 		goto l2
 	}
 l1:
 	store32(mem, uint64(uint32(v3))+48, uint32(v4))
-	_ = m._snprintf(v3+i32(80), i32(64), i32(46327), v3+i32(48))
+	_ = m._snprintf(v3+i32(80), i32(64), i32(46837), v3+i32(48))
 	mem = m.memory
 l2:
 	v6 = v0 + i32(568)
@@ -36917,7 +36917,7 @@ l2:
 	}
 l3:
 	store32(mem, uint64(uint32(v3))+32, uint32(v3+i32(80)))
-	_ = m._snprintf(v6, i32(64), i32(46327), v3+i32(32))
+	_ = m._snprintf(v6, i32(64), i32(46837), v3+i32(32))
 	mem = m.memory
 	t24 := int32(load32(mem, uint32(v0)))
 	m._find_moved(t24, v2)
@@ -36987,7 +36987,7 @@ l5:
 			t34 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v0))+696, uint32(t34))
 			store32(mem, uint64(uint32(v3))+16, uint32(v4))
-			_ = m._snprintf(v0+i32(700), i32(192), i32(46327), v3+i32(16))
+			_ = m._snprintf(v0+i32(700), i32(192), i32(46837), v3+i32(16))
 			mem = m.memory
 			goto l11
 		}
@@ -37002,7 +37002,7 @@ l5:
 		v4 = t36
 		store32(mem, uint64(uint32(t37))+20, uint32(v4))
 		store32(mem, uint32(v3), uint32(v4+i32(1)))
-		_ = m._snprintf(v0+i32(700), i32(192), i32(36810), v3)
+		_ = m._snprintf(v0+i32(700), i32(192), i32(37320), v3)
 		mem = m.memory
 	}
 l11:
@@ -38434,7 +38434,7 @@ l1:
 	}
 	t10 := int64(uint64(p9) / uint64(i64(1000)))
 	store64(mem, uint32(t8), uint64(t10))
-	m._rlk_trace(v5, i32(41228), v2)
+	m._rlk_trace(v5, i32(41738), v2)
 	m.___stack_pointer = v2 + i32(16)
 }
 func (m *Module) _rlk_lease_is_long_enough(v0 int32, v1 int64) int32 {
@@ -41190,7 +41190,7 @@ func (m *Module) _rlk_lock_free(v0 int32) {
 		if t1 == 0 {
 			goto l0
 		}
-		m.___assert_fail(i32(60826), i32(61907), i32(245), i32(57563))
+		m.___assert_fail(i32(61295), i32(62376), i32(245), i32(58073))
 		mem = m.memory
 		panic("unreachable")
 	}
@@ -42056,7 +42056,7 @@ func (m *Module) _rlk_names_free(v0 int32) {
 	{
 		t0 := int32(load32(mem, uint32(v0+i32(224))))
 		if t0 != 0 {
-			m.___assert_fail(i32(73830), i32(61871), i32(133), i32(57548))
+			m.___assert_fail(i32(74340), i32(62340), i32(133), i32(58058))
 			panic("unreachable")
 		}
 		{
@@ -43968,7 +43968,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 	{
 		t1 := int32(mem[uint64(uint32(v1))+23])
 		if t1&i32(1) == 0 {
-			m.___assert_fail(i32(37252), i32(61960), i32(385), i32(46441))
+			m.___assert_fail(i32(37762), i32(62429), i32(385), i32(46951))
 			panic("unreachable")
 		}
 		{
@@ -44102,7 +44102,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 				mem[uint64(uint32(v0))+13] = byte(i32(0))
 				t34 := int32(load32(mem, uint64(uint32(v0))+4))
 				store32(mem, uint64(uint32(v4))+32, uint32(t34+i32(1)))
-				m._rlk_trace(v7, i32(50817), v4+i32(32))
+				m._rlk_trace(v7, i32(51327), v4+i32(32))
 				mem = m.memory
 				if v3 == i64(-1) {
 					goto l6
@@ -44145,7 +44145,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 					store32(mem, uint64(uint32(v0))+1280, uint32(t41))
 					t42 := int64(load64(mem, uint64(uint32(v2))+44))
 					store64(mem, uint64(uint32(v4))+16, uint64(i64_rotl(t42, i64(32))))
-					_ = m._snprintf(v0+i32(1284), i32(192), i32(44256), v4+i32(16))
+					_ = m._snprintf(v0+i32(1284), i32(192), i32(44766), v4+i32(16))
 					mem = m.memory
 					goto l9
 				}
@@ -44169,7 +44169,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 				store32(mem, uint64(uint32(v0))+696, uint32(t47))
 				t48 := int64(load64(mem, uint64(uint32(v2))+44))
 				store64(mem, uint32(v4), uint64(i64_rotl(t48, i64(32))))
-				_ = m._snprintf(v0+i32(700), i32(192), i32(44256), v4)
+				_ = m._snprintf(v0+i32(700), i32(192), i32(44766), v4)
 				mem = m.memory
 				goto l12
 			}
@@ -44485,11 +44485,11 @@ l6:
 			if t43 != 0 {
 				goto l10
 			}
-			v4 = i32(87862)
+			v4 = i32(88372)
 			goto l11
 		}
 	l10:
-		v4 = i32(87309)
+		v4 = i32(87819)
 		t44 := int32(mem[uint64(uint32(v0))+16])
 		if t44 != 0 {
 			goto l11
@@ -44513,7 +44513,7 @@ l11:
 	store32(mem, uint64(uint32(v3))+8, uint32(v0+i32(700)))
 	store32(mem, uint64(uint32(v3))+4, uint32(v4))
 	store32(mem, uint32(v3), uint32(v8+i32(1)))
-	m._rlk_trace(v5, i32(44761), v3)
+	m._rlk_trace(v5, i32(45271), v3)
 	mem = m.memory
 	{
 		t49 := int32(mem[uint64(uint32(v1))+14])
@@ -45050,7 +45050,7 @@ func (m *Module) _rlk_node_lost(v0, v1 int32) {
 	v5 = t6
 	store32(mem, uint64(uint32(v2))+4, uint32(v1+i32(4)))
 	store32(mem, uint32(v2), uint32(v5+i32(1)))
-	m._rlk_trace(v3, i32(46049), v2)
+	m._rlk_trace(v3, i32(46559), v2)
 	mem = m.memory
 	v6 = i32(0)
 	{
@@ -45193,7 +45193,7 @@ l0:
 			v5 = t30
 			t31 := int32(load32(mem, uint32(v5)))
 			t32 := int32(load32(mem, uint64(uint32(t31))+4))
-			m.t0[uint(t32)].(func(int32, int32, int32, int32))(v5, v0, v1, i32(90728))
+			m.t0[uint(t32)].(func(int32, int32, int32, int32))(v5, v0, v1, i32(91240))
 			mem = m.memory
 			t33 := int32(mem[uint64(uint32(v1))+22])
 			v5 = v1 + (i32(0)-t33)*i32(24)
@@ -45340,7 +45340,7 @@ l0:
 			v2 = t14
 			t15 := int32(load32(mem, uint32(v2)))
 			t16 := int32(load32(mem, uint64(uint32(t15))+4))
-			m.t0[uint(t16)].(func(int32, int32, int32, int32))(v2, v0, v1, i32(90728))
+			m.t0[uint(t16)].(func(int32, int32, int32, int32))(v2, v0, v1, i32(91240))
 			mem = m.memory
 			t17 := int32(mem[uint64(uint32(v1))+22])
 			v2 = v1 + (i32(0)-t17)*i32(24)
@@ -45811,7 +45811,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 						v3 = t77
 						t78 := int32(load32(mem, uint32(v3)))
 						t79 := int32(load32(mem, uint64(uint32(t78))+4))
-						m.t0[uint(t79)].(func(int32, int32, int32, int32))(v3, v0, v11, i32(90984))
+						m.t0[uint(t79)].(func(int32, int32, int32, int32))(v3, v0, v11, i32(91496))
 						mem = m.memory
 						t80 := int32(mem[uint64(uint32(v11))+22])
 						v13 = v11 + (i32(0)-t80)*i32(24)
@@ -45866,7 +45866,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 						v16 = t93
 						store32(mem, uint64(uint32(v2))+4, uint32(v13))
 						store32(mem, uint32(v2), uint32(v16+i32(1)))
-						m._rlk_trace(v3, i32(41298), v2)
+						m._rlk_trace(v3, i32(41808), v2)
 						mem = m.memory
 						t94 := int32(load32(mem, uint32(v0)))
 						v3 = t94
@@ -45886,7 +45886,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 					v3 = t99
 					t100 := int32(load32(mem, uint32(v3)))
 					t101 := int32(load32(mem, uint64(uint32(t100))+4))
-					m.t0[uint(t101)].(func(int32, int32, int32, int32))(v3, v0, v11, i32(90984))
+					m.t0[uint(t101)].(func(int32, int32, int32, int32))(v3, v0, v11, i32(91496))
 					mem = m.memory
 				}
 			l14:
@@ -46005,7 +46005,7 @@ func (m *Module) _rlk_node_why_log_in_anew(v0 int32, v1 int64) int32 {
 			if t2 == 0 {
 				goto l1
 			}
-			v2 = i32(90784)
+			v2 = i32(91296)
 			t3 := int64(load64(mem, uint64(uint32(v0))+32))
 			if uint64(t3) <= uint64(v1) {
 				goto l0
@@ -47705,21 +47705,21 @@ func (m *Module) _rlk_node_unsubscribed(v0, v1, v2 int32) {
 	t2 := int32(load32(mem, uint64(uint32(v0))+4))
 	v5 = t2
 	t4 := v3
-	p3 := i32(36589)
+	p3 := i32(37099)
 	if v2 != 0 {
 		p3 = v2
 	}
 	store32(mem, uint64(uint32(t4))+20, uint32(p3))
 	store32(mem, uint64(uint32(v3))+16, uint32(v5+i32(1)))
-	m._rlk_trace(v4, i32(45952), v3+i32(16))
+	m._rlk_trace(v4, i32(46462), v3+i32(16))
 	mem = m.memory
 	t6 := v3
-	p5 := i32(87862)
+	p5 := i32(88372)
 	if v2 != 0 {
 		p5 = v2
 	}
 	store32(mem, uint32(t6), uint32(p5))
-	_ = m._snprintf(v0+i32(1088), i32(192), i32(46327), v3)
+	_ = m._snprintf(v0+i32(1088), i32(192), i32(46837), v3)
 	mem = m.memory
 	t9 := v0
 	p8 := i32(0)
@@ -48470,7 +48470,7 @@ func (m *Module) _rlk_node_queue_rejoin(v0, v1 int32) {
 				goto l0
 			}
 			t12 := int32(load32(mem, uint64(uint32(v1))+224))
-			m._rlk_trace(t12, i32(52931), i32(0))
+			m._rlk_trace(t12, i32(53441), i32(0))
 			mem = m.memory
 			v8 = i32(8)
 			goto l1
@@ -49502,7 +49502,7 @@ func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 				store64(mem, uint64(uint32(t16))+240, uint64(p17))
 				t18 := int64(load64(mem, uint64(uint32(v4))+44))
 				store64(mem, uint32(v5), uint64(i64_rotl(t18, i64(32))))
-				_ = m._snprintf(v7+i32(1088), i32(192), i32(44256), v5)
+				_ = m._snprintf(v7+i32(1088), i32(192), i32(44766), v5)
 				mem = m.memory
 				m._rlk_votes_note_failure(v1, v2, i32(6), v3)
 				mem = m.memory
@@ -49514,7 +49514,7 @@ func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 					goto l6
 				}
 				t22 := int32(load32(mem, uint64(uint32(v1))+224))
-				m._rlk_trace(t22, i32(52931), i32(0))
+				m._rlk_trace(t22, i32(53441), i32(0))
 				mem = m.memory
 				v8 = i64(8)
 				goto l6
@@ -50855,7 +50855,7 @@ func (m *Module) _rlk_node_remove_if_due(v0 int32, v1 int64) int32 {
 		v7 = t34
 		t35 := int32(load32(mem, uint64(uint32(v0))+4))
 		store32(mem, uint32(v2), uint32(t35+i32(1)))
-		m._rlk_trace(v7, i32(36703), v2)
+		m._rlk_trace(v7, i32(37213), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(16)
@@ -56732,7 +56732,7 @@ func (m *Module) _serve(v0 int32) {
 										if uint32(v19) > uint32(i32(3)) {
 											goto l13
 										}
-										t40 := int32(load32(mem, uint32(v19<<2+i32(91040))))
+										t40 := int32(load32(mem, uint32(v19<<2+i32(91552))))
 										v18 = t40
 									}
 								l13:
@@ -56742,7 +56742,7 @@ func (m *Module) _serve(v0 int32) {
 										if uint32(v19) > uint32(i32(3)) {
 											goto l14
 										}
-										t42 := int32(load32(mem, uint32(v19<<2+i32(91040))))
+										t42 := int32(load32(mem, uint32(v19<<2+i32(91552))))
 										v17 = t42
 									}
 								l14:
@@ -57687,7 +57687,7 @@ func (m *Module) _rlk_slot_answered(v0, v1 int32) int32 {
 					if uint32(v10) > uint32(i32(3)) {
 						goto l23
 					}
-					t62 := int32(load32(mem, uint32(v10<<2+i32(91040))))
+					t62 := int32(load32(mem, uint32(v10<<2+i32(91552))))
 					v7 = t62
 				}
 			l23:
@@ -57697,7 +57697,7 @@ func (m *Module) _rlk_slot_answered(v0, v1 int32) int32 {
 					if uint32(v10) > uint32(i32(3)) {
 						goto l24
 					}
-					t64 := int32(load32(mem, uint32(v10<<2+i32(91040))))
+					t64 := int32(load32(mem, uint32(v10<<2+i32(91552))))
 					v5 = t64
 				}
 			l24:
@@ -58695,7 +58695,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 				mem = m.memory
 				store32(mem, uint64(uint32(v3))+4, uint32(t39))
 				store32(mem, uint32(v3), uint32(v10))
-				m._rlk_trace(v9, i32(45932), v3)
+				m._rlk_trace(v9, i32(46442), v3)
 				mem = m.memory
 				t40 := int32(load32(mem, uint64(uint32(v1))+224))
 				v9 = t40
@@ -58909,7 +58909,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 				goto l40
 			case 8:
 				t83 := int32(load32(mem, uint64(uint32(v1))+224))
-				m._rlk_trace(t83, i32(36478), i32(0))
+				m._rlk_trace(t83, i32(36988), i32(0))
 				mem = m.memory
 				store32(mem, uint32(v1+i32(164)), uint32(i32(0)))
 				store32(mem, uint32(v1+i32(148)), uint32(i32(0)))
@@ -59915,7 +59915,7 @@ func (m *Module) _not_renewed(v0, v1 int32) {
 	t3 := m._redlock_strerror(v1)
 	mem = m.memory
 	store32(mem, uint32(v2), uint32(t3))
-	m._rlk_trace(v3, i32(46137), v2)
+	m._rlk_trace(v3, i32(46647), v2)
 	mem = m.memory
 	{
 		t4 := int32(mem[uint64(uint32(v0))+236])
@@ -59994,12 +59994,12 @@ func (m *Module) _lose_lease(v0, v1 int32) {
 	t8 := int32(load32(mem, uint64(uint32(v0))+224))
 	v3 = t8
 	t10 := v2
-	p9 := i32(36408)
+	p9 := i32(36918)
 	if v1 == i32(-8) {
-		p9 = i32(38298)
+		p9 = i32(38808)
 	}
 	store32(mem, uint32(t10), uint32(p9))
-	m._rlk_trace(v3, i32(45943), v2)
+	m._rlk_trace(v3, i32(46453), v2)
 	mem = m.memory
 	{
 		{
@@ -60277,7 +60277,7 @@ func (m *Module) fn600(v0, v1 int32) {
 						m._rlk_notices_drop(v1)
 						mem = m.memory
 						t17 := int32(load32(mem, uint64(uint32(v1))+224))
-						m._rlk_trace(t17, i32(37600), i32(0))
+						m._rlk_trace(t17, i32(38110), i32(0))
 						mem = m.memory
 						t18 := int32(load32(mem, uint64(uint32(v1))+232))
 						store32(mem, uint64(uint32(v6))+232, uint32(t18))
@@ -61487,7 +61487,7 @@ func (m *Module) _rlk_survey_start(v0, v1, v2 int32) {
 	mem := m.memory
 	store32(mem, uint64(uint32(v0))+16, uint32(v2))
 	store32(mem, uint64(uint32(v0))+12, uint32(v1))
-	store32(mem, uint32(v0), uint32(i32(91056)))
+	store32(mem, uint32(v0), uint32(i32(91568)))
 	store32(mem, uint32(v0+i32(56)), uint32(i32(72)))
 	t0 := int32(load32(mem, uint64(uint32(v1))+64))
 	t1 := v0
@@ -61896,7 +61896,7 @@ func (m *Module) fn619(v0, v1, v2, v3 int32) {
 				v5 = i32(9)
 			l4:
 				{
-					t21 := m._memcmp(v13+v5+i32(-9), i32(91064), i32(9))
+					t21 := m._memcmp(v13+v5+i32(-9), i32(91576), i32(9))
 					mem = m.memory
 					v6 = t21
 					var p22 int32
@@ -62356,7 +62356,7 @@ func (m *Module) _rlk_switch_note(v0, v1 int32, v2, v3 int64) {
 			}
 			t70 := int32(load32(mem, uint64(uint32(v0))+4))
 			store32(mem, uint32(v4), uint32(t70+i32(1)))
-			m._rlk_trace(v9, i32(62096), v4)
+			m._rlk_trace(v9, i32(62565), v4)
 			mem = m.memory
 			store64(mem, uint32(v0+i32(1568)), uint64(v3))
 			t71 := int64(load64(mem, uint64(uint32(v1))+16))
@@ -63429,13 +63429,13 @@ l2:
 l1:
 	mem := m.memory
 	store32(mem, uint64(uint32(v0))+24, uint32(i32(1936487540)))
-	t2 := int32(mem[uint32(v2+i32(36086))])
+	t2 := int32(mem[uint32(v2+i32(36596))])
 	mem[uint64(uint32(v0))+28] = byte(t2)
-	t3 := int32(mem[uint32(v3&i32(15)+i32(36086))])
+	t3 := int32(mem[uint32(v3&i32(15)+i32(36596))])
 	mem[uint64(uint32(v0))+31] = byte(t3)
-	t4 := int32(mem[uint32(int32(uint32(v3)>>4)&i32(15)+i32(36086))])
+	t4 := int32(mem[uint32(int32(uint32(v3)>>4)&i32(15)+i32(36596))])
 	mem[uint64(uint32(v0))+30] = byte(t4)
-	t5 := int32(mem[uint32(int32(uint32(v3)>>8)&i32(15)+i32(36086))])
+	t5 := int32(mem[uint32(int32(uint32(v3)>>8)&i32(15)+i32(36596))])
 	mem[uint64(uint32(v0))+29] = byte(t5)
 }
 func (m *Module) _rlk_token_ttl_read(v0, v1 int32) int32 {
@@ -63452,39 +63452,39 @@ func (m *Module) _rlk_token_ttl_read(v0, v1 int32) int32 {
 			goto l0
 		}
 		t1 := int32(int8(mem[uint64(uint32(v0))+28]))
-		t2 := m._memchr(i32(36086), t1, i32(16))
+		t2 := m._memchr(i32(36596), t1, i32(16))
 		mem = m.memory
 		v1 = t2
 		if v1 == 0 {
 			goto l0
 		}
 		t3 := int32(int8(mem[uint64(uint32(v0))+29]))
-		t4 := m._memchr(i32(36086), t3, i32(16))
+		t4 := m._memchr(i32(36596), t3, i32(16))
 		mem = m.memory
 		v3 = t4
 		if v3 == 0 {
 			goto l0
 		}
 		t5 := int32(int8(mem[uint64(uint32(v0))+30]))
-		t6 := m._memchr(i32(36086), t5, i32(16))
+		t6 := m._memchr(i32(36596), t5, i32(16))
 		mem = m.memory
 		v4 = t6
 		if v4 == 0 {
 			goto l0
 		}
 		t7 := int32(int8(mem[uint64(uint32(v0))+31]))
-		t8 := m._memchr(i32(36086), t7, i32(16))
+		t8 := m._memchr(i32(36596), t7, i32(16))
 		v0 = t8
 		if v0 == 0 {
 			goto l0
 		}
-		v5 = int64(uint32((v4-i32(36086))<<4 | (v3-i32(36086))<<8 | (v0 - i32(36086))))
-		v0 = v1 - i32(36086)
+		v5 = int64(uint32((v4-i32(36596))<<4 | (v3-i32(36596))<<8 | (v0 - i32(36596))))
+		v0 = v1 - i32(36596)
 		if v0 == 0 {
 			goto l1
 		}
 		v2 = v0 & i32(7)
-		if uint32(v1+(i32(36086)^i32(-1))) < uint32(i32(7)) {
+		if uint32(v1+(i32(36596)^i32(-1))) < uint32(i32(7)) {
 			goto l2
 		}
 		v1 = v0 & i32(-8)
@@ -63828,7 +63828,7 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 							if t14 != i32(14) {
 								goto l5
 							}
-							t15 := m._memcmp(v1, i32(60503), i32(14))
+							t15 := m._memcmp(v1, i32(60972), i32(14))
 							mem = m.memory
 							if t15 == 0 {
 								goto l4
@@ -64625,7 +64625,7 @@ func (m *Module) _on_survey_answer(v0, v1, v2 int32) {
 				if t40 != i32(14) {
 					goto l6
 				}
-				t41 := m._memcmp(v4+i32(168), i32(60503), i32(14))
+				t41 := m._memcmp(v4+i32(168), i32(60972), i32(14))
 				mem = m.memory
 				if t41 == 0 {
 					return
@@ -64805,7 +64805,7 @@ l4:
 				if t3 != i32(14) {
 					goto l3
 				}
-				t4 := m._memcmp(v3+i32(30), i32(60503), i32(14))
+				t4 := m._memcmp(v3+i32(30), i32(60972), i32(14))
 				if t4 == 0 {
 					goto l2
 				}
@@ -65101,7 +65101,7 @@ func (m *Module) _rlk_votes_open(v0 int32, v1 int64) {
 	{
 		t4 := int32(load32(mem, uint64(uint32(v3))+84))
 		if t4 == 0 {
-			m.___assert_fail(i32(73866), i32(52674), i32(51), i32(50914))
+			m.___assert_fail(i32(74376), i32(53184), i32(51), i32(51424))
 			panic("unreachable")
 		}
 		v5 = v3 + i32(84)
@@ -67892,7 +67892,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 				goto l1
 			}
 			t3 := int32(load32(mem, uint64(uint32(v5))+92))
-			t4 := m._rlk_error(t3, i32(-1), i32(61416), i32(0))
+			t4 := m._rlk_error(t3, i32(-1), i32(61885), i32(0))
 			mem = m.memory
 			v4 = t4
 			goto l0
@@ -67908,7 +67908,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 		l2:
 			store32(mem, uint32(v5), uint32(i32(16)))
 			t5 := int32(load32(mem, uint64(uint32(v5))+92))
-			t6 := m._rlk_error(t5, i32(-1), i32(61602), v5)
+			t6 := m._rlk_error(t5, i32(-1), i32(62071), v5)
 			mem = m.memory
 			v4 = t6
 			goto l0
@@ -67923,13 +67923,13 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 			}
 		l4:
 			t8 := v5
-			p7 := i32(66407)
+			p7 := i32(66876)
 			if v0 != 0 {
-				p7 = i32(68958)
+				p7 = i32(69427)
 			}
 			store32(mem, uint64(uint32(t8))+16, uint32(p7))
 			t9 := int32(load32(mem, uint64(uint32(v5))+92))
-			t10 := m._rlk_error(t9, i32(-1), i32(46327), v5+i32(16))
+			t10 := m._rlk_error(t9, i32(-1), i32(46837), v5+i32(16))
 			mem = m.memory
 			v4 = t10
 			goto l0
@@ -68095,10 +68095,10 @@ func (m *Module) _redlock_lock_free(v0 int32) {
 	}
 	return
 l6:
-	m.___assert_fail(i32(86773), i32(61942), i32(95), i32(57577))
+	m.___assert_fail(i32(87283), i32(62411), i32(95), i32(58087))
 	panic("unreachable")
 l3:
-	m.___assert_fail(i32(86920), i32(61942), i32(94), i32(57577))
+	m.___assert_fail(i32(87430), i32(62411), i32(94), i32(58087))
 	panic("unreachable")
 }
 func (m *Module) _redlock_acquire(v0 int32, v1 int64, v2, v3 int32) int32 {
@@ -69176,12 +69176,12 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 							v7 = i32(1)
 							goto l3
 						}
-						v6 = i32(50127)
+						v6 = i32(50637)
 						t1 := int32(mem[uint64(uint32(v4))+25])
 						if t1 != 0 {
 							goto l1
 						}
-						v6 = i32(57784)
+						v6 = i32(58253)
 						t2 := int32(mem[uint64(uint32(v4))+52])
 						if t2 != 0 {
 							goto l1
@@ -69199,7 +69199,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 						if v10 != 0 {
 							goto l4
 						}
-						v6 = i32(66418)
+						v6 = i32(66887)
 						goto l1
 					}
 				l4:
@@ -69255,7 +69255,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 							if v13 != 0 {
 								goto l6
 							}
-							v6 = i32(58062)
+							v6 = i32(58531)
 							goto l1
 						}
 						t17 := int64(load64(mem, uint32(v6)))
@@ -69342,7 +69342,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 				t28 := int32(load32(mem, uint64(uint32(v4))+60))
 				v11 = t28
 				store32(mem, uint32(v5), uint32(v6))
-				t29 := m._rlk_error(v11, i32(-1), i32(46327), v5)
+				t29 := m._rlk_error(v11, i32(-1), i32(46837), v5)
 				mem = m.memory
 				v6 = t29
 				goto l16
@@ -69350,7 +69350,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 		l14:
 			store32(mem, uint64(uint32(v5))+52, uint32(v13))
 			store32(mem, uint64(uint32(v5))+48, uint32(i32(65536)))
-			t30 := m._rlk_error(v14, i32(-1), i32(36103), v5+i32(48))
+			t30 := m._rlk_error(v14, i32(-1), i32(36613), v5+i32(48))
 			mem = m.memory
 			v6 = t30
 			if v6 != 0 {
@@ -69375,7 +69375,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 				t34 := int32(load32(mem, uint64(uint32(v4))+60))
 				v6 = t34
 				store32(mem, uint64(uint32(v5))+32, uint32(i32(2)))
-				t35 := m._rlk_error(v6, i32(-1), i32(41461), v5+i32(32))
+				t35 := m._rlk_error(v6, i32(-1), i32(41971), v5+i32(32))
 				mem = m.memory
 				v6 = t35
 				goto l18
@@ -69709,10 +69709,10 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 								if uint32(v6) < uint32(i32(6)) {
 									goto l43
 								}
-								v14 = i32(57904)
+								v14 = i32(58373)
 								t100 := int32(load32(mem, uint64(uint32(v5))+232))
 								v12 = t100 + v6
-								t101 := m._memcmp(v12+i32(-6), i32(57904), i32(6))
+								t101 := m._memcmp(v12+i32(-6), i32(58373), i32(6))
 								mem = m.memory
 								if t101 == 0 {
 									goto l44
@@ -69728,10 +69728,10 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 										if t103 != i64(8318822943511900730) {
 											goto l43
 										}
-										v14 = i32(40523)
+										v14 = i32(41033)
 										goto l44
 									}
-									v14 = i32(50761)
+									v14 = i32(51271)
 									goto l44
 								}
 							}
@@ -69745,7 +69745,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 						}
 					l44:
 						store32(mem, uint64(uint32(v5))+16, uint32(v14))
-						t105 := m._rlk_error(v15, i32(-1), i32(50024), v5+i32(16))
+						t105 := m._rlk_error(v15, i32(-1), i32(50534), v5+i32(16))
 						mem = m.memory
 						v6 = t105
 						if v6 != 0 {
@@ -69839,7 +69839,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 		store64(mem, uint64(uint32(v13))+16, uint64(t128))
 		t129 := int32(load32(mem, uint64(uint32(v4))+48))
 		store32(mem, uint64(uint32(v13))+64, uint32(t129))
-		m._rlk_lock_init(v13+i32(80), v1+i32(288), v11, v5+i32(200), i32(91076))
+		m._rlk_lock_init(v13+i32(80), v1+i32(288), v11, v5+i32(200), i32(91588))
 		mem = m.memory
 		store32(mem, uint32(v0), uint32(v13))
 		v6 = i32(0)
@@ -70884,7 +70884,7 @@ l2:
 			if uint32(v2) >= uint32(i32(3)) {
 				goto l4
 			}
-			t17 := int32(load32(mem, uint32(v2<<2+i32(91104))))
+			t17 := int32(load32(mem, uint32(v2<<2+i32(91616))))
 			v2 = t17
 			goto l8
 		}
@@ -71042,7 +71042,7 @@ l1:
 				}
 			l2:
 				t7 := int32(load32(mem, uint64(uint32(v4))+60))
-				t8 := m._rlk_error(t7, i32(-1), i32(59734), i32(0))
+				t8 := m._rlk_error(t7, i32(-1), i32(60203), i32(0))
 				mem = m.memory
 				v6 = t8
 				goto l4
@@ -71056,7 +71056,7 @@ l1:
 				v3 = t9
 				store32(mem, uint64(uint32(v5))+20, uint32(v7))
 				store32(mem, uint64(uint32(v5))+16, uint32(i32(65533)))
-				t10 := m._rlk_error(v3, i32(-1), i32(36103), v5+i32(16))
+				t10 := m._rlk_error(v3, i32(-1), i32(36613), v5+i32(16))
 				mem = m.memory
 				v6 = t10
 				goto l4
@@ -71071,7 +71071,7 @@ l1:
 			v6 = t12
 			store32(mem, uint64(uint32(v5))+36, uint32(v3))
 			store32(mem, uint64(uint32(v5))+32, uint32(i32(64)))
-			t13 := m._rlk_error(v6, i32(-1), i32(36240), v5+i32(32))
+			t13 := m._rlk_error(v6, i32(-1), i32(36750), v5+i32(32))
 			mem = m.memory
 			v6 = t13
 		}
@@ -71129,7 +71129,7 @@ l1:
 		store32(mem, uint64(uint32(t26))+248, uint32(p25))
 		t27 := int32(load32(mem, uint64(uint32(v3))+36))
 		store32(mem, uint32(v5), uint32(t27))
-		t28 := m._snprintf(v2+v7, i32(4), i32(36236), v5)
+		t28 := m._snprintf(v2+v7, i32(4), i32(36746), v5)
 		mem = m.memory
 		v1 = t28
 		store32(mem, uint64(uint32(v3))+240, uint32(v3+i32(24)))
@@ -71174,7 +71174,7 @@ l1:
 	l9:
 		t37 := int32(load32(mem, uint64(uint32(v5))+52))
 		t38 := int32(load32(mem, uint64(uint32(v4))+28))
-		m._rlk_slots_init(v3+i32(16), t37+i32(80), i32(91084), t38)
+		m._rlk_slots_init(v3+i32(16), t37+i32(80), i32(91596), t38)
 		mem = m.memory
 		store32(mem, uint32(v0), uint32(v3+i32(312)))
 		v6 = i32(0)
@@ -71496,7 +71496,7 @@ func (m *Module) _create_slot(v0, v1, v2 int32) int32 {
 		store32(mem, uint32(v3), uint32(v1))
 		t5 := v0
 		v1 = v4 + v0 + i32(673)
-		t6 := m._snprintf(t5+v1, i32(4), i32(36236), v3)
+		t6 := m._snprintf(t5+v1, i32(4), i32(36746), v3)
 		mem = m.memory
 		v6 = t6
 		store32(mem, uint64(uint32(v4))+224, uint32(v5))
@@ -71818,12 +71818,12 @@ func (m *Module) _rlk_admit(v0 int32) {
 			v4 = t5
 			store32(mem, uint64(uint32(v1))+16, uint32(v2))
 			t7 := v1
-			p6 := i32(87862)
+			p6 := i32(88372)
 			if v4 != 0 {
-				p6 = i32(35867)
+				p6 = i32(36377)
 			}
 			store32(mem, uint64(uint32(t7))+20, uint32(p6))
-			m._rlk_node_error_set(v0+i32(9580), v3, i32(45006), v1+i32(16))
+			m._rlk_node_error_set(v0+i32(9580), v3, i32(45516), v1+i32(16))
 			mem = m.memory
 			mem[uint32(v0+i32(9576))] = byte(i32(1))
 			m._rlk_restart_guard_finish(v0, i64(0), i64(0))
@@ -71846,11 +71846,11 @@ func (m *Module) _rlk_admit(v0 int32) {
 		t13 := int64(load32(mem, uint32(v2+i32(12))))
 		t14 := int64(uint64(t13*v5+i64(999)) / uint64(i64(1000)))
 		store64(mem, uint32(t12), uint64(v5*i64(1000)+t14+i64(2000)))
-		_ = m._snprintf(v1+i32(64), i32(24), i32(36192), v1)
+		_ = m._snprintf(v1+i32(64), i32(24), i32(36702), v1)
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+28, uint32(v1+i32(32)))
 		store32(mem, uint64(uint32(v1))+24, uint32(v1+i32(64)))
-		t16 := int32(load32(mem, uint64(uint32(i32(95008)))+272))
+		t16 := int32(load32(mem, uint64(uint32(i32(95520)))+272))
 		m._rlk_restart_guard_run_script(v0, i32(108), t16, v1+i32(24), i32(2))
 	}
 l1:
@@ -71921,7 +71921,7 @@ func (m *Module) _decide(v0 int32) {
 			p11 = 1
 		}
 		v4 = p10 & p11
-		t12 := int32(load32(mem, uint64(uint32(i32(95008)))+272))
+		t12 := int32(load32(mem, uint64(uint32(i32(95520)))+272))
 		v8 = t12
 		v9 = v1 + i32(64)
 		v3 = i32(0)
@@ -71958,7 +71958,7 @@ func (m *Module) _decide(v0 int32) {
 				store64(mem, uint64(uint32(v1))+16, uint64(i64(172800000000)))
 				store64(mem, uint64(uint32(v1))+56, uint64(i64(0)))
 				store64(mem, uint64(uint32(v1))+48, uint64(i64(0)))
-				_ = m._snprintf(v1+i32(48), i32(24), i32(36192), v1+i32(16))
+				_ = m._snprintf(v1+i32(48), i32(24), i32(36702), v1+i32(16))
 				mem = m.memory
 				t21 := int64(load32(mem, uint64(uint32(v6))+8))
 				t22 := v1
@@ -71966,7 +71966,7 @@ func (m *Module) _decide(v0 int32) {
 				t23 := int64(load32(mem, uint32(v6+i32(12))))
 				t24 := int64(uint64(t23*v10+i64(999)) / uint64(i64(1000)))
 				store64(mem, uint32(t22), uint64(v10*i64(1000)+t24+i64(2000)))
-				_ = m._snprintf(v1+i32(80), i32(24), i32(36192), v1)
+				_ = m._snprintf(v1+i32(80), i32(24), i32(36702), v1)
 				mem = m.memory
 				store32(mem, uint64(uint32(v1))+44, uint32(v1+i32(48)))
 				store32(mem, uint64(uint32(v1))+40, uint32(v1+i32(80)))
@@ -71978,7 +71978,7 @@ func (m *Module) _decide(v0 int32) {
 			t26 := int32(load32(mem, uint64(uint32(v5))+4))
 			t27 := int32(load32(mem, uint64(uint32(t26))+4))
 			store32(mem, uint64(uint32(v1))+32, uint32(t27+i32(1)))
-			m._rlk_node_error_set(v7+i32(9580), i32(1), i32(35734), v1+i32(32))
+			m._rlk_node_error_set(v7+i32(9580), i32(1), i32(36244), v1+i32(32))
 			mem = m.memory
 			m._rlk_restart_guard_finish(v7, i64(0), i64(0))
 			mem = m.memory
@@ -72012,7 +72012,7 @@ func (m *Module) _on_verdict(v0, v1, v2 int32) {
 			default:
 				goto l2
 			case 4:
-				m._refuse_for_error(v0, v1, i32(38490))
+				m._refuse_for_error(v0, v1, i32(39000))
 				mem = m.memory
 				goto l0
 			case 0:
@@ -72029,12 +72029,12 @@ func (m *Module) _on_verdict(v0, v1, v2 int32) {
 						goto l4
 					}
 					t7 := int32(load32(mem, uint64(uint32(v4))+28))
-					t8 := m._strcmp(t7, i32(36082))
+					t8 := m._strcmp(t7, i32(36592))
 					mem = m.memory
 					if t8 != 0 {
 						goto l4
 					}
-					m._scan_for_locks(v0, i32(73885))
+					m._scan_for_locks(v0, i32(74395))
 					mem = m.memory
 					goto l0
 				}
@@ -72048,19 +72048,19 @@ func (m *Module) _on_verdict(v0, v1, v2 int32) {
 						goto l5
 					}
 					t12 := int32(load32(mem, uint64(uint32(v4))+28))
-					t13 := m._strcmp(t12, i32(60236))
+					t13 := m._strcmp(t12, i32(60705))
 					mem = m.memory
 					if t13 != 0 {
 						goto l5
 					}
 					t14 := int32(load32(mem, uint32(v0+i32(1676))))
 					t16 := v3
-					p15 := i32(60125)
+					p15 := i32(60594)
 					if t14 != 0 {
-						p15 = i32(48636)
+						p15 = i32(49146)
 					}
 					store32(mem, uint32(t16), uint32(p15))
-					m._rlk_node_error_set(v0+i32(9580), i32(1), i32(60433), v3)
+					m._rlk_node_error_set(v0+i32(9580), i32(1), i32(60902), v3)
 					mem = m.memory
 					mem[uint32(v0+i32(9576))] = byte(i32(1))
 					m._rlk_restart_guard_finish(v0, i64(0), i64(0))
@@ -72079,7 +72079,7 @@ func (m *Module) _on_verdict(v0, v1, v2 int32) {
 					goto l2
 				}
 				t21 := int32(load32(mem, uint64(uint32(v1))+28))
-				t22 := m._strcmp(t21, i32(41866))
+				t22 := m._strcmp(t21, i32(42376))
 				mem = m.memory
 				if t22 != 0 {
 					goto l2
@@ -72124,7 +72124,7 @@ func (m *Module) _refuse_for_error(v0, v1, v2 int32) {
 		store32(mem, uint64(uint32(v3))+4, uint32(i32(128)))
 		store32(mem, uint32(v3), uint32(v2))
 		store32(mem, uint64(uint32(v3))+8, uint32(v3+i32(152)|i32(4)))
-		m._rlk_node_error_set(v0+i32(9580), i32(25), i32(44231), v3)
+		m._rlk_node_error_set(v0+i32(9580), i32(25), i32(44741), v3)
 		mem = m.memory
 		goto l1
 	}
@@ -72173,9 +72173,9 @@ func (m *Module) _scan_for_locks(v0, v1 int32) {
 	}
 l1:
 	store32(mem, uint64(uint32(v2))+44, uint32(v1))
-	store32(mem, uint64(uint32(v2))+40, uint32(i32(73885)))
-	store32(mem, uint64(uint32(v2))+32, uint32(i32(66452)))
-	t9 := int32(load32(mem, uint64(uint32(i32(95008)))+288))
+	store32(mem, uint64(uint32(v2))+40, uint32(i32(74395)))
+	store32(mem, uint64(uint32(v2))+32, uint32(i32(66921)))
+	t9 := int32(load32(mem, uint64(uint32(i32(95520)))+288))
 	t10 := v2
 	v5 = t9
 	store32(mem, uint64(uint32(t10))+36, uint32(v5))
@@ -72234,7 +72234,7 @@ func (m *Module) _on_scanned(v0, v1, v2 int32) {
 			default:
 				goto l2
 			case 4:
-				m._refuse_for_error(v0, v1, i32(38617))
+				m._refuse_for_error(v0, v1, i32(39127))
 				mem = m.memory
 				return
 			case 0:
@@ -72254,7 +72254,7 @@ func (m *Module) _on_scanned(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		m._rlk_link_unexpected(v0, i32(66452))
+		m._rlk_link_unexpected(v0, i32(66921))
 		mem = m.memory
 		return
 	l4:
@@ -72276,7 +72276,7 @@ func (m *Module) _on_scanned(v0, v1, v2 int32) {
 		{
 			t8 := int32(load32(mem, uint64(uint32(v1))+28))
 			v1 = t8
-			t9 := m._strcmp(v1, i32(73885))
+			t9 := m._strcmp(v1, i32(74395))
 			mem = m.memory
 			if t9 != 0 {
 				goto l6
@@ -72301,7 +72301,7 @@ func (m *Module) _found_lock(v0, v1 int32) {
 	m._rlk_server_text(v0, v2+i32(16), i32(64), t1, t2)
 	mem = m.memory
 	store32(mem, uint32(v2), uint32(v2+i32(16)))
-	m._rlk_node_error_set(v0+i32(9580), i32(1), i32(35837), v2)
+	m._rlk_node_error_set(v0+i32(9580), i32(1), i32(36347), v2)
 	mem = m.memory
 	mem[uint32(v0+i32(9576))] = byte(i32(1))
 	m._rlk_restart_guard_finish(v0, i64(0), i64(0))
@@ -72489,7 +72489,7 @@ func (m *Module) _rlk_link_check(v0 int32) {
 			if t0 == 0 {
 				goto l0
 			}
-			m._rlk_link_write_bytes(v0, i32(110), i32(102128), i32(87576), i32(43))
+			m._rlk_link_write_bytes(v0, i32(110), i32(102640), i32(88086), i32(43))
 			mem = m.memory
 			goto l1
 		}
@@ -72499,7 +72499,7 @@ func (m *Module) _rlk_link_check(v0 int32) {
 			if t1 == 0 {
 				goto l2
 			}
-			m._rlk_link_write_bytes(v0, i32(111), i32(102128), i32(87673), i32(32))
+			m._rlk_link_write_bytes(v0, i32(111), i32(102640), i32(88183), i32(32))
 			mem = m.memory
 			goto l1
 		}
@@ -72509,7 +72509,7 @@ func (m *Module) _rlk_link_check(v0 int32) {
 			if t2 == 0 {
 				goto l3
 			}
-			m._rlk_link_write_bytes(v0, i32(112), i32(102128), i32(87646), i32(26))
+			m._rlk_link_write_bytes(v0, i32(112), i32(102640), i32(88156), i32(26))
 			mem = m.memory
 			goto l1
 		}
@@ -72518,9 +72518,9 @@ func (m *Module) _rlk_link_check(v0 int32) {
 		if t3 == 0 {
 			goto l1
 		}
-		m._rlk_link_write_bytes(v0, i32(113), i32(102128), i32(87646), i32(26))
+		m._rlk_link_write_bytes(v0, i32(113), i32(102640), i32(88156), i32(26))
 		mem = m.memory
-		m._rlk_link_write_bytes(v0, i32(114), i32(102128), i32(87805), i32(14))
+		m._rlk_link_write_bytes(v0, i32(114), i32(102640), i32(88315), i32(14))
 		mem = m.memory
 	}
 l1:
@@ -72533,7 +72533,7 @@ l1:
 		if t5 != 0 {
 			goto l4
 		}
-		m._rlk_link_write_bytes(v0, i32(115), i32(102128), i32(87620), i32(25))
+		m._rlk_link_write_bytes(v0, i32(115), i32(102640), i32(88130), i32(25))
 		mem = m.memory
 	}
 l4:
@@ -72548,12 +72548,12 @@ l4:
 			if uint32(t8) < uint32(i32(7)) {
 				goto l6
 			}
-			m._rlk_link_write_bytes(v0, i32(116), i32(102128), i32(87706), i32(92))
+			m._rlk_link_write_bytes(v0, i32(116), i32(102640), i32(88216), i32(92))
 			mem = m.memory
 			goto l5
 		}
 	l6:
-		m._rlk_link_write_bytes(v0, i32(116), i32(102128), i32(87820), i32(39))
+		m._rlk_link_write_bytes(v0, i32(116), i32(102640), i32(88330), i32(39))
 		mem = m.memory
 	}
 l5:
@@ -72573,8 +72573,8 @@ l5:
 		v2 = t11
 	}
 l8:
-	m._rlk_encode_get(v1+i32(48), v2, i32(87862))
-	m._rlk_link_write(v0, i32(117), i32(102128))
+	m._rlk_encode_get(v1+i32(48), v2, i32(88372))
+	m._rlk_link_write(v0, i32(117), i32(102640))
 }
 func (m *Module) _on_both(v0, v1, v2 int32) {
 	m._on_replication(v0, v1, v2)
@@ -72604,7 +72604,7 @@ func (m *Module) _on_replication(v0, v1, v2 int32) {
 						goto l3
 					}
 					v6 = v5 + v6
-					t4 := m._memcmp(v6, i32(69379), i32(5))
+					t4 := m._memcmp(v6, i32(69848), i32(5))
 					mem = m.memory
 					if t4 != 0 {
 						goto l3
@@ -72614,7 +72614,7 @@ func (m *Module) _on_replication(v0, v1, v2 int32) {
 				}
 			l3:
 				{
-					t5 := m._strstr(v5, i32(69379))
+					t5 := m._strstr(v5, i32(69848))
 					mem = m.memory
 					v6 = t5
 					if v6 != 0 {
@@ -72656,7 +72656,7 @@ func (m *Module) _on_replication(v0, v1, v2 int32) {
 				goto l6
 			}
 			v1 = v5 + v6
-			t13 := m._memcmp(v1, i32(69385), i32(15))
+			t13 := m._memcmp(v1, i32(69854), i32(15))
 			mem = m.memory
 			if t13 != 0 {
 				goto l6
@@ -72665,7 +72665,7 @@ func (m *Module) _on_replication(v0, v1, v2 int32) {
 			goto l1
 		}
 	l6:
-		t14 := m._strstr(v5, i32(69385))
+		t14 := m._strstr(v5, i32(69854))
 		mem = m.memory
 		v1 = t14
 		if v1 == 0 {
@@ -72704,7 +72704,7 @@ l1:
 			goto l7
 		}
 	l8:
-		t21 := m._strcspn(v3, i32(87857))
+		t21 := m._strcspn(v3, i32(88367))
 		mem = m.memory
 		v1 = t21
 		p22 := i32(63)
@@ -72767,7 +72767,7 @@ l7:
 	mem[uint64(uint32(v0))+11136] = byte(i32(0))
 	return
 l14:
-	t30 := m._strncmp(v4, i32(48686), i32(6))
+	t30 := m._strncmp(v4, i32(49196), i32(6))
 	mem = m.memory
 	t31 := v0
 	var p32 int32
@@ -72829,7 +72829,7 @@ l0:
 			goto l2
 		}
 	l3:
-		t9 := m._strstr(v3, i32(69401))
+		t9 := m._strstr(v3, i32(69870))
 		mem = m.memory
 		v1 = t9
 		if v1 == 0 {
@@ -72868,7 +72868,7 @@ l2:
 			return
 		}
 	l5:
-		t16 := m._strcspn(v4, i32(87857))
+		t16 := m._strcspn(v4, i32(88367))
 		mem = m.memory
 		v1 = t16
 		p17 := i32(63)
@@ -72972,14 +72972,14 @@ l0:
 					goto l3
 				}
 				v1 = v3 + v5
-				t8 := m._memcmp(v1, i32(69349), i32(19))
+				t8 := m._memcmp(v1, i32(69818), i32(19))
 				mem = m.memory
 				if t8 == 0 {
 					goto l4
 				}
 			}
 		l3:
-			t9 := m._strstr(v3, i32(69349))
+			t9 := m._strstr(v3, i32(69818))
 			mem = m.memory
 			v1 = t9
 			if v1 == 0 {
@@ -73053,7 +73053,7 @@ l2:
 					goto l3
 				}
 				v4 = v3 + v4
-				t8 := m._memcmp(v4, i32(69410), i32(26))
+				t8 := m._memcmp(v4, i32(69879), i32(26))
 				mem = m.memory
 				if t8 == 0 {
 					goto l4
@@ -73061,7 +73061,7 @@ l2:
 			}
 		l3:
 			{
-				t9 := m._strstr(v3, i32(69410))
+				t9 := m._strstr(v3, i32(69879))
 				mem = m.memory
 				v4 = t9
 				if v4 != 0 {
@@ -73093,7 +73093,7 @@ l2:
 				goto l8
 			}
 			v1 = v3 + v4
-			t15 := m._memcmp(v1, i32(69323), i32(14))
+			t15 := m._memcmp(v1, i32(69792), i32(14))
 			mem = m.memory
 			if t15 == 0 {
 				goto l9
@@ -73101,7 +73101,7 @@ l2:
 		}
 	l8:
 		{
-			t16 := m._strstr(v3, i32(69323))
+			t16 := m._strstr(v3, i32(69792))
 			mem = m.memory
 			v1 = t16
 			if v1 != 0 {
@@ -73143,7 +73143,7 @@ func (m *Module) _on_incarnation(v0, v1, v2 int32) {
 	store64(mem, uint32(v3+i32(216)), uint64(t5))
 	t6 := int64(load64(mem, uint64(uint32(v0))+11096))
 	store64(mem, uint64(uint32(v3))+208, uint64(t6))
-	v4 = i32(87862)
+	v4 = i32(88372)
 	{
 		t7 := int32(load32(mem, uint32(v1)))
 		if t7 != i32(1) {
@@ -73162,7 +73162,7 @@ l0:
 			goto l1
 		}
 		store32(mem, uint32(v3), uint32(v4))
-		_ = m._snprintf(v5, i32(96), i32(46327), v3)
+		_ = m._snprintf(v5, i32(96), i32(46837), v3)
 		mem = m.memory
 		t12 := v4
 		v5 = v0 + i32(11464)
@@ -73390,7 +73390,7 @@ func (m *Module) _connect_to_host(v0 int32) {
 							v4 = t17
 							store32(mem, uint64(uint32(v1))+36, uint32(v3))
 							store32(mem, uint64(uint32(v1))+32, uint32(v4+i32(1)))
-							m._rlk_trace(v2, i32(39714), v1+i32(32))
+							m._rlk_trace(v2, i32(40224), v1+i32(32))
 							mem = m.memory
 							mem[uint64(uint32(v0))+8261] = byte(i32(1))
 							store32(mem, uint64(uint32(v0))+9292, uint32(i32(0)))
@@ -73399,7 +73399,7 @@ func (m *Module) _connect_to_host(v0 int32) {
 					l8:
 						store32(mem, uint64(uint32(v0))+9292, uint32(v4))
 						store32(mem, uint64(uint32(v1))+16, uint32(v3))
-						m._rlk_node_error_set(v2, i32(7), i32(46067), v1+i32(16))
+						m._rlk_node_error_set(v2, i32(7), i32(46577), v1+i32(16))
 						mem = m.memory
 						t18 := int32(load32(mem, uint64(uint32(v0))+11648))
 						m._rlk_link_fail(v0, t18, v0+i32(11652))
@@ -73466,7 +73466,7 @@ func (m *Module) _connect_to_host(v0 int32) {
 		}
 		store32(mem, uint64(uint32(v1))+4, uint32(v3))
 		store32(mem, uint32(v1), uint32(i32(63)))
-		_ = m._snprintf(v0+i32(8262), i32(64), i32(44256), v1)
+		_ = m._snprintf(v0+i32(8262), i32(64), i32(44766), v1)
 	}
 l1:
 	m._connect_to_next(v0)
@@ -73510,7 +73510,7 @@ func (m *Module) _connect_to_master(v0 int32) {
 		if v3 != 0 {
 			goto l2
 		}
-		m._rlk_link_fail(v0, i32(0), i32(87862))
+		m._rlk_link_fail(v0, i32(0), i32(88372))
 		mem = m.memory
 		goto l1
 	l2:
@@ -73556,7 +73556,7 @@ func (m *Module) _use_found(v0, v1 int32) {
 	}
 l1:
 	store32(mem, uint64(uint32(v2))+32, uint32(v1+i32(1028)))
-	_ = m._snprintf(v2+i32(48), i32(128), i32(46327), v2+i32(32))
+	_ = m._snprintf(v2+i32(48), i32(128), i32(46837), v2+i32(32))
 	mem = m.memory
 	m._rlk_link_forget_lookup(v0)
 	mem = m.memory
@@ -73583,7 +73583,7 @@ l1:
 			t11 := int32(load32(mem, uint64(uint32(v3))+4))
 			store32(mem, uint64(uint32(v2))+16, uint32(t11+i32(1)))
 			store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(48)))
-			m._rlk_trace(v1, i32(39714), v2+i32(16))
+			m._rlk_trace(v1, i32(40224), v2+i32(16))
 			mem = m.memory
 			mem[uint32(v0+i32(8261))] = byte(i32(1))
 			store32(mem, uint32(v0+i32(9292)), uint32(i32(0)))
@@ -73592,7 +73592,7 @@ l1:
 	l3:
 		store32(mem, uint32(v0+i32(9292)), uint32(v1))
 		store32(mem, uint32(v2), uint32(v2+i32(48)))
-		m._rlk_node_error_set(v0+i32(11648), i32(7), i32(46067), v2)
+		m._rlk_node_error_set(v0+i32(11648), i32(7), i32(46577), v2)
 		mem = m.memory
 		t12 := int32(load32(mem, uint64(uint32(v0))+11648))
 		m._rlk_link_fail(v0, t12, v0+i32(11652))
@@ -73638,7 +73638,7 @@ l0:
 	mem[uint32(v0+i32(9572))] = byte(i32(0))
 	mem[uint32(v0+i32(9296))] = byte(v1)
 	{
-		t6 := m._rlk_io_open(v0+i32(6940), i32(91116), v0, v0+i32(7232), v0+i32(11648))
+		t6 := m._rlk_io_open(v0+i32(6940), i32(91628), v0, v0+i32(7232), v0+i32(11648))
 		mem = m.memory
 		if t6 != 0 {
 			goto l1
@@ -73812,9 +73812,9 @@ func (m *Module) fn750(v0 int32, v1 int64) {
 					v0 = t9
 					t10 := int32(load32(mem, uint64(uint32(v4))+4))
 					v4 = t10
-					store32(mem, uint64(uint32(v2))+20, uint32(i32(38448)))
+					store32(mem, uint64(uint32(v2))+20, uint32(i32(38958)))
 					store32(mem, uint64(uint32(v2))+16, uint32(v4+i32(1)))
-					m._rlk_trace(v0, i32(39714), v2+i32(16))
+					m._rlk_trace(v0, i32(40224), v2+i32(16))
 					mem = m.memory
 					mem[uint32(v3+i32(8261))] = byte(i32(1))
 					store32(mem, uint32(v3+i32(9292)), uint32(i32(0)))
@@ -73824,8 +73824,8 @@ func (m *Module) fn750(v0 int32, v1 int64) {
 				}
 			l4:
 				store32(mem, uint32(v3+i32(9292)), uint32(v0))
-				store32(mem, uint32(v2), uint32(i32(38448)))
-				m._rlk_node_error_set(v3+i32(11648), i32(7), i32(46067), v2)
+				store32(mem, uint32(v2), uint32(i32(38958)))
+				m._rlk_node_error_set(v3+i32(11648), i32(7), i32(46577), v2)
 				mem = m.memory
 				t11 := int32(load32(mem, uint64(uint32(v3))+11648))
 				m._rlk_link_fail(v3, t11, v3+i32(11652))
@@ -73843,7 +73843,7 @@ func (m *Module) fn750(v0 int32, v1 int64) {
 					if t12 == 0 {
 						goto l5
 					}
-					m._rlk_node_error_set(v3+i32(11648), i32(1), i32(53858), i32(0))
+					m._rlk_node_error_set(v3+i32(11648), i32(1), i32(54368), i32(0))
 					mem = m.memory
 					goto l6
 				}
@@ -73971,7 +73971,7 @@ l1:
 }
 func (m *Module) _on_vanished(v0 int32) {
 	m._rlk_link_close(v0)
-	m._rlk_link_lost(v0, i32(91136))
+	m._rlk_link_lost(v0, i32(91648))
 }
 func (m *Module) _rlk_link_move(v0, v1, v2, v3 int32) {
 	mem := m.memory
@@ -74140,7 +74140,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				mem = m.memory
 				v1 = t1
 				if v1 < i32(0) {
-					t5 := int32(load32(mem, uint32(m.___tls_base+i32(104968))))
+					t5 := int32(load32(mem, uint32(m.___tls_base+i32(105480))))
 					t6 := m._strerror(t5)
 					mem = m.memory
 					v3 = t6
@@ -74151,14 +74151,14 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				if t2 == 0 {
 					goto l1
 				}
-				t3 := int32(load32(mem, uint32(m.___tls_base+i32(104968))))
+				t3 := int32(load32(mem, uint32(m.___tls_base+i32(105480))))
 				t4 := m._strerror(t3)
 				mem = m.memory
 				v3 = t4
 				goto l2
 			}
 		l1:
-			v3 = i32(50604)
+			v3 = i32(51114)
 			t7 := int32(load32(mem, uint64(uint32(v2))+24))
 			if t7&i32(57344) == i32(0x8000) {
 				goto l4
@@ -74196,14 +74196,14 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				if v6 > i32(-1) {
 					goto l8
 				}
-				t12 := int32(load32(mem, uint32(m.___tls_base+i32(104968))))
+				t12 := int32(load32(mem, uint32(m.___tls_base+i32(105480))))
 				t13 := m._strerror(t12)
 				mem = m.memory
 				v3 = t13
 				goto l9
 			}
 		l8:
-			v3 = i32(91344)
+			v3 = i32(91856)
 			if uint32(v6) > uint32(i32(0x20000)) {
 				goto l9
 			}
@@ -74219,15 +74219,15 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 			t17 := m._strlen(v6)
 			mem = m.memory
 			store32(mem, uint64(uint32(t16))+12, uint32(t17))
-			v3 = i32(69638)
-			v7 = i32(87862)
-			t18 := m._rlk_line_is_utf8(v6, i32(87862))
+			v3 = i32(70148)
+			v7 = i32(88372)
+			t18 := m._rlk_line_is_utf8(v6, i32(88372))
 			mem = m.memory
 			if t18 == 0 {
 				goto l9
 			}
-			store32(mem, uint32(v0), uint32(i32(87862)))
-			store32(mem, uint64(uint32(v0))+4, uint32(i32(87862)))
+			store32(mem, uint32(v0), uint32(i32(88372)))
+			store32(mem, uint64(uint32(v0))+4, uint32(i32(88372)))
 			{
 				t19 := int32(load32(mem, uint64(uint32(v0))+8))
 				v3 = t19
@@ -74260,7 +74260,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 						if t24 == 0 {
 							goto l13
 						}
-						v3 = i32(58330)
+						v3 = i32(58799)
 						goto l9
 					}
 				l13:
@@ -74283,11 +74283,11 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				if t27 != 0 {
 					goto l15
 				}
-				v3 = i32(34801)
+				v3 = i32(35311)
 				goto l9
 			}
 		l15:
-			v3 = i32(91344)
+			v3 = i32(91856)
 			t28 := int32(load32(mem, uint32(v0)))
 			t29 := m._strlen(t28)
 			mem = m.memory
@@ -74298,7 +74298,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 			mem = m.memory
 			p31 := i32(0)
 			if uint32(t30) > uint32(i32(0xffff)) {
-				p31 = i32(91344)
+				p31 = i32(91856)
 			}
 			v3 = p31
 		}
@@ -74385,7 +74385,7 @@ func (m *Module) _redlock_credentials_set(v0, v1, v2 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		p1 := i32(87862)
+		p1 := i32(88372)
 		if v1 != 0 {
 			p1 = v1
 		}
@@ -74558,8 +74558,8 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 	v7 = v4 + i32(4)
 	store32(mem, uint64(uint32(t2))+20, uint32(v7))
 	store64(mem, uint64(uint32(v0))+12, uint64(i64(0)))
-	store32(mem, uint64(uint32(v0))+8, uint32(i32(87862)))
-	store32(mem, uint64(uint32(v0))+4, uint32(i32(87862)))
+	store32(mem, uint64(uint32(v0))+8, uint32(i32(88372)))
+	store32(mem, uint64(uint32(v0))+4, uint32(i32(88372)))
 	store32(mem, uint32(v0), uint32(v6))
 	{
 		{
@@ -74567,17 +74567,17 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 			if t3 == 0 {
 				goto l0
 			}
-			t4 := int32(load16(mem, uint64(uint32(i32(0)))+54313))
+			t4 := int32(load16(mem, uint64(uint32(i32(0)))+54823))
 			store16(mem, uint32(v7+i32(40)), uint16(t4))
-			t5 := int64(load64(mem, uint64(uint32(i32(0)))+54305))
+			t5 := int64(load64(mem, uint64(uint32(i32(0)))+54815))
 			store64(mem, uint32(v7+i32(32)), uint64(t5))
-			t6 := int64(load64(mem, uint64(uint32(i32(0)))+54297))
+			t6 := int64(load64(mem, uint64(uint32(i32(0)))+54807))
 			store64(mem, uint32(v7+i32(24)), uint64(t6))
-			t7 := int64(load64(mem, uint64(uint32(i32(0)))+54289))
+			t7 := int64(load64(mem, uint64(uint32(i32(0)))+54799))
 			store64(mem, uint32(v7+i32(16)), uint64(t7))
-			t8 := int64(load64(mem, uint64(uint32(i32(0)))+54281))
+			t8 := int64(load64(mem, uint64(uint32(i32(0)))+54791))
 			store64(mem, uint32(v7+i32(8)), uint64(t8))
-			t9 := int64(load64(mem, uint64(uint32(i32(0)))+54273))
+			t9 := int64(load64(mem, uint64(uint32(i32(0)))+54783))
 			store64(mem, uint32(v7), uint64(t9))
 			t10 := int32(load32(mem, uint64(uint32(v1))+8))
 			t11 := int32(load32(mem, uint64(uint32(v1))+4))
@@ -74591,11 +74591,11 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 		if v3 == 0 {
 			goto l2
 		}
-		t14 := int32(mem[uint64(uint32(i32(0)))+87203])
+		t14 := int32(mem[uint64(uint32(i32(0)))+87713])
 		mem[uint32(v7+i32(16))] = byte(t14)
-		t15 := int64(load64(mem, uint64(uint32(i32(0)))+87195))
+		t15 := int64(load64(mem, uint64(uint32(i32(0)))+87705))
 		store64(mem, uint32(v7+i32(8)), uint64(t15))
-		t16 := int64(load64(mem, uint64(uint32(i32(0)))+87187))
+		t16 := int64(load64(mem, uint64(uint32(i32(0)))+87697))
 		store64(mem, uint32(v7), uint64(t16))
 		v7 = i32(-1)
 		{
@@ -74645,7 +74645,7 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 	l3:
 		store32(mem, uint64(uint32(v5))+4, uint32(v1))
 		store32(mem, uint32(v5), uint32(v3))
-		_ = m._snprintf(v5+i32(16), i32(512), i32(46042), v5)
+		_ = m._snprintf(v5+i32(16), i32(512), i32(46552), v5)
 		mem = m.memory
 		t26 := int32(load32(mem, uint64(uint32(v0))+20))
 		v1 = t26
@@ -74747,7 +74747,7 @@ func (m *Module) _rlk_credentials_explain(v0, v1 int32) {
 						if v6 == 0 {
 							goto l1
 						}
-						v7 = i32(58407)
+						v7 = i32(58876)
 						if v4 == 0 {
 							goto l2
 						}
@@ -74785,7 +74785,7 @@ func (m *Module) _rlk_credentials_explain(v0, v1 int32) {
 					if v6 == 0 {
 						goto l5
 					}
-					v7 = i32(56272)
+					v7 = i32(56782)
 					if v4 == 0 {
 						goto l2
 					}
@@ -74811,7 +74811,7 @@ func (m *Module) _rlk_credentials_explain(v0, v1 int32) {
 		store32(mem, uint32(v2), uint32(v7))
 		store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(8)|i32(4)))
 		t12 := int32(load32(mem, uint64(uint32(v2))+8))
-		m._rlk_node_error_set(v1, t12, i32(46095), v2)
+		m._rlk_node_error_set(v1, t12, i32(46605), v2)
 	}
 l4:
 	m.___stack_pointer = v2 + i32(208)
@@ -75053,7 +75053,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			t3 := v2
 			v1 = t2
 			store32(mem, uint64(uint32(t3))+44, uint32(v1))
-			t4 := m._rlk_wire_is_error(v1, i32(66881))
+			t4 := m._rlk_wire_is_error(v1, i32(67350))
 			mem = m.memory
 			v3 = t4
 			v1 = i32(1)
@@ -75086,7 +75086,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 					goto l9
 				}
 				t6 := int32(load32(mem, uint64(uint32(v1))+28))
-				t7 := m._strcmp(t6, i32(66469))
+				t7 := m._strcmp(t6, i32(66938))
 				mem = m.memory
 				if t7 == 0 {
 					goto l7
@@ -75094,7 +75094,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			}
 		l9:
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(91424)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(91936)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 3:
@@ -75151,14 +75151,14 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 					}
 				l15:
 					store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-					store32(mem, uint64(uint32(v2))+44, uint32(i32(91424)))
+					store32(mem, uint64(uint32(v2))+44, uint32(i32(91936)))
 					store32(mem, uint32(v2), uint32(i32(6)))
 					goto l7
 				}
 			}
 		l12:
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(91424)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(91936)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 1, 4, 6:
@@ -75199,7 +75199,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 						goto l7
 					l21:
 						store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-						store32(mem, uint64(uint32(v2))+44, uint32(i32(91424)))
+						store32(mem, uint64(uint32(v2))+44, uint32(i32(91936)))
 						store32(mem, uint32(v2), uint32(i32(6)))
 						goto l7
 					}
@@ -75228,7 +75228,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 				goto l7
 			}
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(91424)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(91936)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 7:
@@ -75304,7 +75304,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 							goto l7
 						default:
 							store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-							store32(mem, uint64(uint32(v2))+44, uint32(i32(91424)))
+							store32(mem, uint64(uint32(v2))+44, uint32(i32(91936)))
 							store32(mem, uint32(v2), uint32(i32(6)))
 							goto l7
 						}
@@ -75313,7 +75313,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			}
 		l24:
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(91424)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(91936)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		}
@@ -75327,7 +75327,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 		}
 		t46 := int32(load32(mem, uint64(uint32(v2))+44))
 		var p47 int32
-		if t46 != i32(91424) {
+		if t46 != i32(91936) {
 			p47 = 1
 		}
 		v1 = p47
@@ -75368,7 +75368,7 @@ func (m *Module) _decode_fenced(v0, v1, v2 int32) {
 	}
 l0:
 	store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-	store32(mem, uint64(uint32(v2))+44, uint32(i32(91424)))
+	store32(mem, uint64(uint32(v2))+44, uint32(i32(91936)))
 	store32(mem, uint32(v2), uint32(i32(6)))
 	return
 l1:
@@ -75421,7 +75421,7 @@ l2:
 		v8 = t14 + i64(4)
 		if uint64(v8) > uint64(i64(5)) {
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(91424)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(91936)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			return
 		}
@@ -75437,19 +75437,19 @@ l2:
 		case 4:
 			store64(mem, uint64(uint32(v2))+24, uint64(v5))
 			store32(mem, uint32(v2), uint32(i32(1)))
-			t15 := m._is_text(v4, i32(70288))
+			t15 := m._is_text(v4, i32(70798))
 			mem = m.memory
 			mem[uint64(uint32(v2))+8] = byte(t15)
 			return
 		case 1:
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(54)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(91456)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(91968)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			return
 		default:
 			if v0 != i32(3) {
 				store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-				store32(mem, uint64(uint32(v2))+44, uint32(i32(91424)))
+				store32(mem, uint64(uint32(v2))+44, uint32(i32(91936)))
 				store32(mem, uint32(v2), uint32(i32(6)))
 				return
 			}
@@ -75466,7 +75466,7 @@ l8:
 		return
 	}
 	store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-	store32(mem, uint64(uint32(v2))+44, uint32(i32(91424)))
+	store32(mem, uint64(uint32(v2))+44, uint32(i32(91936)))
 	store32(mem, uint32(v2), uint32(i32(6)))
 }
 func (m *Module) _read_place(v0, v1, v2 int32) int32 {
@@ -75662,7 +75662,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 								goto l8
 							default:
 								store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-								store32(mem, uint64(uint32(v2))+44, uint32(i32(91424)))
+								store32(mem, uint64(uint32(v2))+44, uint32(i32(91936)))
 								v0 = i32(6)
 								store32(mem, uint32(v2), uint32(i32(6)))
 								goto l8
@@ -75700,7 +75700,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 								goto l12
 							}
 							t18 := int32(load32(mem, uint64(uint32(v1))+28))
-							t19 := m._strcmp(t18, i32(66469))
+							t19 := m._strcmp(t18, i32(66938))
 							mem = m.memory
 							if t19 != 0 {
 								goto l12
@@ -75716,7 +75716,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 						}
 					l12:
 						store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-						store32(mem, uint64(uint32(v2))+44, uint32(i32(91424)))
+						store32(mem, uint64(uint32(v2))+44, uint32(i32(91936)))
 						v0 = i32(6)
 						store32(mem, uint32(v2), uint32(i32(6)))
 						v1 = i32(0)
@@ -75744,7 +75744,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 				goto l2
 			}
 			t4 := int32(load32(mem, uint64(uint32(v1))+28))
-			t5 := m._rlk_reply_denies(t4, i32(86309))
+			t5 := m._rlk_reply_denies(t4, i32(86819))
 			mem = m.memory
 			if t5 == 0 {
 				goto l2
@@ -75793,7 +75793,7 @@ func (m *Module) _rlk_target_of(v0, v1 int32) {
 	t8 := int32(load32(mem, uint64(uint32(v1))+9292))
 	t9 := v0
 	v3 = t8
-	p10 := i32(87862)
+	p10 := i32(88372)
 	if v3 != 0 {
 		p10 = v3<<6 + v1 + i32(8198)
 	}
@@ -75838,7 +75838,7 @@ func (m *Module) _rlk_dial_failed(v0, v1 int32) {
 	v2 = t0 - i32(16)
 	m.___stack_pointer = v2
 	mem := m.memory
-	t1 := int32(load32(mem, uint32(m.___tls_base+i32(104968))))
+	t1 := int32(load32(mem, uint32(m.___tls_base+i32(105480))))
 	t2 := _rlk_errno_code(t1)
 	mem = m.memory
 	v3 = t2
@@ -75852,14 +75852,14 @@ func (m *Module) _rlk_dial_failed(v0, v1 int32) {
 			goto l1
 		}
 	l0:
-		t4 := int32(load32(mem, uint32(m.___tls_base+i32(104968))))
+		t4 := int32(load32(mem, uint32(m.___tls_base+i32(105480))))
 		t5 := m._strerror(t4)
 		mem = m.memory
 		v0 = t5
 	}
 l1:
 	store32(mem, uint32(v2), uint32(v0))
-	m._rlk_node_error_set(v1, v3, i32(46327), v2)
+	m._rlk_node_error_set(v1, v3, i32(46837), v2)
 	m.___stack_pointer = v2 + i32(16)
 }
 func (m *Module) _rlk_dial(v0, v1 int32) int32 {
@@ -75870,7 +75870,7 @@ func (m *Module) _rlk_dial(v0, v1 int32) int32 {
 	v3 = m.___tls_base
 	_rlk_socket_prepare()
 	mem := m.memory
-	store32(mem, uint32(v3+i32(104968)), uint32(i32(0)))
+	store32(mem, uint32(v3+i32(105480)), uint32(i32(0)))
 	{
 		{
 			t1 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -75892,7 +75892,7 @@ func (m *Module) _rlk_dial(v0, v1 int32) int32 {
 		v0 = t6
 	}
 l1:
-	t7 := int32(load32(mem, uint32(m.___tls_base+i32(104968))))
+	t7 := int32(load32(mem, uint32(m.___tls_base+i32(105480))))
 	v4 = t7
 	{
 		t8 := _rlk_hiredis_version_matches(v0, v1+i32(4), i32(192))
@@ -75908,7 +75908,7 @@ l1:
 				mem = m.memory
 				goto l4
 			}
-			store32(mem, uint32(m.___tls_base+i32(104968)), uint32(v4))
+			store32(mem, uint32(m.___tls_base+i32(105480)), uint32(v4))
 			t10 := _rlk_errno_code(v4)
 			mem = m.memory
 			v3 = t10
@@ -75922,19 +75922,19 @@ l1:
 					goto l7
 				}
 			l6:
-				t12 := int32(load32(mem, uint32(m.___tls_base+i32(104968))))
+				t12 := int32(load32(mem, uint32(m.___tls_base+i32(105480))))
 				t13 := m._strerror(t12)
 				mem = m.memory
 				v4 = t13
 			}
 		l7:
 			store32(mem, uint32(v2), uint32(v4))
-			m._rlk_node_error_set(v1, v3, i32(46327), v2)
+			m._rlk_node_error_set(v1, v3, i32(46837), v2)
 			mem = m.memory
 			goto l8
 		}
 		v0 = i32(0)
-		m._rlk_node_error_set(v1, i32(1), i32(34876), i32(0))
+		m._rlk_node_error_set(v1, i32(1), i32(35386), i32(0))
 		mem = m.memory
 		goto l4
 	}
@@ -75971,14 +75971,14 @@ func (m *Module) _rlk_dial_start_tls(v0, v1, v2, v3 int32) int32 {
 			t3 := int32(load32(mem, uint32(v7)))
 			store32(mem, uint32(v7), uint32(t3+i32(1)))
 			t4 := int32(load32(mem, uint64(uint32(v5))+40))
-			m._rlk_trace(t4, i32(60871), i32(0))
+			m._rlk_trace(t4, i32(61340), i32(0))
 			mem = m.memory
 			goto l2
 		case 1:
 			t5 := int32(load32(mem, uint64(uint32(v5))+40))
 			v7 = t5
 			store32(mem, uint64(uint32(v4))+16, uint32(v4+i32(32)))
-			m._rlk_trace(v7, i32(60180), v4+i32(16))
+			m._rlk_trace(v7, i32(60649), v4+i32(16))
 			mem = m.memory
 			m._rlk_warn_of_tls_files(v5, v4+i32(32))
 			mem = m.memory
@@ -76008,8 +76008,8 @@ l3:
 func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 	var v3 int32
 	mem := m.memory
-	store32(mem, uint64(uint32(v2))+4, uint32(i32(70282)))
-	store32(mem, uint32(v2), uint32(i32(64970)))
+	store32(mem, uint64(uint32(v2))+4, uint32(i32(70792)))
+	store32(mem, uint32(v2), uint32(i32(65439)))
 	v3 = i32(2)
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+8))
@@ -76017,12 +76017,12 @@ func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 		if t1 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v2))+8, uint32(i32(66499)))
+		store32(mem, uint64(uint32(v2))+8, uint32(i32(66968)))
 		t2 := int32(load32(mem, uint64(uint32(v0))+4))
 		t3 := v2
 		v3 = t2
 		t4 := int32(mem[uint32(v3)])
-		p5 := i32(37856)
+		p5 := i32(38366)
 		if t4 != 0 {
 			p5 = v3
 		}
@@ -76033,7 +76033,7 @@ func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 	}
 l0:
 	v2 = v2 + v3<<2
-	store32(mem, uint32(v2), uint32(i32(66896)))
+	store32(mem, uint32(v2), uint32(i32(67365)))
 	store32(mem, uint32(v2+i32(4)), uint32(v1))
 	return v3 + i32(2)
 }
@@ -76044,7 +76044,7 @@ func (m *Module) _rlk_dial_auth_args(v0, v1 int32) int32 {
 		t0 := int32(load32(mem, uint64(uint32(v0))+8))
 		t1 := int32(mem[uint32(t0)])
 		if t1 != 0 {
-			store32(mem, uint32(v1), uint32(i32(66499)))
+			store32(mem, uint32(v1), uint32(i32(66968)))
 			v2 = i32(1)
 			{
 				t2 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -76075,7 +76075,7 @@ func (m *Module) _rlk_dial_lacks_hello(v0 int32) int32 {
 		t1 := int32(load32(m.memory, uint64(uint32(v0))+28))
 		v2 = t1
 		v3 = i32(0)
-		v0 = i32(91520)
+		v0 = i32(92032)
 	l1:
 		{
 			t2 := int32(load32(m.memory, uint32(v0)))
@@ -76128,8 +76128,8 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 			}
 			m._rlk_server_error_quote(v5+i32(24), v7, v0+i32(24))
 			mem = m.memory
-			v1 = i32(87862)
-			v2 = i32(36589)
+			v1 = i32(88372)
+			v2 = i32(37099)
 			goto l1
 		}
 	l0:
@@ -76141,16 +76141,16 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 			m._rlk_node_error_of_tls(v5+i32(24), v3+i32(24))
 			mem = m.memory
 			t6 := int32(mem[uint64(uint32(v0))+20])
-			p7 := i32(64494)
+			p7 := i32(64963)
 			if t6 != 0 {
-				p7 = i32(36589)
+				p7 = i32(37099)
 			}
 			v2 = p7
-			v1 = i32(87862)
+			v1 = i32(88372)
 			goto l1
 		}
 	l2:
-		p8 := i32(60280)
+		p8 := i32(60749)
 		if v6 != 0 {
 			p8 = v7
 		}
@@ -76161,7 +76161,7 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 		mem = m.memory
 		t10 := int32(load32(mem, uint64(uint32(v1))+4))
 		v7 = t10
-		v1 = i32(87862)
+		v1 = i32(88372)
 		{
 			t11 := int32(mem[uint64(uint32(v0))+20])
 			if t11 != 0 {
@@ -76191,13 +76191,13 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 							if t14 == 0 {
 								goto l6
 							}
-							v1 = i32(35254)
+							v1 = i32(35764)
 							if v2&i32(255) == 0 {
 								goto l3
 							}
 						}
 					l6:
-						v1 = i32(34675)
+						v1 = i32(35185)
 						t15 := int32(mem[uint32(v3+i32(28))])
 						if t15 == 0 {
 							goto l7
@@ -76218,26 +76218,26 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 				if t19 != 0 {
 					goto l8
 				}
-				v1 = i32(73939)
+				v1 = i32(74449)
 				if v2&i32(255) == 0 {
 					goto l3
 				}
 			}
 		l8:
-			v1 = i32(87862)
+			v1 = i32(88372)
 		}
 	l3:
 		if v7 != i32(4) {
 			goto l9
 		}
 		store32(mem, uint64(uint32(v5))+24, uint32(i32(10)))
-		v2 = i32(35134)
+		v2 = i32(35644)
 		goto l1
 	l9:
 		t20 := int32(mem[uint32(v3+i32(28))])
-		p21 := i32(36589)
+		p21 := i32(37099)
 		if t20 != 0 {
-			p21 = i32(64494)
+			p21 = i32(64963)
 		}
 		v2 = p21
 	}
@@ -76246,7 +76246,7 @@ l1:
 	store32(mem, uint64(uint32(v5))+8, uint32(v1))
 	store32(mem, uint64(uint32(v5))+4, uint32(v5+i32(24)|i32(4)))
 	t22 := int32(load32(mem, uint64(uint32(v5))+24))
-	m._rlk_node_error_set(v4, t22, i32(44881), v5)
+	m._rlk_node_error_set(v4, t22, i32(45391), v5)
 	m.___stack_pointer = v5 + i32(224)
 }
 func (m *Module) _rlk_dial_silence(v0, v1, v2 int32) {
@@ -76258,11 +76258,11 @@ func (m *Module) _rlk_dial_silence(v0, v1, v2 int32) {
 		if t0 == 0 {
 			goto l0
 		}
-		m._rlk_node_error_set(v2, i32(11), i32(36969), i32(0))
+		m._rlk_node_error_set(v2, i32(11), i32(37479), i32(0))
 		return
 	}
 l0:
-	m._rlk_node_error_set(v2, i32(9), i32(52819), i32(0))
+	m._rlk_node_error_set(v2, i32(9), i32(53329), i32(0))
 }
 func (m *Module) _rlk_dial_error_rank(v0, v1 int32) int32 {
 	var v2 int32
@@ -76360,7 +76360,7 @@ func (m *Module) _rlk_wire_script(v0 int32) int32 {
 			if uint32(v0) >= uint32(i32(5)) {
 				goto l1
 			}
-			t2 := int32(load32(mem, uint32(v0<<2+i32(91636))))
+			t2 := int32(load32(mem, uint32(v0<<2+i32(92148))))
 			return t2
 		}
 	l0:
@@ -76375,7 +76375,7 @@ func (m *Module) _rlk_wire_script(v0 int32) int32 {
 			if uint32(v2) >= uint32(i32(6)) {
 				goto l1
 			}
-			t5 := int32(load32(mem, uint32(v2<<2+i32(91656))))
+			t5 := int32(load32(mem, uint32(v2<<2+i32(92168))))
 			return t5
 		}
 	l2:
@@ -76884,7 +76884,7 @@ func (m *Module) _rlk_encode_get(v0, v1, v2 int32) {
 	m.___stack_pointer = v3
 	mem := m.memory
 	store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
-	store32(mem, uint64(uint32(v3))+20, uint32(i32(64430)))
+	store32(mem, uint64(uint32(v3))+20, uint32(i32(64899)))
 	store32(mem, uint64(uint32(v3))+16, uint32(v2))
 	store32(mem, uint64(uint32(v3))+12, uint32(i32(1)))
 	t1 := m._strlen(v1)
@@ -76979,13 +76979,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				}
 				store32(mem, uint64(uint32(t5))+108, uint32(p4))
 				t7 := v3
-				p6 := i32(66452)
+				p6 := i32(66921)
 				if v5 != 0 {
-					p6 = i32(68899)
+					p6 = i32(69368)
 				}
 				store32(mem, uint64(uint32(t7))+20, uint32(p6))
 				t8 := v3 + i32(112)
-				v6 = i32(95008) + v4<<4
+				v6 = i32(95520) + v4<<4
 				p9 := v6
 				if v5 != 0 {
 					p9 = v6 + i32(4)
@@ -77219,9 +77219,9 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 					v2 = v3 + i32(8) + v2<<2
 					t53 := int32(load32(mem, uint32(v1)))
 					t55 := v2 + i32(12)
-					p54 := i32(73885)
+					p54 := i32(74395)
 					if t53 == i32(2) {
-						p54 = i32(71639)
+						p54 = i32(72149)
 					}
 					store32(mem, uint32(t55), uint32(p54))
 					store32(mem, uint32(v2+i32(100)), uint32(i32(1)))
@@ -77248,25 +77248,25 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 					t59 := int32(mem[uint64(uint32(v1))+56])
 					if t59 != i32(2) {
 						store32(mem, uint64(uint32(v3))+8, uint32(i32(1)))
-						store32(mem, uint64(uint32(v3))+20, uint32(i32(66836)))
+						store32(mem, uint64(uint32(v3))+20, uint32(i32(67305)))
 						v2 = i32(4)
 						v6 = i32(0)
 						goto l25
 					}
-					store32(mem, uint32(v3+i32(24)), uint32(i32(63187)))
+					store32(mem, uint32(v3+i32(24)), uint32(i32(63656)))
 					store64(mem, uint32(v3+i32(112)), uint64(i64(0x400000004)))
-					store32(mem, uint32(v3+i32(28)), uint32(i32(66886)))
-					store32(mem, uint32(v3+i32(32)), uint32(i32(51944)))
+					store32(mem, uint32(v3+i32(28)), uint32(i32(67355)))
+					store32(mem, uint32(v3+i32(32)), uint32(i32(52454)))
 					v2 = i32(6)
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(6)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(64412)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(64881)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(4)))
 					v6 = i32(3)
 					goto l25
 				case 0:
 					store32(mem, uint32(v3+i32(24)), uint32(v11+i32(68)))
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(4)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(65321)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(65790)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(2)))
 					t60 := int32(load32(mem, uint64(uint32(v11))+64))
 					v2 = t60
@@ -77276,15 +77276,15 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 					store32(mem, uint32(v3+i32(24)), uint32(v11+i32(68)))
 					t61 := int32(load32(mem, uint64(uint32(v1))+8))
 					store32(mem, uint32(v3+i32(28)), uint32(t61))
-					store32(mem, uint32(v3+i32(32)), uint32(i32(62909)))
-					store32(mem, uint32(v3+i32(36)), uint32(i32(62906)))
+					store32(mem, uint32(v3+i32(32)), uint32(i32(63378)))
+					store32(mem, uint32(v3+i32(36)), uint32(i32(63375)))
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
 					t62 := int32(load32(mem, uint64(uint32(v11))+64))
 					store32(mem, uint32(v3+i32(112)), uint32(t62))
 					store64(mem, uint32(v3+i32(120)), uint64(i64(0x200000002)))
 					t63 := int32(load32(mem, uint64(uint32(v1))+12))
 					store32(mem, uint32(v3+i32(116)), uint32(t63))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(64419)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(64888)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(5)))
 					store32(mem, uint64(uint32(v3))+340, uint32(i32(1)))
 					t64 := int64(load32(mem, uint64(uint32(v1))+16))
@@ -77376,7 +77376,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(v3+i32(8)+v6<<2+i32(100)), uint32(v2))
 				goto l33
 			}
-			m.___assert_fail(i32(51905), i32(61976), i32(484), i32(57732))
+			m.___assert_fail(i32(52415), i32(62445), i32(484), i32(58242))
 			mem = m.memory
 			panic("unreachable")
 		l19:
@@ -77389,13 +77389,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(t78))+108, uint32(p77))
 			t80 := v3
-			p79 := i32(66452)
+			p79 := i32(66921)
 			if v5 != 0 {
-				p79 = i32(68899)
+				p79 = i32(69368)
 			}
 			store32(mem, uint64(uint32(t80))+20, uint32(p79))
 			t81 := v3 + i32(112)
-			v6 = i32(95008) + v4<<4
+			v6 = i32(95520) + v4<<4
 			p82 := v6
 			if v5 != 0 {
 				p82 = v6 + i32(4)
@@ -77406,7 +77406,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 			mem = m.memory
 			store32(mem, uint32(t81), uint32(t84))
 			store32(mem, uint32(v3+i32(24)), uint32(v6))
-			v6 = i32(40523)
+			v6 = i32(41033)
 			{
 				t85 := int32(mem[uint64(uint32(v1))+53])
 				v16 = t85
@@ -77416,7 +77416,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				if uint32(v4) > uint32(i32(8)) {
 					goto l35
 				}
-				v6 = i32(55895)
+				v6 = i32(56405)
 				if i32_shl(i32(1), v4)&i32(416) != 0 {
 					goto l34
 				}
@@ -77424,7 +77424,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				t86 := int64(load64(mem, uint64(uint32(v1))+24))
 				p87 := i32(0)
 				if t86 != i64(0) {
-					p87 = i32(57904)
+					p87 = i32(58373)
 				}
 				p88 := i32(0)
 				if v4 != 0 {
@@ -77817,9 +77817,9 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 					}
 					v2 = v3 + i32(8) + v6<<2
 					t153 := v2 + i32(12)
-					p152 := i32(73885)
+					p152 := i32(74395)
 					if v13 == i32(2) {
-						p152 = i32(71639)
+						p152 = i32(72149)
 					}
 					store32(mem, uint32(t153), uint32(p152))
 					store32(mem, uint32(v2+i32(100)), uint32(i32(1)))
@@ -77873,13 +77873,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				t163 := int32(load32(mem, uint32(v1)))
 				t164 := v6 + i32(12)
 				v11 = t163
-				p165 := i32(73885)
+				p165 := i32(74395)
 				if v11 == i32(3) {
-					p165 = i32(70282)
+					p165 = i32(70792)
 				}
 				p166 := p165
 				if v11 == i32(2) {
-					p166 = i32(71639)
+					p166 = i32(72149)
 				}
 				store32(mem, uint32(t164), uint32(p166))
 				store32(mem, uint32(v6+i32(100)), uint32(i32(1)))
@@ -77901,7 +77901,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 			if v11 == 0 {
 				goto l65
 			}
-			t169 := m._strstr(v11, i32(50700))
+			t169 := m._strstr(v11, i32(51210))
 			mem = m.memory
 			var p170 int32
 			if t169 != i32(0) {
@@ -77912,23 +77912,23 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 	l65:
 		memory_zero(mem, uint32(v3+i32(44)), uint32(i32(368)))
 		store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
-		store32(mem, uint64(uint32(v3))+20, uint32(i32(64419)))
-		store32(mem, uint64(uint32(v3))+16, uint32(i32(51958)))
+		store32(mem, uint64(uint32(v3))+20, uint32(i32(64888)))
+		store32(mem, uint64(uint32(v3))+16, uint32(i32(52468)))
 		store32(mem, uint64(uint32(v3))+12, uint32(v6))
 		t171 := m._strlen(v2)
 		mem = m.memory
 		store32(mem, uint32(v3+i32(112)), uint32(t171))
 		store32(mem, uint32(v3+i32(24)), uint32(v2))
-		store32(mem, uint32(v3+i32(28)), uint32(i32(51951)))
+		store32(mem, uint32(v3+i32(28)), uint32(i32(52461)))
 		store64(mem, uint32(v3+i32(116)), uint64(i64(0x20000000d)))
 		t173 := v3 + i32(32)
-		p172 := i32(62909)
+		p172 := i32(63378)
 		if v6 != 0 {
-			p172 = i32(62903)
+			p172 = i32(63372)
 		}
 		store32(mem, uint32(t173), uint32(p172))
-		store32(mem, uint32(v3+i32(36)), uint32(i32(62906)))
-		store32(mem, uint32(v3+i32(40)), uint32(i32(71639)))
+		store32(mem, uint32(v3+i32(36)), uint32(i32(63375)))
+		store32(mem, uint32(v3+i32(40)), uint32(i32(72149)))
 		store64(mem, uint32(v3+i32(124)), uint64(i64(0x100000002)))
 		store32(mem, uint64(uint32(v3))+8, uint32(i32(6)))
 		m._put_all(v0, v3+i32(8))
@@ -78015,40 +78015,40 @@ func (m *Module) _add_ticket(v0, v1 int32) {
 	t19 := int32(load32(mem, uint64(uint32(t18))+8))
 	t20 := v0 + i32(391)
 	v2 = t19
-	t21 := int32(mem[uint32(v2&i32(15)+i32(91616))])
+	t21 := int32(mem[uint32(v2&i32(15)+i32(92128))])
 	mem[uint32(t20)] = byte(t21)
-	t22 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(91616))])
+	t22 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(92128))])
 	mem[uint32(v0+i32(384))] = byte(t22)
-	t23 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(91616))])
+	t23 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(92128))])
 	mem[uint32(v0+i32(390))] = byte(t23)
-	t24 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(91616))])
+	t24 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(92128))])
 	mem[uint32(v0+i32(389))] = byte(t24)
-	t25 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(91616))])
+	t25 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(92128))])
 	mem[uint32(v0+i32(388))] = byte(t25)
-	t26 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(91616))])
+	t26 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(92128))])
 	mem[uint32(v0+i32(387))] = byte(t26)
-	t27 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(91616))])
+	t27 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(92128))])
 	mem[uint32(v0+i32(386))] = byte(t27)
-	t28 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(91616))])
+	t28 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(92128))])
 	mem[uint32(v0+i32(385))] = byte(t28)
 	t29 := int32(load32(mem, uint32(v1+i32(40))))
 	t30 := v0 + i32(399)
 	v2 = t29
-	t31 := int32(mem[uint32(v2&i32(15)+i32(91616))])
+	t31 := int32(mem[uint32(v2&i32(15)+i32(92128))])
 	mem[uint32(t30)] = byte(t31)
-	t32 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(91616))])
+	t32 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(92128))])
 	mem[uint32(v0+i32(392))] = byte(t32)
-	t33 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(91616))])
+	t33 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(92128))])
 	mem[uint32(v0+i32(398))] = byte(t33)
-	t34 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(91616))])
+	t34 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(92128))])
 	mem[uint32(v0+i32(397))] = byte(t34)
-	t35 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(91616))])
+	t35 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(92128))])
 	mem[uint32(v0+i32(396))] = byte(t35)
-	t36 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(91616))])
+	t36 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(92128))])
 	mem[uint32(v0+i32(395))] = byte(t36)
-	t37 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(91616))])
+	t37 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(92128))])
 	mem[uint32(v0+i32(394))] = byte(t37)
-	t38 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(91616))])
+	t38 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(92128))])
 	mem[uint32(v0+i32(393))] = byte(t38)
 	v2 = v0 + i32(336)
 	{
@@ -78164,21 +78164,21 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 	m.___stack_pointer = v2
 	v3 = i32(0)
 	mem := m.memory
-	t1 := int64(load64(mem, uint64(uint32(i32(0)))+91576))
+	t1 := int64(load64(mem, uint64(uint32(i32(0)))+92088))
 	store64(mem, uint32(v2+i32(48)+i32(24)), uint64(t1))
-	t2 := int64(load64(mem, uint64(uint32(i32(0)))+91568))
+	t2 := int64(load64(mem, uint64(uint32(i32(0)))+92080))
 	store64(mem, uint32(v2+i32(48)+i32(16)), uint64(t2))
-	t3 := int64(load64(mem, uint64(uint32(i32(0)))+91560))
+	t3 := int64(load64(mem, uint64(uint32(i32(0)))+92072))
 	store64(mem, uint64(uint32(v2))+56, uint64(t3))
-	t4 := int64(load64(mem, uint64(uint32(i32(0)))+91552))
+	t4 := int64(load64(mem, uint64(uint32(i32(0)))+92064))
 	store64(mem, uint64(uint32(v2))+48, uint64(t4))
-	t5 := int64(load64(mem, uint64(uint32(i32(0)))+91608))
+	t5 := int64(load64(mem, uint64(uint32(i32(0)))+92120))
 	store64(mem, uint32(v2+i32(16)+i32(24)), uint64(t5))
-	t6 := int64(load64(mem, uint64(uint32(i32(0)))+91600))
+	t6 := int64(load64(mem, uint64(uint32(i32(0)))+92112))
 	store64(mem, uint32(v2+i32(16)+i32(16)), uint64(t6))
-	t7 := int64(load64(mem, uint64(uint32(i32(0)))+91592))
+	t7 := int64(load64(mem, uint64(uint32(i32(0)))+92104))
 	store64(mem, uint64(uint32(v2))+24, uint64(t7))
-	t8 := int64(load64(mem, uint64(uint32(i32(0)))+91584))
+	t8 := int64(load64(mem, uint64(uint32(i32(0)))+92096))
 	store64(mem, uint64(uint32(v2))+16, uint64(t8))
 	{
 		t9 := int32(mem[uint64(uint32(v1))+53])
@@ -78207,15 +78207,15 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 		default:
 			goto l0
 		case 0, 2:
-			store32(mem, uint64(uint32(v2))+64, uint32(i32(62906)))
-			v6 = i32(62909)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(62909)))
+			store32(mem, uint64(uint32(v2))+64, uint32(i32(63375)))
+			v6 = i32(63378)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(63378)))
 			v3 = i32(5)
 			goto l5
 		case 1:
-			v6 = i32(64934)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(64934)))
-			store32(mem, uint64(uint32(v2))+68, uint32(i32(62906)))
+			v6 = i32(65403)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(65403)))
+			store32(mem, uint64(uint32(v2))+68, uint32(i32(63375)))
 			t14 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v2))+64, uint32(t14))
 			t15 := int32(load32(mem, uint64(uint32(v1))+20))
@@ -78229,9 +78229,9 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 			v3 = i32(6)
 			goto l5
 		case 4:
-			v6 = i32(64934)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(64934)))
-			store32(mem, uint64(uint32(v2))+68, uint32(i32(64441)))
+			v6 = i32(65403)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(65403)))
+			store32(mem, uint64(uint32(v2))+68, uint32(i32(64910)))
 			t18 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v2))+64, uint32(t18))
 			v3 = i32(6)
@@ -78239,7 +78239,7 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 		}
 	l5:
 		store32(mem, uint32(v2), uint32(v4))
-		_ = m._snprintf(v2+i32(4), i32(12), i32(36360), v2)
+		_ = m._snprintf(v2+i32(4), i32(12), i32(36870), v2)
 		mem = m.memory
 		store32(mem, uint32(v2+i32(48)+v3<<2), uint32(v2+i32(4)))
 		v7 = v3 + i32(1)
@@ -78248,7 +78248,7 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 			if t20 != i32(1) {
 				goto l6
 			}
-			store32(mem, uint32(v2+i32(48)+v7<<2), uint32(i32(64430)))
+			store32(mem, uint32(v2+i32(48)+v7<<2), uint32(i32(64899)))
 			v7 = v3 + i32(2)
 		}
 	l6:
@@ -78380,10 +78380,10 @@ func (m *Module) _rlk_exchange_send(v0, v1 int32) int32 {
 		v3 = t3
 	}
 l0:
-	store32(mem, uint64(uint32(v2))+40, uint32(i32(71639)))
-	t4 := int32(load32(mem, uint64(uint32(i32(95008)))+64))
+	store32(mem, uint64(uint32(v2))+40, uint32(i32(72149)))
+	t4 := int32(load32(mem, uint64(uint32(i32(95520)))+64))
 	store32(mem, uint64(uint32(v2))+36, uint32(t4))
-	store32(mem, uint64(uint32(v2))+32, uint32(i32(66452)))
+	store32(mem, uint64(uint32(v2))+32, uint32(i32(66921)))
 	{
 		{
 			t5 := int32(load32(mem, uint64(uint32(v0))+11976))
@@ -78407,7 +78407,7 @@ l2:
 	v5 = t8
 	store32(mem, uint64(uint32(t9))+64, uint32(v5+i32(328)))
 	t10 := int32(mem[uint64(uint32(v5))+465])
-	t11 := int32(load32(mem, uint32(v3<<3|t10<<2+i32(91680))))
+	t11 := int32(load32(mem, uint32(v3<<3|t10<<2+i32(92192))))
 	store32(mem, uint64(uint32(v2))+68, uint32(t11))
 	store32(mem, uint64(uint32(v2))+72, uint32(v2+i32(96)))
 	store32(mem, uint64(uint32(v2))+76, uint32(v2+i32(80)))
@@ -78429,11 +78429,11 @@ l2:
 		t15 := int64(load64(mem, uint64(uint32(v1))+8))
 		t16 := int64(uint64(t15) / uint64(i64(1000)))
 		store64(mem, uint64(uint32(v2))+16, uint64(t16+i64(1)))
-		_ = m._snprintf(v2+i32(96), i32(24), i32(36192), v2+i32(16))
+		_ = m._snprintf(v2+i32(96), i32(24), i32(36702), v2+i32(16))
 		mem = m.memory
 		t18 := int32(load32(mem, uint64(uint32(v1))+4))
 		store32(mem, uint32(v2), uint32(t18))
-		_ = m._snprintf(v2+i32(80), i32(16), i32(36360), v2)
+		_ = m._snprintf(v2+i32(80), i32(16), i32(36870), v2)
 		m._rlk_encode_args(v4+i32(48), i32(12), v2+i32(32), i32(0))
 		m._rlk_link_write(v0, i32(126), i32(0))
 		v3 = i32(1)
@@ -78563,9 +78563,9 @@ l6:
 }
 func (m *Module) _rlk_group_witnesses_name(v0 int32) int32 {
 	t0 := int32(load32(m.memory, uint32(v0+i32(5468))))
-	p1 := i32(40111)
+	p1 := i32(40621)
 	if t0 == i32(1) {
-		p1 = i32(41606)
+		p1 = i32(42116)
 	}
 	return p1
 }
@@ -78589,7 +78589,7 @@ func (m *Module) _rlk_group_name_master(v0, v1 int32) {
 				goto l0
 			case 0, 3, 5, 7, 9, 12, 29, 55, 57:
 				v4 = v2 + i32(24) | i32(4)
-				t3 := m._strstr(v4, i32(39973))
+				t3 := m._strstr(v4, i32(40483))
 				mem = m.memory
 				if t3 != 0 {
 					goto l0
@@ -78598,7 +78598,7 @@ func (m *Module) _rlk_group_name_master(v0, v1 int32) {
 				default:
 					goto l0
 				case 0, 3, 5, 7, 9, 12, 29, 57:
-					m._rlk_node_error_set(v1, v3, i32(48610), i32(0))
+					m._rlk_node_error_set(v1, v3, i32(49120), i32(0))
 					mem = m.memory
 					t4 := int32(load32(mem, uint64(uint32(v0))+260))
 					m._rlk_address_show(v2+i32(224), v0+i32(4), t4)
@@ -78607,16 +78607,16 @@ func (m *Module) _rlk_group_name_master(v0, v1 int32) {
 					mem = m.memory
 					v0 = t5
 					store32(mem, uint32(v2+i32(16)), uint32(v4))
-					store32(mem, uint32(v2), uint32(i32(87067)))
+					store32(mem, uint32(v2), uint32(i32(87577)))
 					store32(mem, uint64(uint32(v2))+4, uint32(i32(48)))
 					t7 := v2
-					p6 := i32(87862)
+					p6 := i32(88372)
 					if uint32(v0) > uint32(i32(48)) {
-						p6 = i32(75679)
+						p6 = i32(76189)
 					}
 					store32(mem, uint64(uint32(t7))+12, uint32(p6))
 					store32(mem, uint64(uint32(v2))+8, uint32(v2+i32(224)))
-					_ = m._rlk_append(v1+i32(4), i32(192), i32(45994), v2)
+					_ = m._rlk_append(v1+i32(4), i32(192), i32(46504), v2)
 				}
 			}
 		}
@@ -78798,15 +78798,15 @@ l4:
 			m._rlk_address_show(v3+i32(128), v10+i32(44), t32)
 			mem = m.memory
 			store32(mem, uint64(uint32(v3))+112, uint32(v3+i32(128)))
-			m._rlk_node_error_set(v2, i32(64), i32(49678), v3+i32(112))
+			m._rlk_node_error_set(v2, i32(64), i32(50188), v3+i32(112))
 			mem = m.memory
 			goto l10
 		}
 	l9:
 		t33 := int32(load32(mem, uint32(v0+i32(5468))))
-		p34 := i32(40111)
+		p34 := i32(40621)
 		if t33 == i32(1) {
-			p34 = i32(41606)
+			p34 = i32(42116)
 		}
 		v8 = p34
 		{
@@ -78818,7 +78818,7 @@ l4:
 			store32(mem, uint64(uint32(v3))+8, uint32(i32(64)))
 			store32(mem, uint64(uint32(v3))+4, uint32(v8))
 			store32(mem, uint32(v3), uint32(v7))
-			m._rlk_node_error_set(v2, i32(58), i32(61546), v3)
+			m._rlk_node_error_set(v2, i32(58), i32(62015), v3)
 			mem = m.memory
 			goto l10
 		}
@@ -78853,11 +78853,11 @@ l4:
 								if !(t41 == 0) {
 									goto l16
 								}
-								v0 = i32(57192)
+								v0 = i32(57702)
 								goto l17
 							}
 						l16:
-							v0 = i32(52386)
+							v0 = i32(52896)
 							t42 := m._is_absent(v6)
 							mem = m.memory
 							if t42 != 0 {
@@ -78869,7 +78869,7 @@ l4:
 						v7 = t43
 						store32(mem, uint64(uint32(v3))+84, uint32(v8))
 						store32(mem, uint64(uint32(v3))+80, uint32(v0))
-						m._rlk_node_error_set(v2, v7, i32(45477), v3+i32(80))
+						m._rlk_node_error_set(v2, v7, i32(45987), v3+i32(80))
 						mem = m.memory
 						goto l18
 					}
@@ -78879,7 +78879,7 @@ l4:
 					store32(mem, uint64(uint32(v3))+68, uint32(v9))
 					store32(mem, uint64(uint32(v3))+72, uint32(v8))
 					store32(mem, uint64(uint32(v3))+76, uint32(v7))
-					m._rlk_node_error_set(v2, i32(57), i32(36274), v3+i32(64))
+					m._rlk_node_error_set(v2, i32(57), i32(36784), v3+i32(64))
 					mem = m.memory
 					{
 						if v5 == 0 {
@@ -78887,12 +78887,12 @@ l4:
 						}
 						store32(mem, uint64(uint32(v3))+48, uint32(v5))
 						t46 := v3
-						p45 := i32(56277)
+						p45 := i32(0xddd3)
 						if v5 == i32(1) {
-							p45 = i32(43017)
+							p45 = i32(43527)
 						}
 						store32(mem, uint64(uint32(t46))+52, uint32(p45))
-						_ = m._rlk_append(v2+i32(4), i32(192), i32(52415), v3+i32(48))
+						_ = m._rlk_append(v2+i32(4), i32(192), i32(52925), v3+i32(48))
 						mem = m.memory
 						goto l10
 					}
@@ -78901,7 +78901,7 @@ l4:
 						goto l20
 					}
 					store32(mem, uint64(uint32(v3))+32, uint32(v13))
-					_ = m._rlk_append(v2+i32(4), i32(192), i32(36327), v3+i32(32))
+					_ = m._rlk_append(v2+i32(4), i32(192), i32(36837), v3+i32(32))
 					mem = m.memory
 					goto l10
 				l20:
@@ -78920,7 +78920,7 @@ l4:
 			store32(mem, uint64(uint32(v3))+24, uint32(v9))
 			store32(mem, uint64(uint32(v3))+20, uint32(v12))
 			store32(mem, uint64(uint32(v3))+16, uint32(v7))
-			m._rlk_node_error_set(v2, i32(61), i32(45323), v3+i32(16))
+			m._rlk_node_error_set(v2, i32(61), i32(45833), v3+i32(16))
 			mem = m.memory
 			goto l10
 		}
@@ -78931,7 +78931,7 @@ l4:
 		store32(mem, uint64(uint32(v3))+96, uint32(t50))
 		store32(mem, uint64(uint32(v3))+100, uint32(v7))
 		store32(mem, uint64(uint32(v3))+104, uint32(v8))
-		m._rlk_node_error_set(v2, i32(57), i32(53037), v3+i32(96))
+		m._rlk_node_error_set(v2, i32(57), i32(53547), v3+i32(96))
 	}
 l10:
 	m.___stack_pointer = v3 + i32(416)
@@ -78972,32 +78972,32 @@ func (m *Module) _add_witness(v0, v1 int32) {
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(304)
 	m.___stack_pointer = v2
-	v3 = i32(87862)
+	v3 = i32(88372)
 	mem := m.memory
 	{
 		t1 := int32(mem[uint64(uint32(v1))+564])
 		if t1 != 0 {
 			goto l0
 		}
-		v3 = i32(87862)
+		v3 = i32(88372)
 		t2 := int32(mem[uint64(uint32(v1))+560])
 		if t2 != 0 {
 			goto l0
 		}
-		v3 = i32(87067)
+		v3 = i32(87577)
 		{
 			t3 := int32(load32(mem, uint64(uint32(v1))+572))
 			switch t3 + i32(-2) {
 			case 0, 3, 5, 7, 9, 12, 29, 57:
 				goto l0
 			default:
-				v3 = i32(87862)
+				v3 = i32(88372)
 			}
 		}
 	}
 l0:
 	v0 = v0 + i32(4)
-	_ = m._rlk_append(v0, i32(192), i32(69290), i32(0))
+	_ = m._rlk_append(v0, i32(192), i32(69759), i32(0))
 	mem = m.memory
 	t5 := int32(load32(mem, uint32(v1+i32(300))))
 	m._rlk_address_show(v2+i32(32), v1+i32(44), t5)
@@ -79009,13 +79009,13 @@ l0:
 	store32(mem, uint32(v2), uint32(v3))
 	store32(mem, uint64(uint32(v2))+4, uint32(i32(48)))
 	t8 := v2
-	p7 := i32(87862)
+	p7 := i32(88372)
 	if uint32(v4) > uint32(i32(48)) {
-		p7 = i32(75679)
+		p7 = i32(76189)
 	}
 	store32(mem, uint64(uint32(t8))+12, uint32(p7))
 	store32(mem, uint64(uint32(v2))+8, uint32(v2+i32(32)))
-	_ = m._rlk_append(v0, i32(192), i32(45994), v2)
+	_ = m._rlk_append(v0, i32(192), i32(46504), v2)
 	m.___stack_pointer = v2 + i32(304)
 }
 func (m *Module) _rlk_groups_open(v0, v1, v2 int32) int32 {
@@ -79228,7 +79228,7 @@ l23:
 				if v5 != i32(0) {
 					p42 = 1
 				}
-				m._rlk_group_init(t39, t40, i32(91704), t41, p42)
+				m._rlk_group_init(t39, t40, i32(92216), t41, p42)
 				mem = m.memory
 				store32(mem, uint64(uint32(v6))+3796, uint32(v0))
 				t43 := int32(load32(mem, uint64(uint32(v0))+324))
@@ -79550,7 +79550,7 @@ func (m *Module) _warn_of_url(v0, v1 int32) {
 			t10 := int32(load32(mem, uint32(v0+i32(36))))
 			store32(mem, uint64(uint32(v2))+4, uint32(t10))
 			store32(mem, uint32(v2), uint32(v3))
-			m._rlk_warn(v4, i32(9), int64(uint64(v5)>>32)^v5|i64(1), v3, i32(59383), v2)
+			m._rlk_warn(v4, i32(9), int64(uint64(v5)>>32)^v5|i64(1), v3, i32(59852), v2)
 			mem = m.memory
 			goto l7
 		}
@@ -79618,7 +79618,7 @@ func (m *Module) _warn_of_url(v0, v1 int32) {
 		store32(mem, uint64(uint32(v2))+24, uint32(t21))
 		store32(mem, uint64(uint32(v2))+16, uint32(v3))
 		store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(32)))
-		m._rlk_warn(v8, i32(9), (int64(uint64(v5)>>32)^v5^i64(-1))&i64(-2), v3, i32(45842), v2+i32(16))
+		m._rlk_warn(v8, i32(9), (int64(uint64(v5)>>32)^v5^i64(-1))&i64(-2), v3, i32(46352), v2+i32(16))
 	}
 l7:
 	m.___stack_pointer = v2 + i32(304)
@@ -79654,7 +79654,7 @@ func (m *Module) _rlk_key_format_has_hash_tag(v0 int32) int32 {
 			v2 = i32(0)
 		l3:
 			{
-				t1 := m._strncmp(v0, i32(46327), i32(2))
+				t1 := m._strncmp(v0, i32(46837), i32(2))
 				if t1 == 0 {
 					goto l1
 				}
@@ -79715,12 +79715,12 @@ func (m *Module) _rlk_hash_tag_check(v0, v1 int32) int32 {
 		if t1 == 0 {
 			goto l0
 		}
-		v2 = i32(38987)
+		v2 = i32(39497)
 		t2 := int32(load32(mem, uint64(uint32(v0))+1672))
 		if uint32(t2) > uint32(i32(1)) {
 			goto l0
 		}
-		v2 = i32(85948)
+		v2 = i32(86458)
 		t3 := int32(mem[uint32(v1)])
 		v3 = t3
 		if v3 == 0 {
@@ -79729,7 +79729,7 @@ func (m *Module) _rlk_hash_tag_check(v0, v1 int32) int32 {
 		v0 = i32(0)
 	l3:
 		{
-			t4 := m._strncmp(v1, i32(46327), i32(2))
+			t4 := m._strncmp(v1, i32(46837), i32(2))
 			mem = m.memory
 			if t4 == 0 {
 				goto l0
@@ -79768,7 +79768,7 @@ func (m *Module) _rlk_hash_tag_check(v0, v1 int32) int32 {
 			}
 		l2:
 		}
-		p11 := i32(85948)
+		p11 := i32(86458)
 		if uint32(v1) > uint32(v0+i32(1)) {
 			p11 = i32(0)
 		}
@@ -79783,7 +79783,7 @@ func (m *Module) _rlk_hash_tag_init(v0, v1, v2, v3, v4 int32) {
 	v5 = t0 - i32(16)
 	m.___stack_pointer = v5
 	v6 = i32(0)
-	v7 = i32(87862)
+	v7 = i32(88372)
 	mem := m.memory
 	{
 		{
@@ -79805,7 +79805,7 @@ func (m *Module) _rlk_hash_tag_init(v0, v1, v2, v3, v4 int32) {
 			v9 = v3
 		l5:
 			{
-				t3 := m._strncmp(v9, i32(46327), i32(2))
+				t3 := m._strncmp(v9, i32(46837), i32(2))
 				mem = m.memory
 				if t3 == 0 {
 					goto l2
@@ -79850,7 +79850,7 @@ func (m *Module) _rlk_hash_tag_init(v0, v1, v2, v3, v4 int32) {
 			}
 		}
 	l2:
-		t10 := int32(load32(mem, uint32(v2<<2+i32(91732))))
+		t10 := int32(load32(mem, uint32(v2<<2+i32(92244))))
 		v7 = t10
 		v8 = v7
 	}
@@ -79879,7 +79879,7 @@ l7:
 	store32(mem, uint32(v5), uint32(v6))
 	store32(mem, uint64(uint32(v5))+4, uint32(v4))
 	store32(mem, uint64(uint32(v5))+12, uint32(v4+v6))
-	_ = m._snprintf(v0+i32(8), i32(1072), i32(44727), v5)
+	_ = m._snprintf(v0+i32(8), i32(1072), i32(45237), v5)
 	m.___stack_pointer = v5 + i32(16)
 }
 func (m *Module) _rlk_hash_tag_apply(v0, v1, v2, v3 int32) int32 {
@@ -80159,12 +80159,12 @@ func (m *Module) _rlk_group_find_missing(v0, v1 int32) {
 					store32(mem, uint64(uint32(v2))+4, uint32(v14))
 					t15 := int32(mem[uint64(uint32(v2))+16])
 					t17 := v2
-					p16 := i32(87862)
+					p16 := i32(88372)
 					if t15 != 0 {
-						p16 = i32(87372)
+						p16 = i32(87882)
 					}
 					store32(mem, uint32(t17), uint32(p16))
-					_ = m._rlk_append(v8, i32(328), i32(44885), v2)
+					_ = m._rlk_append(v8, i32(328), i32(45395), v2)
 					mem = m.memory
 					t19 := int32(load32(mem, uint64(uint32(v10))+832))
 					v12 = t19
@@ -80312,16 +80312,16 @@ func (m *Module) _rlk_group_warn(v0, v1 int32) {
 		store32(mem, uint32(v2+i32(20)), uint32(int32(uint32(t19)>>1)+i32(1)))
 		store32(mem, uint64(uint32(v2))+4, uint32(v4))
 		t21 := v2 + i32(16)
-		p20 := i32(50093)
+		p20 := i32(50603)
 		if v4 == i32(1) {
-			p20 = i32(42324)
+			p20 = i32(42834)
 		}
 		store32(mem, uint32(t21), uint32(p20))
 		store32(mem, uint32(v2+i32(24)), uint32(v2+i32(32)))
 		store32(mem, uint64(uint32(v2))+12, uint32(v8))
 		store32(mem, uint64(uint32(v2))+8, uint32(v3))
 		store32(mem, uint32(v2), uint32(v6))
-		m._rlk_warn(v5, i32(9), int64(uint64(v7)>>32)^v7|i64(1)+int64(uint32(v4))+v10<<32, v6, i32(45680), v2)
+		m._rlk_warn(v5, i32(9), int64(uint64(v7)>>32)^v7|i64(1)+int64(uint32(v4))+v10<<32, v6, i32(46190), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(1072)
@@ -80571,8 +80571,8 @@ func (m *Module) _rlk_term_record_identify(v0 int32) {
 			goto l0
 		}
 		store32(mem, uint32(v0+i32(10064)), uint32(i32(133)))
-		store32(mem, uint64(uint32(v1))+12, uint32(i32(64682)))
-		store32(mem, uint64(uint32(v1))+8, uint32(i32(0xfccc)))
+		store32(mem, uint64(uint32(v1))+12, uint32(i32(65151)))
+		store32(mem, uint64(uint32(v1))+8, uint32(i32(65185)))
 		m._rlk_link_ask(v0, i32(125), i32(2), v1+i32(8), i32(0))
 	}
 l0:
@@ -80630,7 +80630,7 @@ func (m *Module) _on_nodes(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		m._rlk_link_fail(v0, i32(1), i32(38384))
+		m._rlk_link_fail(v0, i32(1), i32(38894))
 		mem = m.memory
 		goto l0
 	l3:
@@ -80668,7 +80668,7 @@ func (m *Module) _rlk_term_record_write(v0, v1 int32) {
 			if t4 != 0 {
 				goto l0
 			}
-			m._rlk_link_fail(v0, i32(1), i32(48074))
+			m._rlk_link_fail(v0, i32(1), i32(48584))
 			mem = m.memory
 			goto l1
 		}
@@ -80689,25 +80689,25 @@ func (m *Module) _rlk_term_record_write(v0, v1 int32) {
 		}
 	l3:
 		store32(mem, uint64(uint32(v2))+80, uint32(v3))
-		_ = m._snprintf(v2+i32(304), i32(1078), i32(51193), v2+i32(80))
+		_ = m._snprintf(v2+i32(304), i32(1078), i32(51703), v2+i32(80))
 		mem = m.memory
 		store32(mem, uint32(v0+i32(10060)), uint32(v1))
-		t9 := int32(load32(mem, uint64(uint32(i32(95008)))+304))
+		t9 := int32(load32(mem, uint64(uint32(i32(95520)))+304))
 		store32(mem, uint64(uint32(v2))+92, uint32(t9))
-		store32(mem, uint64(uint32(v2))+88, uint32(i32(66452)))
+		store32(mem, uint64(uint32(v2))+88, uint32(i32(66921)))
 		t10 := int32(load32(mem, uint64(uint32(v2))+1392))
 		store32(mem, uint64(uint32(v2))+104, uint32(t10))
 		t11 := int64(load64(mem, uint64(uint32(v2))+1416))
 		store64(mem, uint64(uint32(v2))+64, uint64(t11))
 		store32(mem, uint64(uint32(v2))+100, uint32(v2+i32(304)))
-		store32(mem, uint64(uint32(v2))+96, uint32(i32(71639)))
-		_ = m._snprintf(v2+i32(176), i32(24), i32(36192), v2+i32(64))
+		store32(mem, uint64(uint32(v2))+96, uint32(i32(72149)))
+		_ = m._snprintf(v2+i32(176), i32(24), i32(36702), v2+i32(64))
 		mem = m.memory
 		t13 := int64(load64(mem, uint64(uint32(v2))+136))
 		store64(mem, uint64(uint32(v2))+48, uint64(t13))
 		store32(mem, uint64(uint32(v2))+108, uint32(v2+i32(176)))
 		v1 = v2 + i32(176) + i32(24)
-		_ = m._snprintf(v1, i32(24), i32(36192), v2+i32(48))
+		_ = m._snprintf(v1, i32(24), i32(36702), v2+i32(48))
 		mem = m.memory
 		store32(mem, uint64(uint32(v2))+112, uint32(v1))
 		t15 := int32(mem[uint32(v0+i32(10040))])
@@ -80715,32 +80715,32 @@ func (m *Module) _rlk_term_record_write(v0, v1 int32) {
 		t16 := int64(load64(mem, uint64(uint32(v2))+144))
 		store64(mem, uint64(uint32(v2))+32, uint64(t16))
 		t18 := v2
-		p17 := i32(73885)
+		p17 := i32(74395)
 		if v1 != 0 {
-			p17 = i32(71639)
+			p17 = i32(72149)
 		}
 		store32(mem, uint64(uint32(t18))+116, uint32(p17))
 		v1 = v2 + i32(224)
-		_ = m._snprintf(v1, i32(24), i32(36192), v2+i32(32))
+		_ = m._snprintf(v1, i32(24), i32(36702), v2+i32(32))
 		mem = m.memory
 		store32(mem, uint64(uint32(v2))+120, uint32(v1))
 		t20 := int64(load64(mem, uint64(uint32(v2))+152))
 		store64(mem, uint64(uint32(v2))+16, uint64(t20))
 		v1 = v2 + i32(248)
-		_ = m._snprintf(v1, i32(24), i32(36192), v2+i32(16))
+		_ = m._snprintf(v1, i32(24), i32(36702), v2+i32(16))
 		mem = m.memory
 		store32(mem, uint64(uint32(v2))+124, uint32(v1))
 		t22 := int64(load64(mem, uint64(uint32(v2))+160))
 		store64(mem, uint32(v2), uint64(t22))
 		v1 = v2 + i32(272)
-		_ = m._snprintf(v1, i32(24), i32(36192), v2)
+		_ = m._snprintf(v1, i32(24), i32(36702), v2)
 		mem = m.memory
 		store32(mem, uint64(uint32(v2))+128, uint32(v1))
 		t24 := int32(mem[uint64(uint32(v2))+168])
 		t26 := v2
-		p25 := i32(73885)
+		p25 := i32(74395)
 		if t24 != 0 {
-			p25 = i32(71639)
+			p25 = i32(72149)
 		}
 		store32(mem, uint64(uint32(t26))+132, uint32(p25))
 		m._rlk_link_ask(v0, i32(134), i32(12), v2+i32(88), i32(0))
@@ -80750,8 +80750,8 @@ func (m *Module) _rlk_term_record_write(v0, v1 int32) {
 			goto l1
 		}
 		store32(mem, uint32(v0+i32(10064)), uint32(i32(133)))
-		store32(mem, uint64(uint32(v2))+1660, uint32(i32(64682)))
-		store32(mem, uint64(uint32(v2))+1656, uint32(i32(0xfccc)))
+		store32(mem, uint64(uint32(v2))+1660, uint32(i32(65151)))
+		store32(mem, uint64(uint32(v2))+1656, uint32(i32(65185)))
 		m._rlk_link_ask(v0, i32(125), i32(2), v2+i32(1656), i32(0))
 	}
 l1:
@@ -80823,7 +80823,7 @@ func (m *Module) _on_written(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		m._rlk_link_unexpected(v0, i32(37163))
+		m._rlk_link_unexpected(v0, i32(37673))
 		mem = m.memory
 		goto l0
 	l4:
@@ -80850,8 +80850,8 @@ func (m *Module) _rlk_term_record_check(v0 int32) {
 	v1 = t0 - i32(16)
 	m.___stack_pointer = v1
 	mem := m.memory
-	store32(mem, uint64(uint32(v1))+12, uint32(i32(50720)))
-	store32(mem, uint64(uint32(v1))+8, uint32(i32(65052)))
+	store32(mem, uint64(uint32(v1))+12, uint32(i32(51230)))
+	store32(mem, uint64(uint32(v1))+8, uint32(i32(65521)))
 	t1 := int32(load32(mem, uint32(v0)))
 	m._rlk_encode_args(t1+i32(48), i32(2), v1+i32(8), i32(0))
 	mem = m.memory
@@ -80873,7 +80873,7 @@ func (m *Module) _rlk_term_record_check(v0 int32) {
 		v3 = t4
 	}
 l1:
-	m._rlk_encode_get(v2+i32(48), v3, i32(51195))
+	m._rlk_encode_get(v2+i32(48), v3, i32(51705))
 	m._rlk_link_write(v0, i32(136), i32(0))
 	m.___stack_pointer = v1 + i32(16)
 }
@@ -80904,7 +80904,7 @@ func (m *Module) _on_read(v0, v1, v2 int32) {
 					goto l1
 				}
 				t5 := int32(load32(mem, uint64(uint32(v1))+28))
-				t6 := m._rlk_wire_is_error(t5, i32(68535))
+				t6 := m._rlk_wire_is_error(t5, i32(69004))
 				mem = m.memory
 				v0 = t6 ^ i32(1)
 				goto l2
@@ -80921,7 +80921,7 @@ func (m *Module) _on_read(v0, v1, v2 int32) {
 		t8 := int32(mem[uint64(uint32(v0))+10056])
 		store32(mem, uint64(uint32(v3))+8, uint32(t8))
 		store64(mem, uint32(v3), uint64(v7))
-		_ = m._snprintf(v3+i32(16), i32(48), i32(61537), v3)
+		_ = m._snprintf(v3+i32(16), i32(48), i32(62006), v3)
 		if v6 != 0 {
 			goto l3
 		}
@@ -80956,7 +80956,7 @@ func (m *Module) _rlk_read_sentinel_id(v0, v1 int32) int32 {
 		t2 := int32(load32(mem, uint64(uint32(v1))+28))
 		memory_copy(mem, uint32(v0), uint32(t2), uint32(v3))
 		mem[uint32(v0+v3)] = byte(i32(0))
-		t3 := m._strspn(v0, i32(62503))
+		t3 := m._strspn(v0, i32(62972))
 		var p4 int32
 		if t3 == v3 {
 			p4 = 1
@@ -80994,7 +80994,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 						goto l2
 					}
 					t6 := int32(load32(mem, uint64(uint32(v5))+28))
-					t7 := m._memcmp(t6, i32(59873), i32(5))
+					t7 := m._memcmp(t6, i32(60342), i32(5))
 					mem = m.memory
 					if t7 != 0 {
 						goto l2
@@ -81019,7 +81019,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 				}
 			l3:
 				v6 = i32(0)
-				v7 = i32(87862)
+				v7 = i32(88372)
 			l4:
 				if uint32(v2) >= uint32(i32(2)) {
 					v4 = i32(1)
@@ -81039,7 +81039,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 							goto l7
 						}
 						t16 := int32(load32(mem, uint64(uint32(v5))+28))
-						t17 := m._memcmp(t16, i32(41586), i32(19))
+						t17 := m._memcmp(t16, i32(42096), i32(19))
 						mem = m.memory
 						if t17 != 0 {
 							goto l7
@@ -81160,7 +81160,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 											}
 										l22:
 											v5 = i32(0)
-											v6 = i32(87862)
+											v6 = i32(88372)
 										l23:
 											v3 = i32(1)
 										l28:
@@ -81200,7 +81200,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 											}
 										l26:
 											v4 = i32(0)
-											v3 = i32(87862)
+											v3 = i32(88372)
 										l27:
 											{
 												if uint32(v5+i32(-1)) > uint32(i32(254)) {
@@ -81208,7 +81208,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 												}
 												memory_copy(mem, uint32(v7), uint32(v6), uint32(v5))
 												mem[uint32(v0+v5+i32(100))] = byte(i32(0))
-												t49 := m._strspn(v7, i32(86672))
+												t49 := m._strspn(v7, i32(87182))
 												mem = m.memory
 												if t49 != v5 {
 													goto l29
@@ -81268,7 +81268,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 														goto l33
 													}
 													t58 := int32(load32(mem, uint64(uint32(v5))+28))
-													t59 := m._memcmp(t58, i32(52402), i32(12))
+													t59 := m._memcmp(t58, i32(52912), i32(12))
 													mem = m.memory
 													if t59 != 0 {
 														goto l33
@@ -81376,8 +81376,8 @@ func (m *Module) _rlk_read_sentinel_address(v0, v1 int32) int32 {
 			goto l0
 		}
 		v5 = i32(0)
-		v4 = i32(87862)
-		v6 = i32(87862)
+		v4 = i32(88372)
+		v6 = i32(88372)
 		v7 = i32(0)
 		{
 			t4 := int32(load32(mem, uint64(uint32(v1))+40))
@@ -81413,7 +81413,7 @@ func (m *Module) _rlk_read_sentinel_address(v0, v1 int32) int32 {
 			}
 			memory_copy(mem, uint32(v3), uint32(v6), uint32(v7))
 			mem[uint32(v0+v7+i32(100))] = byte(i32(0))
-			t13 := m._strspn(v3, i32(86672))
+			t13 := m._strspn(v3, i32(87182))
 			mem = m.memory
 			if t13 != v7 {
 				goto l3
@@ -81555,10 +81555,10 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 					}
 				l4:
 					v18 = i32(0)
-					v19 = i32(87862)
+					v19 = i32(88372)
 				l5:
 					v20 = i32(0)
-					v21 = i32(87862)
+					v21 = i32(88372)
 					{
 						if v15 != 0 {
 							goto l7
@@ -81608,7 +81608,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 					}
 					memory_copy(mem, uint32(v6), uint32(v19), uint32(v18))
 					mem[uint32(v3+i32(8)+v18+i32(44))] = byte(i32(0))
-					t28 := m._strspn(v6, i32(86672))
+					t28 := m._strspn(v6, i32(87182))
 					mem = m.memory
 					if t28 != v18 {
 						goto l2
@@ -81675,7 +81675,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 							goto l15
 						}
 						t36 := int32(load32(mem, uint64(uint32(v17))+28))
-						t37 := m._memcmp(t36, i32(41746), i32(5))
+						t37 := m._memcmp(t36, i32(42256), i32(5))
 						mem = m.memory
 						if t37 != 0 {
 							goto l15
@@ -81708,7 +81708,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 								if v21 != i32(6) {
 									goto l17
 								}
-								t44 := m._memcmp(v4, i32(50104), i32(6))
+								t44 := m._memcmp(v4, i32(50614), i32(6))
 								mem = m.memory
 								if t44 != 0 {
 									goto l17
@@ -81760,7 +81760,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 							goto l20
 						}
 						t52 := int32(load32(mem, uint64(uint32(v17))+28))
-						t53 := m._memcmp(t52, i32(59873), i32(5))
+						t53 := m._memcmp(t52, i32(60342), i32(5))
 						mem = m.memory
 						if t53 != 0 {
 							goto l20
@@ -81779,7 +81779,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 						t57 := int32(load32(mem, uint64(uint32(v4))+28))
 						memory_copy(mem, uint32(v3+i32(8)), uint32(t57), uint32(v16))
 						mem[uint32(v3+i32(8)+v16)] = byte(i32(0))
-						t58 := m._strspn(v3+i32(8), i32(62503))
+						t58 := m._strspn(v3+i32(8), i32(62972))
 						mem = m.memory
 						if t58 != v16 {
 							goto l13
@@ -82051,7 +82051,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 				}
 				memory_copy(mem, uint32(v4+i32(8)), uint32(v12), uint32(v16))
 				mem[uint32(v4+i32(8)+v16)] = byte(i32(0))
-				t53 := m._strspn(v4+i32(8), i32(62503))
+				t53 := m._strspn(v4+i32(8), i32(62972))
 				mem = m.memory
 				if t53 != v16 {
 					goto l2
@@ -82140,7 +82140,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 							if v16 != i32(9) {
 								goto l6
 							}
-							t67 := m._memcmp(v3, i32(57182), i32(9))
+							t67 := m._memcmp(v3, i32(57692), i32(9))
 							mem = m.memory
 							if t67 == 0 {
 								goto l7
@@ -82176,7 +82176,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 							if v16 != i32(6) {
 								goto l9
 							}
-							t73 := m._memcmp(v3, i32(53030), i32(6))
+							t73 := m._memcmp(v3, i32(53540), i32(6))
 							mem = m.memory
 							if t73 != 0 {
 								goto l9
@@ -82308,7 +82308,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 							}
 							memory_copy(mem, uint32(v11), uint32(int32(v34)), uint32(v19))
 							mem[uint32(v4+i32(8)+v19+i32(304))] = byte(i32(0))
-							t102 := m._strspn(v11, i32(86672))
+							t102 := m._strspn(v11, i32(87182))
 							mem = m.memory
 							if t102 == v19 {
 								goto l16
@@ -82335,7 +82335,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 						}
 						memory_copy(mem, uint32(v10), uint32(v18), uint32(v15))
 						mem[uint32(v4+i32(8)+v15+i32(44))] = byte(i32(0))
-						t105 := m._strspn(v10, i32(86672))
+						t105 := m._strspn(v10, i32(87182))
 						mem = m.memory
 						v16 = t105
 						if v12 == 0 {
@@ -82430,7 +82430,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 								if v16 != i32(6) {
 									goto l24
 								}
-								t117 := m._memcmp(v3, i32(49428), i32(6))
+								t117 := m._memcmp(v3, i32(49938), i32(6))
 								mem = m.memory
 								if t117 != 0 {
 									goto l24
@@ -82466,7 +82466,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 								if v12 != i32(5) {
 									goto l26
 								}
-								t123 := m._memcmp(v21, i32(68952), i32(5))
+								t123 := m._memcmp(v21, i32(69421), i32(5))
 								mem = m.memory
 								if t123 != 0 {
 									goto l26
@@ -82739,7 +82739,7 @@ func (m *Module) _rlk_url_next_host(v0, v1, v2 int32) int32 {
 		{
 			t1 := int32(load32(mem, uint32(v0)))
 			v4 = t1
-			t2 := m._strcspn(v4, i32(87372))
+			t2 := m._strcspn(v4, i32(87882))
 			mem = m.memory
 			v5 = t2
 			if v5 != 0 {
@@ -82751,11 +82751,11 @@ func (m *Module) _rlk_url_next_host(v0, v1, v2 int32) int32 {
 	l0:
 		store32(mem, uint64(uint32(v3))+20, uint32(v4))
 		store32(mem, uint64(uint32(v3))+16, uint32(v5))
-		_ = m._snprintf(v1, i32(256), i32(44256), v3+i32(16))
+		_ = m._snprintf(v1, i32(256), i32(44766), v3+i32(16))
 		mem = m.memory
 		t4 := int32(load32(mem, uint32(v0)))
 		v5 = t4 + v5 + i32(1)
-		t5 := m._strcspn(v5, i32(87372))
+		t5 := m._strcspn(v5, i32(87882))
 		mem = m.memory
 		t6 := v0
 		t7 := v5
@@ -82780,7 +82780,7 @@ func (m *Module) _rlk_url_lists_host(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		v0 = v0 + i32(1680)
-		t1 := m._strcspn(v0, i32(87372))
+		t1 := m._strcspn(v0, i32(87882))
 		mem = m.memory
 		v4 = t1
 		if v4 == 0 {
@@ -82791,11 +82791,11 @@ func (m *Module) _rlk_url_lists_host(v0, v1, v2 int32) int32 {
 		{
 			store32(mem, uint64(uint32(v3))+20, uint32(v0))
 			store32(mem, uint64(uint32(v3))+16, uint32(v4))
-			_ = m._snprintf(v3+i32(32), i32(256), i32(44256), v3+i32(16))
+			_ = m._snprintf(v3+i32(32), i32(256), i32(44766), v3+i32(16))
 			mem = m.memory
 			t3 := v3
 			v0 = v0 + v4 + i32(1)
-			t4 := m._strcspn(v0, i32(87372))
+			t4 := m._strcspn(v0, i32(87882))
 			mem = m.memory
 			v4 = t4
 			store32(mem, uint64(uint32(t3))+300, uint32(v4))
@@ -82821,7 +82821,7 @@ func (m *Module) _rlk_url_lists_host(v0, v1, v2 int32) int32 {
 			}
 		l2:
 			v0 = v0 + v4 + i32(1)
-			t9 := m._strcspn(v0, i32(87372))
+			t9 := m._strcspn(v0, i32(87882))
 			mem = m.memory
 			v4 = t9
 			if v4 != 0 {
@@ -82858,7 +82858,7 @@ func (m *Module) _rlk_url_same_group(v0, v1 int32) int32 {
 	l2:
 		{
 			{
-				t4 := m._strcspn(v0, i32(87372))
+				t4 := m._strcspn(v0, i32(87882))
 				mem = m.memory
 				v3 = t4
 				if v3 != 0 {
@@ -82870,11 +82870,11 @@ func (m *Module) _rlk_url_same_group(v0, v1 int32) int32 {
 		l1:
 			store32(mem, uint64(uint32(v2))+20, uint32(v0))
 			store32(mem, uint64(uint32(v2))+16, uint32(v3))
-			_ = m._snprintf(v2+i32(32), i32(256), i32(44256), v2+i32(16))
+			_ = m._snprintf(v2+i32(32), i32(256), i32(44766), v2+i32(16))
 			mem = m.memory
 			t6 := v2
 			v0 = v0 + v3 + i32(1)
-			t7 := m._strcspn(v0, i32(87372))
+			t7 := m._strcspn(v0, i32(87882))
 			mem = m.memory
 			v5 = t7
 			store32(mem, uint64(uint32(t6))+300, uint32(v5))
@@ -82931,7 +82931,7 @@ func (m *Module) _has_three_hosts(v0 int32) int32 {
 	mem := m.memory
 	{
 		v0 = v0 + i32(1680)
-		t1 := m._strcspn(v0, i32(87372))
+		t1 := m._strcspn(v0, i32(87882))
 		mem = m.memory
 		v2 = t1
 		if v2 != 0 {
@@ -82947,11 +82947,11 @@ l2:
 	{
 		store32(mem, uint64(uint32(v1))+20, uint32(v0))
 		store32(mem, uint64(uint32(v1))+16, uint32(v2))
-		_ = m._snprintf(v1+i32(32), i32(256), i32(44256), v1+i32(16))
+		_ = m._snprintf(v1+i32(32), i32(256), i32(44766), v1+i32(16))
 		mem = m.memory
 		t3 := v1
 		v0 = v0 + v2 + i32(1)
-		t4 := m._strcspn(v0, i32(87372))
+		t4 := m._strcspn(v0, i32(87882))
 		mem = m.memory
 		v2 = t4
 		store32(mem, uint64(uint32(t3))+300, uint32(v2))
@@ -82965,7 +82965,7 @@ l2:
 		}
 		v3 = v3 + i32(1)
 		v0 = v0 + v2 + i32(1)
-		t7 := m._strcspn(v0, i32(87372))
+		t7 := m._strcspn(v0, i32(87882))
 		mem = m.memory
 		v2 = t7
 		if v2 != 0 {
@@ -82996,7 +82996,7 @@ func (m *Module) _rlk_url_set_voter(v0, v1 int32) {
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(mem, uint32(v1<<2+i32(91744))))
+		t2 := int32(load32(mem, uint32(v1<<2+i32(92256))))
 		v3 = t2
 	}
 l1:
@@ -83004,7 +83004,7 @@ l1:
 	v1 = v0 + i32(4)
 	{
 		v4 = v0 + i32(1680)
-		t3 := m._strcspn(v4, i32(87372))
+		t3 := m._strcspn(v4, i32(87882))
 		mem = m.memory
 		v5 = t3
 		if v5 == 0 {
@@ -83012,11 +83012,11 @@ l1:
 		}
 		store32(mem, uint64(uint32(v2))+36, uint32(v4))
 		store32(mem, uint64(uint32(v2))+32, uint32(v5))
-		_ = m._snprintf(v1, i32(256), i32(44256), v2+i32(32))
+		_ = m._snprintf(v1, i32(256), i32(44766), v2+i32(32))
 		mem = m.memory
 		t5 := v2
 		v5 = v0 + v5 + i32(1681)
-		t6 := m._strcspn(v5, i32(87372))
+		t6 := m._strcspn(v5, i32(87882))
 		mem = m.memory
 		store32(mem, uint64(uint32(t5))+52, uint32(t6))
 		store32(mem, uint64(uint32(v2))+48, uint32(v5))
@@ -83032,7 +83032,7 @@ l2:
 	store32(mem, uint64(uint32(v2))+8, uint32(v3))
 	store32(mem, uint32(v2), uint32(i32(143)))
 	store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(48)))
-	_ = m._snprintf(v0+i32(1396), i32(272), i32(45255), v2)
+	_ = m._snprintf(v0+i32(1396), i32(272), i32(45765), v2)
 	m.___stack_pointer = v2 + i32(320)
 }
 func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
@@ -83042,19 +83042,19 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 	m.___stack_pointer = v2
 	mem := m.memory
 	store32(mem, uint64(uint32(v2))+52, uint32(v1))
-	t1 := m._strcspn(v1, i32(86752))
+	t1 := m._strcspn(v1, i32(87262))
 	mem = m.memory
 	t2 := m._strchr(v1+t1, i32(64))
 	mem = m.memory
 	v3 = t2
-	t3 := m._strstr(v1, i32(62286))
+	t3 := m._strstr(v1, i32(62755))
 	mem = m.memory
 	v4 = t3
 	{
 		if v3 == 0 {
 			goto l0
 		}
-		v5 = i32(71682)
+		v5 = i32(72192)
 		if v4 == 0 {
 			goto l1
 		}
@@ -83062,35 +83062,35 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 			goto l1
 		}
 	l0:
-		t4 := m._strcspn(v1, i32(86740))
+		t4 := m._strcspn(v1, i32(87250))
 		mem = m.memory
 		t5 := v1
 		v4 = t4
 		v5 = t5 + v4
 		{
-			t6 := m._strcspn(v5, i32(86741))
+			t6 := m._strcspn(v5, i32(87251))
 			mem = m.memory
 			v3 = v5 + t6
 			t7 := int32(mem[uint32(v3)])
 			if t7 != i32(64) {
 				goto l2
 			}
-			v5 = i32(68692)
-			t8 := m._strcspn(v1, i32(75706))
+			v5 = i32(69161)
+			t8 := m._strcspn(v1, i32(76216))
 			mem = m.memory
 			if uint32(t8) < uint32(v4) {
 				goto l1
 			}
 		}
 	l2:
-		t9 := m._strcspn(v3, i32(86751))
+		t9 := m._strcspn(v3, i32(87261))
 		mem = m.memory
 		v1 = v3 + t9
-		t10 := m._strcspn(v1, i32(86746))
+		t10 := m._strcspn(v1, i32(87256))
 		mem = m.memory
 		v1 = v1 + t10
-		v5 = i32(68692)
-		t11 := m._strcspn(v1, i32(86741))
+		v5 = i32(69161)
+		t11 := m._strcspn(v1, i32(87251))
 		mem = m.memory
 		t12 := int32(mem[uint32(v1+t11)])
 		if t12 == i32(64) {
@@ -83113,12 +83113,12 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					if v7 != 0 {
 						goto l3
 					}
-					v5 = i32(40173)
+					v5 = i32(40683)
 					goto l1
 				l3:
 					t14 := int32(load32(mem, uint64(uint32(v2))+52))
 					v1 = t14
-					t15 := m._strcspn(v1, i32(86751))
+					t15 := m._strcspn(v1, i32(87261))
 					mem = m.memory
 					t16 := v2
 					t17 := v1
@@ -83148,23 +83148,23 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						v1 = t21
 						t22 := int32(load32(mem, uint64(uint32(v0))+1668))
 						if t22 != i32(1) {
-							p38 := i32(64187)
+							p38 := i32(64656)
 							if v1 == i32(1) {
-								p38 = i32(63894)
+								p38 = i32(64363)
 							}
 							v5 = p38
 							goto l7
 						}
-						p23 := i32(67603)
+						p23 := i32(68072)
 						if v1 == i32(1) {
-							p23 = i32(67064)
+							p23 = i32(67533)
 						}
 						v5 = p23
 						goto l7
 					}
 				l5:
 					{
-						t24 := m._strcspn(v1, i32(86637))
+						t24 := m._strcspn(v1, i32(87147))
 						mem = m.memory
 						if uint32(t24) >= uint32(v5) {
 							t29 := int64(load64(mem, uint64(uint32(v2))+56))
@@ -83176,7 +83176,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 								goto l7
 							}
 							{
-								t31 := m._strspn(v3, i32(69545))
+								t31 := m._strspn(v3, i32(70014))
 								mem = m.memory
 								t32 := int32(mem[uint32(v0+t31+i32(4))])
 								if t32 != 0 {
@@ -83189,18 +83189,18 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 										store32(mem, uint64(uint32(v2))+32, uint32(v3))
 										t36 := v0 + v4 + i32(1680)
 										v1 = i32(4096) - v4
-										t37 := m._snprintf(t36, v1, i32(87060), v2+i32(32))
+										t37 := m._snprintf(t36, v1, i32(87570), v2+i32(32))
 										mem = m.memory
 										if uint32(t37) < uint32(v1) {
 											goto l12
 										}
-										v5 = i32(68831)
+										v5 = i32(69300)
 										goto l7
 									}
-									v5 = i32(39911)
+									v5 = i32(40421)
 									goto l7
 								}
-								v5 = i32(48398)
+								v5 = i32(48908)
 								goto l7
 							}
 						}
@@ -83209,16 +83209,16 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						{
 							t26 := int32(load32(mem, uint64(uint32(v0))+1668))
 							if t26 != i32(1) {
-								p28 := i32(64102)
+								p28 := i32(64571)
 								if v1 == i32(1) {
-									p28 = i32(63808)
+									p28 = i32(64277)
 								}
 								v5 = p28
 								goto l7
 							}
-							p27 := i32(67517)
+							p27 := i32(67986)
 							if v1 == i32(1) {
-								p27 = i32(66977)
+								p27 = i32(67446)
 							}
 							v5 = p27
 							goto l7
@@ -83255,7 +83255,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				}
 				v1 = t47 + p48
 				store32(mem, uint64(uint32(t46))+52, uint32(v1))
-				t49 := m._strcspn(v1, i32(86752))
+				t49 := m._strcspn(v1, i32(87262))
 				mem = m.memory
 				t50 := v2
 				v5 = t49
@@ -83267,9 +83267,9 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						goto l15
 					}
 					t51 := int32(load32(mem, uint32(v0)))
-					p52 := i32(67940)
+					p52 := i32(68409)
 					if t51 == i32(1) {
-						p52 = i32(67405)
+						p52 = i32(67874)
 					}
 					v5 = p52
 					goto l7
@@ -83277,7 +83277,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 			l15:
 				t53 := int64(load64(mem, uint64(uint32(v2))+56))
 				store64(mem, uint64(uint32(v2))+24, uint64(t53))
-				v5 = i32(54158)
+				v5 = i32(54668)
 				t54 := v2 + i32(24)
 				v1 = v0 + i32(5776)
 				t55 := m._rlk_url_decode(t54, v1, i32(128))
@@ -83285,10 +83285,10 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				if t55 == 0 {
 					goto l7
 				}
-				v5 = i32(86573)
+				v5 = i32(87083)
 				t56 := int32(load32(mem, uint64(uint32(v2))+56))
 				v3 = t56
-				t57 := m._strcspn(v3, i32(69281))
+				t57 := m._strcspn(v3, i32(69750))
 				mem = m.memory
 				t58 := int32(load32(mem, uint64(uint32(v2))+60))
 				v4 = t58
@@ -83300,13 +83300,13 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				if t59 != 0 {
 					goto l7
 				}
-				v5 = i32(73980)
-				t60 := m._strcspn(v3, i32(34636))
+				v5 = i32(74490)
+				t60 := m._strcspn(v3, i32(35146))
 				mem = m.memory
 				if uint32(t60) < uint32(v4) {
 					goto l7
 				}
-				v5 = i32(48828)
+				v5 = i32(49338)
 				t61 := m._rlk_url_is_shown_safely(v1)
 				mem = m.memory
 				if t61 == 0 {
@@ -83316,7 +83316,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				mem = m.memory
 				p63 := i32(0)
 				if t62 != 0 {
-					p63 = i32(48828)
+					p63 = i32(49338)
 				}
 				v5 = p63
 			}
@@ -83339,7 +83339,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 		}
 		v1 = t68 + p69
 		store32(mem, uint64(uint32(t67))+52, uint32(v1))
-		t70 := m._strcspn(v1, i32(86753))
+		t70 := m._strcspn(v1, i32(87263))
 		mem = m.memory
 		t71 := v2
 		v5 = t70
@@ -83375,15 +83375,15 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					goto l17
 				}
 				t78 := int32(load32(mem, uint32(v0)))
-				p79 := i32(70206)
+				p79 := i32(70716)
 				if t78 == i32(1) {
-					p79 = i32(70137)
+					p79 = i32(70647)
 				}
 				v5 = p79
 				goto l1
 			}
 		l17:
-			v5 = i32(39167)
+			v5 = i32(39677)
 			if v3 == 0 {
 				goto l1
 			}
@@ -83427,7 +83427,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							if t129 != 0 {
 								goto l32
 							}
-							v5 = i32(49945)
+							v5 = i32(50455)
 							goto l1
 						}
 					l32:
@@ -83447,16 +83447,16 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					{
 						t125 := int32(load32(mem, uint64(uint32(v0))+1668))
 						if t125 != i32(1) {
-							p127 := i32(64291)
+							p127 := i32(64760)
 							if v1 == i32(1) {
-								p127 = i32(63999)
+								p127 = i32(64468)
 							}
 							v5 = p127
 							goto l1
 						}
-						p126 := i32(67837)
+						p126 := i32(68306)
 						if v1 == i32(1) {
-							p126 = i32(67301)
+							p126 = i32(67770)
 						}
 						v5 = p126
 						goto l1
@@ -83470,7 +83470,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					if t87 != i32(1) {
 						goto l20
 					}
-					t88 := m._strncmp(v1, i32(69204), i32(18))
+					t88 := m._strncmp(v1, i32(69673), i32(18))
 					mem = m.memory
 					t89 := v1
 					v5 = t88
@@ -83481,14 +83481,14 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					v1 = t89 + p90
 					{
 						if v5 != 0 {
-							t98 := m._strncmp(v1, i32(69097), i32(18))
+							t98 := m._strncmp(v1, i32(69566), i32(18))
 							mem = m.memory
 							v5 = t98
 							if v5 != 0 {
 								t108 := int32(load32(mem, uint32(v0)))
-								p109 := i32(68362)
+								p109 := i32(68831)
 								if t108 == i32(1) {
-									p109 = i32(68202)
+									p109 = i32(68671)
 								}
 								v5 = p109
 								goto l1
@@ -83499,13 +83499,13 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 								p99 = i32(0)
 							}
 							v1 = t100 + p99
-							v5 = i32(57940)
+							v5 = i32(58409)
 							t101 := int32(mem[uint32(v3)])
 							if t101 != 0 {
 								goto l22
 							}
 							store32(mem, uint64(uint32(v2))+56, uint32(v1))
-							t102 := m._strcspn(v1, i32(86756))
+							t102 := m._strcspn(v1, i32(87266))
 							mem = m.memory
 							t103 := v2
 							v5 = t102
@@ -83513,14 +83513,14 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							t104 := int64(load64(mem, uint64(uint32(v2))+56))
 							store64(mem, uint64(uint32(v2))+8, uint64(t104))
 							v1 = v1 + v5
-							v5 = i32(76451)
+							v5 = i32(76961)
 							t105 := m._rlk_url_decode(v2+i32(8), v3, i32(512))
 							mem = m.memory
 							if t105 == 0 {
 								goto l22
 							}
 							t106 := int32(mem[uint32(v3)])
-							p107 := i32(34752)
+							p107 := i32(35262)
 							if t106 != 0 {
 								p107 = i32(0)
 							}
@@ -83530,13 +83530,13 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							}
 							goto l1
 						}
-						v5 = i32(57940)
+						v5 = i32(58409)
 						t91 := int32(mem[uint32(v7)])
 						if t91 != 0 {
 							goto l22
 						}
 						store32(mem, uint64(uint32(v2))+56, uint32(v1))
-						t92 := m._strcspn(v1, i32(86756))
+						t92 := m._strcspn(v1, i32(87266))
 						mem = m.memory
 						t93 := v2
 						v5 = t92
@@ -83544,14 +83544,14 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						t94 := int64(load64(mem, uint64(uint32(v2))+56))
 						store64(mem, uint32(v2), uint64(t94))
 						v1 = v1 + v5
-						v5 = i32(76451)
+						v5 = i32(76961)
 						t95 := m._rlk_url_decode(v2, v7, i32(512))
 						mem = m.memory
 						if t95 == 0 {
 							goto l22
 						}
 						t96 := int32(mem[uint32(v7)])
-						p97 := i32(34752)
+						p97 := i32(35262)
 						if t96 != 0 {
 							p97 = i32(0)
 						}
@@ -83564,16 +83564,16 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				}
 			l20:
 				{
-					t110 := m._strncmp(v1, i32(69028), i32(7))
+					t110 := m._strncmp(v1, i32(69497), i32(7))
 					mem = m.memory
 					v5 = t110
 					if v5 == 0 {
 						goto l25
 					}
 					t111 := int32(load32(mem, uint32(v0)))
-					p112 := i32(62712)
+					p112 := i32(63181)
 					if t111 == i32(1) {
-						p112 = i32(62624)
+						p112 = i32(63093)
 					}
 					v5 = p112
 					goto l1
@@ -83584,7 +83584,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					if t113 == 0 {
 						goto l26
 					}
-					v5 = i32(57911)
+					v5 = i32(58380)
 					goto l1
 				}
 			l26:
@@ -83624,7 +83624,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					v1 = v1 + v4
 				}
 			l28:
-				t122 := m._strcspn(v1, i32(86756))
+				t122 := m._strcspn(v1, i32(87266))
 				mem = m.memory
 				v5 = t122
 				if v5 != 0 {
@@ -83640,7 +83640,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 			goto l1
 		}
 	l29:
-		v5 = i32(70108)
+		v5 = i32(70618)
 	}
 l1:
 	m.___stack_pointer = v2 + i32(64)
@@ -83743,7 +83743,7 @@ func (m *Module) _dial_found(v0, v1 int32) {
 		}
 	l0:
 		store32(mem, uint32(v2), uint32(v1+i32(1028)))
-		m._rlk_node_error_set(v2+i32(8), i32(7), i32(46067), v2)
+		m._rlk_node_error_set(v2+i32(8), i32(7), i32(46577), v2)
 		mem = m.memory
 		{
 			t9 := int32(mem[uint64(uint32(v0))+6141])
@@ -83789,7 +83789,7 @@ func (m *Module) _dial(v0 int32) {
 	m.___stack_pointer = v1
 	mem := m.memory
 	{
-		t1 := m._rlk_io_open(v0+i32(5880), i32(91756), v0, v0+i32(5884), v1+i32(8))
+		t1 := m._rlk_io_open(v0+i32(5880), i32(92268), v0, v0+i32(5884), v1+i32(8))
 		mem = m.memory
 		if t1 != 0 {
 			goto l0
@@ -83977,7 +83977,7 @@ l0:
 				p13 = i32(1)
 			}
 			v3 = p13
-			v4 = v3*i32(12) + i32(91984)
+			v4 = v3*i32(12) + i32(92496)
 		l3:
 			{
 				store32(mem, uint64(uint32(v2))+12, uint32(v0+i32(9576)))
@@ -84050,7 +84050,7 @@ func (m *Module) _on_retry(v0 int32, v1 int64) {
 		if t1 != i32(3) {
 			goto l0
 		}
-		memory_copy(mem, uint32(v2+i32(8)), uint32(i32(92056)), uint32(i32(196)))
+		memory_copy(mem, uint32(v2+i32(8)), uint32(i32(92568)), uint32(i32(196)))
 		{
 			t2 := int32(mem[uint64(uint32(v3))+4580])
 			if t2 != 0 {
@@ -84204,7 +84204,7 @@ func (m *Module) fn844(v0, v1, v2, v3 int32) {
 		p2 = i32(138)
 	}
 	v3 = p2
-	v6 = v1*i32(12) + i32(91984)
+	v6 = v1*i32(12) + i32(92496)
 	t3 := int32(mem[uint32(v4+i32(64))])
 	v2 = t3
 	{
@@ -84270,7 +84270,7 @@ func (m *Module) fn844(v0, v1, v2, v3 int32) {
 			return
 		}
 		t21 := int32(load32(mem, uint64(uint32(v0))+4048))
-		m._rlk_group_failed(t21, v0, i32(91776))
+		m._rlk_group_failed(t21, v0, i32(92288))
 	}
 }
 func (m *Module) _try_host(v0, v1 int32) {
@@ -84320,7 +84320,7 @@ l1:
 			store32(mem, uint32(v2), uint32(i32(63)))
 			store32(mem, uint64(uint32(v2))+1048, uint32(i32(1)))
 			store32(mem, uint64(uint32(v2))+4, uint32(v3))
-			_ = m._snprintf(v2+i32(24), i32(64), i32(44256), v2)
+			_ = m._snprintf(v2+i32(24), i32(64), i32(44766), v2)
 			mem = m.memory
 			m._dial_found(v0, v2+i32(24))
 			mem = m.memory
@@ -84357,7 +84357,7 @@ l1:
 			t14 := m._strerror(v3)
 			mem = m.memory
 			store32(mem, uint64(uint32(v2))+16, uint32(t14))
-			_ = m._snprintf(v2+i32(1052), i32(128), i32(46327), v2+i32(16))
+			_ = m._snprintf(v2+i32(1052), i32(128), i32(46837), v2+i32(16))
 			mem = m.memory
 			m._dial_found(v0, v2+i32(24))
 			mem = m.memory
@@ -84487,7 +84487,7 @@ func (m *Module) _rlk_witness_hang_up(v0, v1 int32) {
 		if t2 != 0 {
 			goto l0
 		}
-		memory_copy(mem, uint32(v2+i32(8)), uint32(i32(92056)), uint32(i32(196)))
+		memory_copy(mem, uint32(v2+i32(8)), uint32(i32(92568)), uint32(i32(196)))
 		v3 = i32(0)
 		{
 			t3 := int32(mem[uint32(v1+i32(4580))])
@@ -84920,7 +84920,7 @@ l2:
 			p58 = i32(1)
 		}
 		v2 = p58
-		v5 = v2*i32(12) + i32(91984)
+		v5 = v2*i32(12) + i32(92496)
 	l15:
 		{
 			store32(mem, uint64(uint32(v1))+236, uint32(v6+i32(9576)))
@@ -85027,7 +85027,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 	t0 := m.___stack_pointer
 	v3 = t0 - i32(496)
 	m.___stack_pointer = v3
-	v4 = v2 - i32(91984)
+	v4 = v2 - i32(92496)
 	v5 = v4 / i32(12)
 	mem := m.memory
 	{
@@ -85093,9 +85093,9 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 						if t16 == i32(1) {
 							goto l4
 						}
-						v7 = i32(48038)
-						v2 = i32(48038)
-						t17 := m._rlk_reply_says(v6, i32(60666))
+						v7 = i32(48548)
+						v2 = i32(48548)
+						t17 := m._rlk_reply_says(v6, i32(61135))
 						mem = m.memory
 						if t17 == 0 {
 							goto l5
@@ -85103,27 +85103,27 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 						goto l6
 					}
 				l4:
-					v2 = i32(56216)
-					t18 := m._rlk_reply_says(v6, i32(48621))
+					v2 = i32(56726)
+					t18 := m._rlk_reply_says(v6, i32(49131))
 					mem = m.memory
 					if t18 != 0 {
 						goto l6
 					}
-					v2 = i32(48907)
-					t19 := m._rlk_reply_says(v6, i32(58989))
+					v2 = i32(49417)
+					t19 := m._rlk_reply_says(v6, i32(59458))
 					mem = m.memory
 					if t19 != 0 {
 						goto l6
 					}
-					v7 = i32(51486)
-					t20 := m._rlk_reply_says(v6, i32(39443))
+					v7 = i32(51996)
+					t20 := m._rlk_reply_says(v6, i32(39953))
 					mem = m.memory
 					if t20 != 0 {
 						goto l6
 					}
 				}
 			l5:
-				t21 := m._rlk_reply_says(v6, i32(59021))
+				t21 := m._rlk_reply_says(v6, i32(59490))
 				mem = m.memory
 				p22 := i32(0)
 				if t21 != 0 {
@@ -85196,18 +85196,18 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 				goto l11
 			}
 			store32(mem, uint64(uint32(v3))+32, uint32(v2))
-			m._rlk_node_error_set(v3+i32(248), i32(59), i32(46327), v3+i32(32))
+			m._rlk_node_error_set(v3+i32(248), i32(59), i32(46837), v3+i32(32))
 			mem = m.memory
 			goto l12
 		l11:
 			{
 				t34 := int32(load32(mem, uint64(uint32(v1))+28))
-				t35 := m._strcmp(t34, i32(36781))
+				t35 := m._strcmp(t34, i32(37291))
 				mem = m.memory
 				if t35 != 0 {
 					goto l13
 				}
-				m._rlk_node_error_set(v3+i32(248), i32(10), i32(52752), i32(0))
+				m._rlk_node_error_set(v3+i32(248), i32(10), i32(53262), i32(0))
 				mem = m.memory
 				goto l12
 			}
@@ -85216,9 +85216,9 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 				if v7 != i32(1) {
 					goto l14
 				}
-				t36 := int64(load64(mem, uint32(v5*i32(12)+i32(91984))))
+				t36 := int64(load64(mem, uint32(v5*i32(12)+i32(92496))))
 				store64(mem, uint32(v3), uint64(t36))
-				m._rlk_node_error_set(v3+i32(248), i32(25), i32(44323), v3)
+				m._rlk_node_error_set(v3+i32(248), i32(25), i32(44833), v3)
 				mem = m.memory
 				goto l12
 			}
@@ -85232,7 +85232,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 					goto l15
 				}
 				store32(mem, uint64(uint32(v3))+16, uint32(v3+i32(48)|i32(4)))
-				m._rlk_node_error_set(v3+i32(248), i32(60), i32(46251), v3+i32(16))
+				m._rlk_node_error_set(v3+i32(248), i32(60), i32(46761), v3+i32(16))
 				mem = m.memory
 				goto l12
 			}
@@ -85396,7 +85396,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 			goto l0
 		}
 	l27:
-		m._fail_with(v0, i32(10), i32(35151))
+		m._fail_with(v0, i32(10), i32(35661))
 	}
 l0:
 	m.___stack_pointer = v3 + i32(496)
@@ -85452,7 +85452,7 @@ func (m *Module) fn854(v0, v1 int32) {
 			goto l5
 		}
 	l3:
-		m._fail_with(v0, i32(1), i32(52447))
+		m._fail_with(v0, i32(1), i32(52957))
 		mem = m.memory
 		return
 	l4:
@@ -85663,7 +85663,7 @@ func (m *Module) fn854(v0, v1 int32) {
 		return
 	}
 l2:
-	m._fail_with(v0, i32(1), i32(39862))
+	m._fail_with(v0, i32(1), i32(40372))
 }
 func (m *Module) _fail_with(v0, v1, v2 int32) {
 	var v3 int32
@@ -85672,7 +85672,7 @@ func (m *Module) _fail_with(v0, v1, v2 int32) {
 	m.___stack_pointer = v3
 	mem := m.memory
 	store32(mem, uint32(v3), uint32(v2))
-	m._rlk_node_error_set(v3+i32(8), v1, i32(46327), v3)
+	m._rlk_node_error_set(v3+i32(8), v1, i32(46837), v3)
 	mem = m.memory
 	{
 		t1 := int32(mem[uint64(uint32(v0))+6141])
@@ -85782,7 +85782,7 @@ func (m *Module) _create_bounded_array(v0, v1 int32) int32 {
 		}
 	}
 l0:
-	store32(mem, uint64(uint32(v2))+60, uint32(i32(39494)))
+	store32(mem, uint64(uint32(v2))+60, uint32(i32(40004)))
 	return i32(0)
 }
 func (m *Module) _create_bounded_string(v0, v1, v2 int32) int32 {
@@ -85795,7 +85795,7 @@ func (m *Module) _create_bounded_string(v0, v1, v2 int32) int32 {
 		t2 := m.t0[uint(t1)].(func(int32, int32, int32) int32)(v0, v1, v2)
 		return t2
 	}
-	store32(mem, uint64(uint32(v3))+60, uint32(i32(52770)))
+	store32(mem, uint64(uint32(v3))+60, uint32(i32(53280)))
 	return i32(0)
 }
 func (m *Module) _rlk_slots_free(v0 int32) {
@@ -86417,7 +86417,7 @@ l0:
 										t8 := int32(load32(mem, uint64(uint32(v0))+528))
 										t9 := int32(load32(mem, uint64(uint32(v0))+536))
 										t10 := int32(load32(mem, uint64(uint32(t8+t9<<3))+4))
-										if t10 != i32(102128) {
+										if t10 != i32(102640) {
 											goto l3
 										}
 										t11 := int32(load32(mem, uint64(uint32(v6))+132))
@@ -86522,7 +86522,7 @@ l0:
 										if uint32(v5) < uint32(i32(5)) {
 											goto l4
 										}
-										t27 := m._memcmp(v11, i32(87799), i32(5))
+										t27 := m._memcmp(v11, i32(88309), i32(5))
 										mem = m.memory
 										if t27 != 0 {
 											goto l4
@@ -86530,10 +86530,10 @@ l0:
 										v5 = i32(5)
 										store32(mem, uint64(uint32(v0))+128, uint32(i32(5)))
 										store64(mem, uint64(uint32(v7))+4, uint64(i64(0)))
-										t28 := int32(mem[uint64(uint32(i32(0)))+66471])
+										t28 := int32(mem[uint64(uint32(i32(0)))+66940])
 										mem[uint32(v0+i32(178))] = byte(t28)
 										v9 = v0 + i32(176)
-										t29 := int32(load16(mem, uint64(uint32(i32(0)))+66469))
+										t29 := int32(load16(mem, uint64(uint32(i32(0)))+66938))
 										store16(mem, uint32(v9), uint16(t29))
 										store64(mem, uint32(v7+i32(12)), uint64(i64(0)))
 										store32(mem, uint32(v7+i32(20)), uint32(i32(0)))
@@ -86708,7 +86708,7 @@ l0:
 						if v7 == 0 {
 							t62 := int32(load32(mem, uint64(uint32(v6))+176))
 							t63 := int32(load32(mem, uint32(t62)))
-							t64 := m.t0[uint(t63)].(func(int32, int32, int32) int32)(v3+i32(16), i32(92256), i32(28))
+							t64 := m.t0[uint(t63)].(func(int32, int32, int32) int32)(v3+i32(16), i32(92768), i32(28))
 							mem = m.memory
 							t65 := v3
 							v7 = t64
@@ -86791,7 +86791,7 @@ l0:
 			l23:
 				p81 := i32(0)
 				if uint32(v7) > uint32(v6) {
-					p81 = i32(52770)
+					p81 = i32(53280)
 				}
 				v6 = p81
 				goto l22
@@ -86870,7 +86870,7 @@ l0:
 							goto l22
 						}
 						mem[uint64(uint32(v0))+696] = byte(i32(0))
-						v6 = i32(36899)
+						v6 = i32(37409)
 						goto l27
 					}
 				l25:
@@ -86884,11 +86884,11 @@ l0:
 						if v6 == i32(6) {
 							goto l28
 						}
-						p92 := i32(37266)
+						p92 := i32(37776)
 						if v6 == i32(12) {
-							p92 = i32(36899)
+							p92 = i32(37409)
 						}
-						p93 := i32(36899)
+						p93 := i32(37409)
 						if v5 != 0 {
 							p93 = p92
 						}
@@ -86902,7 +86902,7 @@ l0:
 			l27:
 				store32(mem, uint32(v3), uint32(v6))
 				v6 = v0 + i32(568)
-				_ = m._snprintf(v6, i32(128), i32(46327), v3)
+				_ = m._snprintf(v6, i32(128), i32(46837), v3)
 				mem = m.memory
 				t96 := int32(load32(mem, uint64(uint32(v3))+12))
 				m._rlk_slots_free(t96)
@@ -86911,7 +86911,7 @@ l0:
 			}
 		}
 	l21:
-		store32(mem, uint32(v0+i32(68)), uint32(i32(34876)))
+		store32(mem, uint32(v0+i32(68)), uint32(i32(35386)))
 	l19:
 		t110 := int32(load32(mem, uint32(v0+i32(68))))
 		v0 = t110
@@ -87236,7 +87236,7 @@ l14:
 		mem = m.memory
 		goto l14
 	l15:
-		t13 := int32(load32(mem, uint32(m.___tls_base+i32(104968))))
+		t13 := int32(load32(mem, uint32(m.___tls_base+i32(105480))))
 		v4 = t13
 		if v4 == i32(27) {
 			goto l14
@@ -87643,7 +87643,7 @@ l1:
 			}
 			t9 := int32(load32(mem, uint64(uint32(v3))+4))
 			v2 = t9
-			t10 := int32(load32(mem, uint32(m.___tls_base+i32(104968))))
+			t10 := int32(load32(mem, uint32(m.___tls_base+i32(105480))))
 			t12 := v0
 			p11 := i32(0)
 			if v2 == i32(1) {
@@ -87776,7 +87776,7 @@ l1:
 			}
 			mem[uint32(t37)] = byte(p38)
 			store32(mem, uint32(v1), uint32(v2))
-			_ = m._snprintf(v5+i32(8), i32(128), i32(46327), v1)
+			_ = m._snprintf(v5+i32(8), i32(128), i32(46837), v1)
 			mem = m.memory
 			t40 := int32(load32(mem, uint64(uint32(v0))+8))
 			m._redisAsyncHandleRead(t40)
@@ -87871,7 +87871,7 @@ func (m *Module) _send_all(v0 int32) {
 				t13 := m._strerror(v3)
 				mem = m.memory
 				store32(mem, uint32(v1), uint32(t13))
-				_ = m._snprintf(v2+i32(8), i32(128), i32(46327), v1)
+				_ = m._snprintf(v2+i32(8), i32(128), i32(46837), v1)
 				mem = m.memory
 			}
 		l7:
@@ -88068,7 +88068,7 @@ func (m *Module) _rlk_io_open(v0, v1, v2, v3, v4 int32) int32 {
 		}
 	l1:
 		v7 = i32(0)
-		m._rlk_node_error_set(v4, i32(1), i32(34876), i32(0))
+		m._rlk_node_error_set(v4, i32(1), i32(35386), i32(0))
 		mem = m.memory
 		m._redisAsyncFree(v8)
 		mem = m.memory
@@ -88628,7 +88628,7 @@ func (m *Module) _ask_native(v0, v1 int32) int32 {
 	v5 = v1 + i32(68)
 	memory_copy(mem, uint32(t4), uint32(v5), uint32(v4))
 	store32(mem, uint64(uint32(v2))+20, uint32(v5))
-	store32(mem, uint64(uint32(v2))+16, uint32(i32(65321)))
+	store32(mem, uint64(uint32(v2))+16, uint32(i32(65790)))
 	t5 := int32(load32(mem, uint32(v0)))
 	v1 = t5
 	m._rlk_encode_args(v1+i32(48), i32(2), v2+i32(16), v2+i32(24))
@@ -88649,7 +88649,7 @@ func (m *Module) _ask_native(v0, v1 int32) int32 {
 			goto l0
 		}
 		store32(mem, uint64(uint32(v2))+12, uint32(v5))
-		store32(mem, uint64(uint32(v2))+8, uint32(i32(66886)))
+		store32(mem, uint64(uint32(v2))+8, uint32(i32(67355)))
 		t11 := int32(load32(mem, uint32(v0)))
 		v1 = t11
 		m._rlk_encode_args(v1+i32(48), i32(2), v2+i32(8), v2+i32(24))
@@ -88676,11 +88676,11 @@ func (m *Module) _ask_by_script(v0, v1 int32) int32 {
 	v3 = i32(0)
 	mem := m.memory
 	memory_zero(mem, uint32(v2+i32(96)), uint32(i32(76)))
-	t1 := int32(load32(mem, uint64(uint32(i32(95008)))+256))
+	t1 := int32(load32(mem, uint64(uint32(i32(95520)))+256))
 	t2 := v2
 	v4 = t1
 	store32(mem, uint64(uint32(t2))+100, uint32(v4))
-	store32(mem, uint64(uint32(v2))+96, uint32(i32(66452)))
+	store32(mem, uint64(uint32(v2))+96, uint32(i32(66921)))
 	store32(mem, uint64(uint32(v2))+104, uint32(v2+i32(180)))
 	memory_zero(mem, uint32(v2+i32(16)), uint32(i32(76)))
 	store32(mem, uint64(uint32(v2))+16, uint32(i32(4)))
@@ -88716,7 +88716,7 @@ func (m *Module) _ask_by_script(v0, v1 int32) int32 {
 	}
 l0:
 	store32(mem, uint32(v2), uint32(v5+i32(-3)))
-	t8 := m._snprintf(v2+i32(180), i32(12), i32(61627), v2)
+	t8 := m._snprintf(v2+i32(180), i32(12), i32(62096), v2)
 	mem = m.memory
 	store32(mem, uint64(uint32(v2))+24, uint32(t8))
 	t9 := int32(load32(mem, uint32(v0)))
@@ -88784,12 +88784,12 @@ l0:
 		}
 		t5 := int32(load32(mem, uint64(uint32(v1))+28))
 		v1 = t5
-		t6 := m._strcmp(v1, i32(52908))
+		t6 := m._strcmp(v1, i32(53418))
 		mem = m.memory
 		if t6 == 0 {
 			return
 		}
-		t7 := m._strcmp(v1, i32(54310))
+		t7 := m._strcmp(v1, i32(54820))
 		mem = m.memory
 		if t7 == 0 {
 			return
@@ -88862,7 +88862,7 @@ func (m *Module) _rlk_link_fail(v0, v1, v2 int32) {
 		goto l0
 	}
 	store32(mem, uint32(v3), uint32(v2))
-	m._rlk_node_error_set(v0+i32(11648), v1, i32(46327), v3)
+	m._rlk_node_error_set(v0+i32(11648), v1, i32(46837), v3)
 	mem = m.memory
 l0:
 	mem[uint32(v0+i32(9352))] = byte(i32(1))
@@ -88933,11 +88933,11 @@ func (m *Module) _rlk_link_write_bytes(v0, v1, v2, v3, v4 int32) {
 			}
 		}
 	l0:
-		if v0+i32(11652) == i32(52860) {
+		if v0+i32(11652) == i32(53370) {
 			goto l2
 		}
-		store32(mem, uint32(v5), uint32(i32(52860)))
-		m._rlk_node_error_set(v0+i32(11648), i32(1), i32(46327), v5)
+		store32(mem, uint32(v5), uint32(i32(53370)))
+		m._rlk_node_error_set(v0+i32(11648), i32(1), i32(46837), v5)
 		mem = m.memory
 	l2:
 		mem[uint32(v0+i32(9352))] = byte(i32(1))
@@ -88976,11 +88976,11 @@ func (m *Module) _rlk_link_write(v0, v1, v2 int32) {
 			}
 		}
 	l0:
-		if v0+i32(11652) == i32(52860) {
+		if v0+i32(11652) == i32(53370) {
 			goto l2
 		}
-		store32(mem, uint32(v3), uint32(i32(52860)))
-		m._rlk_node_error_set(v0+i32(11648), i32(1), i32(46327), v3)
+		store32(mem, uint32(v3), uint32(i32(53370)))
+		m._rlk_node_error_set(v0+i32(11648), i32(1), i32(46837), v3)
 		mem = m.memory
 	l2:
 		mem[uint32(v0+i32(9352))] = byte(i32(1))
@@ -89026,11 +89026,11 @@ func (m *Module) _rlk_link_write_secret(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		if v0+i32(11652) == i32(52860) {
+		if v0+i32(11652) == i32(53370) {
 			goto l4
 		}
-		store32(mem, uint32(v3), uint32(i32(52860)))
-		m._rlk_node_error_set(v0+i32(11648), i32(1), i32(46327), v3)
+		store32(mem, uint32(v3), uint32(i32(53370)))
+		m._rlk_node_error_set(v0+i32(11648), i32(1), i32(46837), v3)
 		mem = m.memory
 	l4:
 		mem[uint32(v0+i32(9352))] = byte(i32(1))
@@ -89075,11 +89075,11 @@ func (m *Module) _rlk_link_ask(v0, v1, v2, v3, v4 int32) {
 			}
 		}
 	l0:
-		if v0+i32(11652) == i32(52860) {
+		if v0+i32(11652) == i32(53370) {
 			goto l2
 		}
-		store32(mem, uint32(v5), uint32(i32(52860)))
-		m._rlk_node_error_set(v0+i32(11648), i32(1), i32(46327), v5)
+		store32(mem, uint32(v5), uint32(i32(53370)))
+		m._rlk_node_error_set(v0+i32(11648), i32(1), i32(46837), v5)
 		mem = m.memory
 	l2:
 		mem[uint32(v0+i32(9352))] = byte(i32(1))
@@ -89134,7 +89134,7 @@ func (m *Module) _rlk_link_refused(v0, v1 int32) {
 		}
 		store32(mem, uint32(v2), uint32(v2+i32(8)|i32(4)))
 		t1 := int32(load32(mem, uint64(uint32(v2))+8))
-		m._rlk_node_error_set(v1, t1, i32(46327), v2)
+		m._rlk_node_error_set(v1, t1, i32(46837), v2)
 		mem = m.memory
 	}
 l0:
@@ -89151,7 +89151,7 @@ func (m *Module) _rlk_link_unexpected(v0, v1 int32) {
 	m.___stack_pointer = v2
 	mem := m.memory
 	store32(mem, uint32(v2), uint32(v1))
-	m._rlk_node_error_set(v0+i32(11648), i32(10), i32(45494), v2)
+	m._rlk_node_error_set(v0+i32(11648), i32(10), i32(46004), v2)
 	mem = m.memory
 	mem[uint32(v0+i32(9352))] = byte(i32(1))
 	t1 := int32(load32(mem, uint32(v0)))
@@ -89208,7 +89208,7 @@ l0:
 			{
 				{
 					t6 := int32(load32(mem, uint64(uint32(v1))+28))
-					t7 := m._rlk_reply_denies(t6, i32(86495))
+					t7 := m._rlk_reply_denies(t6, i32(87005))
 					mem = m.memory
 					if t7 == 0 {
 						goto l2
@@ -89218,7 +89218,7 @@ l0:
 				}
 			l2:
 				t8 := int32(load32(mem, uint64(uint32(v1))+28))
-				t9 := m._rlk_wire_is_error(t8, i32(64393))
+				t9 := m._rlk_wire_is_error(t8, i32(64862))
 				mem = m.memory
 				if t9 == 0 {
 					goto l1
@@ -89278,11 +89278,11 @@ l0:
 						}
 					}
 				l8:
-					if v0+i32(11652) == i32(52860) {
+					if v0+i32(11652) == i32(53370) {
 						goto l9
 					}
-					store32(mem, uint32(v3), uint32(i32(52860)))
-					m._rlk_node_error_set(v0+i32(11648), i32(1), i32(46327), v3)
+					store32(mem, uint32(v3), uint32(i32(53370)))
+					m._rlk_node_error_set(v0+i32(11648), i32(1), i32(46837), v3)
 					mem = m.memory
 				l9:
 					mem[uint64(uint32(v0))+9352] = byte(i32(1))
@@ -89449,7 +89449,7 @@ l0:
 					if v7 != 0 {
 						p66 = i32(1)
 					}
-					m._rlk_node_error_set(t67, p66, i32(46327), v3+i32(16))
+					m._rlk_node_error_set(t67, p66, i32(46837), v3+i32(16))
 					mem = m.memory
 				}
 			l20:
@@ -89563,7 +89563,7 @@ l0:
 			m._rlk_timer_stop(t97+i32(96), v0+i32(9304))
 			mem = m.memory
 			t98 := int32(load32(mem, uint64(uint32(v0))+4))
-			m._rlk_node_down(t98, i32(92288))
+			m._rlk_node_down(t98, i32(92800))
 			mem = m.memory
 			goto l7
 		}
@@ -89575,17 +89575,17 @@ l0:
 		{
 			t100 := int32(load32(mem, uint64(uint32(v1))+28))
 			v2 = t100
-			t101 := m._rlk_wire_is_error(v2, i32(62894))
+			t101 := m._rlk_wire_is_error(v2, i32(63363))
 			mem = m.memory
 			if t101 != 0 {
 				goto l27
 			}
-			t102 := m._rlk_wire_is_error(v2, i32(66841))
+			t102 := m._rlk_wire_is_error(v2, i32(67310))
 			mem = m.memory
 			if t102 != 0 {
 				goto l27
 			}
-			t103 := m._rlk_wire_is_error(v2, i32(65069))
+			t103 := m._rlk_wire_is_error(v2, i32(65538))
 			mem = m.memory
 			if t103 != 0 {
 				goto l27
@@ -89594,7 +89594,7 @@ l0:
 			v1 = t104
 			t105 := int32(load32(mem, uint64(uint32(v0))+4))
 			v4 = t105
-			t106 := m._rlk_wire_is_error(v2, i32(68535))
+			t106 := m._rlk_wire_is_error(v2, i32(69004))
 			mem = m.memory
 			v6 = t106
 			{
@@ -89605,7 +89605,7 @@ l0:
 					if v6 != 0 {
 						goto l29
 					}
-					t107 := m._rlk_wire_is_error(v2, i32(65057))
+					t107 := m._rlk_wire_is_error(v2, i32(65526))
 					mem = m.memory
 					if t107 == 0 {
 						goto l30
@@ -89666,7 +89666,7 @@ l0:
 			if t123 != 0 {
 				goto l7
 			}
-			t124 := m._rlk_reply_denies(v2, i32(86309))
+			t124 := m._rlk_reply_denies(v2, i32(86819))
 			mem = m.memory
 			if t124 == 0 {
 				goto l7
@@ -89928,11 +89928,11 @@ l4:
 			}
 		}
 	l5:
-		if v0+i32(11652) == i32(52860) {
+		if v0+i32(11652) == i32(53370) {
 			goto l7
 		}
-		store32(mem, uint32(v2), uint32(i32(52860)))
-		m._rlk_node_error_set(v0+i32(11648), i32(1), i32(46327), v2)
+		store32(mem, uint32(v2), uint32(i32(53370)))
+		m._rlk_node_error_set(v0+i32(11648), i32(1), i32(46837), v2)
 		mem = m.memory
 	l7:
 		mem[uint32(v0+i32(9352))] = byte(i32(1))
@@ -90031,7 +90031,7 @@ func (m *Module) fn918(v0 int32, v1 int64) {
 			t2 := int32(load32(mem, uint32(v3)))
 			t3 := int32(load32(mem, uint64(uint32(t2))+40))
 			v6 = t3
-			t4 := m._rlk_io_open(v3+i32(6948), i32(92484), v3, v3+i32(6952), v2+i32(8))
+			t4 := m._rlk_io_open(v3+i32(6948), i32(92996), v3, v3+i32(6952), v2+i32(8))
 			mem = m.memory
 			if t4 == 0 {
 				goto l0
@@ -90077,7 +90077,7 @@ func (m *Module) fn919(v0 int32) {
 	mem := m.memory
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+6948))
-		t1 := m._rlk_io_command(t0, i32(163), i32(0), i32(92504), i32(14))
+		t1 := m._rlk_io_command(t0, i32(163), i32(0), i32(93016), i32(14))
 		mem = m.memory
 		if t1 != 0 {
 			return
@@ -90106,13 +90106,13 @@ func (m *Module) _on_pong(v0, v1, v2 int32) {
 			goto l2
 		case 1:
 			t1 := int32(load32(mem, uint64(uint32(v1))+28))
-			t2 := m._rlk_wire_is_error(t1, i32(66472))
+			t2 := m._rlk_wire_is_error(t1, i32(66941))
 			mem = m.memory
 			if t2 != 0 {
 				goto l0
 			}
 			t3 := int32(load32(mem, uint64(uint32(v1))+28))
-			t4 := m._rlk_wire_is_error(t3, i32(65295))
+			t4 := m._rlk_wire_is_error(t3, i32(65764))
 			mem = m.memory
 			if t4 == 0 {
 				goto l2
@@ -90188,7 +90188,7 @@ func (m *Module) _rlk_login_start(v0 int32) {
 			if t6 == 0 {
 				goto l2
 			}
-			t7 := m._strcmp(v4, i32(37856))
+			t7 := m._strcmp(v4, i32(38366))
 			mem = m.memory
 			var p8 int32
 			if t7 != i32(0) {
@@ -90228,7 +90228,7 @@ func (m *Module) _on_hello(v0, v1, v2 int32) {
 			t2 := int32(load32(m.memory, uint32(v1)))
 			switch t2 + i32(-2) {
 			default:
-				m._rlk_link_unexpected(v0, i32(64970))
+				m._rlk_link_unexpected(v0, i32(65439))
 				goto l0
 			case 0, 4:
 				{
@@ -90293,36 +90293,36 @@ func (m *Module) _send_facts(v0 int32) {
 			goto l0
 		}
 		store32(mem, uint32(v1), uint32(v3))
-		_ = m._snprintf(v1+i32(96), i32(16), i32(36360), v1)
+		_ = m._snprintf(v1+i32(96), i32(16), i32(36870), v1)
 		mem = m.memory
-		store32(mem, uint64(uint32(v1))+88, uint32(i32(64434)))
+		store32(mem, uint64(uint32(v1))+88, uint32(i32(64903)))
 		store32(mem, uint64(uint32(v1))+92, uint32(v1+i32(96)))
 		m._rlk_link_ask(v0, i32(168), i32(2), v1+i32(88), i32(0))
 		mem = m.memory
 	}
 l0:
-	store32(mem, uint64(uint32(v1))+84, uint32(i32(48595)))
-	store32(mem, uint64(uint32(v1))+80, uint32(i32(65052)))
+	store32(mem, uint64(uint32(v1))+84, uint32(i32(49105)))
+	store32(mem, uint64(uint32(v1))+80, uint32(i32(65521)))
 	m._rlk_link_ask(v0, i32(169), i32(2), v1+i32(80), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+76, uint32(i32(34897)))
-	store32(mem, uint64(uint32(v1))+72, uint32(i32(65052)))
+	store32(mem, uint64(uint32(v1))+76, uint32(i32(35407)))
+	store32(mem, uint64(uint32(v1))+72, uint32(i32(65521)))
 	m._rlk_link_ask(v0, i32(170), i32(2), v1+i32(72), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+68, uint32(i32(50720)))
-	store32(mem, uint64(uint32(v1))+64, uint32(i32(65052)))
+	store32(mem, uint64(uint32(v1))+68, uint32(i32(51230)))
+	store32(mem, uint64(uint32(v1))+64, uint32(i32(65521)))
 	m._rlk_link_ask(v0, i32(170), i32(2), v1+i32(64), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+60, uint32(i32(57892)))
-	store32(mem, uint64(uint32(v1))+56, uint32(i32(65052)))
+	store32(mem, uint64(uint32(v1))+60, uint32(i32(58361)))
+	store32(mem, uint64(uint32(v1))+56, uint32(i32(65521)))
 	m._rlk_link_ask(v0, i32(170), i32(2), v1+i32(56), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+52, uint32(i32(0x9aaa)))
-	store32(mem, uint64(uint32(v1))+48, uint32(i32(65052)))
+	store32(mem, uint64(uint32(v1))+52, uint32(i32(40104)))
+	store32(mem, uint64(uint32(v1))+48, uint32(i32(65521)))
 	m._rlk_link_ask(v0, i32(170), i32(2), v1+i32(48), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+44, uint32(i32(39599)))
-	store32(mem, uint64(uint32(v1))+40, uint32(i32(65052)))
+	store32(mem, uint64(uint32(v1))+44, uint32(i32(40109)))
+	store32(mem, uint64(uint32(v1))+40, uint32(i32(65521)))
 	m._rlk_link_ask(v0, i32(170), i32(2), v1+i32(40), i32(0))
 	mem = m.memory
 	{
@@ -90336,17 +90336,17 @@ l0:
 		if t6 == 0 {
 			goto l1
 		}
-		store32(mem, uint64(uint32(v1))+36, uint32(i32(39599)))
-		store32(mem, uint64(uint32(v1))+32, uint32(i32(50720)))
-		store32(mem, uint64(uint32(v1))+28, uint32(i32(65052)))
+		store32(mem, uint64(uint32(v1))+36, uint32(i32(40109)))
+		store32(mem, uint64(uint32(v1))+32, uint32(i32(51230)))
+		store32(mem, uint64(uint32(v1))+28, uint32(i32(65521)))
 		m._rlk_link_ask(v0, i32(171), i32(3), v1+i32(28), i32(0))
 		mem = m.memory
 	}
 l1:
-	store32(mem, uint64(uint32(v1))+24, uint32(i32(56437)))
-	store32(mem, uint64(uint32(v1))+20, uint32(i32(75708)))
-	store32(mem, uint64(uint32(v1))+16, uint32(i32(64430)))
-	store32(mem, uint64(uint32(v1))+12, uint32(i32(66857)))
+	store32(mem, uint64(uint32(v1))+24, uint32(i32(56947)))
+	store32(mem, uint64(uint32(v1))+20, uint32(i32(76218)))
+	store32(mem, uint64(uint32(v1))+16, uint32(i32(64899)))
+	store32(mem, uint64(uint32(v1))+12, uint32(i32(67326)))
 	t8 := v0
 	p7 := i32(3)
 	if uint32(v2) > uint32(i32(7)) {
@@ -90369,7 +90369,7 @@ func (m *Module) _on_select(v0, v1, v2 int32) {
 			if uint32(v3+i32(-5)) < uint32(i32(2)) {
 				goto l1
 			}
-			m._rlk_link_unexpected(v0, i32(64434))
+			m._rlk_link_unexpected(v0, i32(64903))
 			return
 		}
 	l1:
@@ -90378,7 +90378,7 @@ func (m *Module) _on_select(v0, v1, v2 int32) {
 		}
 		{
 			t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
-			t3 := m._rlk_reply_says(t2, i32(59021))
+			t3 := m._rlk_reply_says(t2, i32(59490))
 			if t3 == 0 {
 				goto l3
 			}
@@ -90413,7 +90413,7 @@ func (m *Module) _on_info(v0, v1, v2 int32) {
 			case 0:
 				goto l1
 			default:
-				m._rlk_link_unexpected(v0, i32(65052))
+				m._rlk_link_unexpected(v0, i32(65521))
 				return
 			case 5:
 				t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
@@ -90452,11 +90452,11 @@ func (m *Module) _on_sections(v0, v1, v2 int32) {
 			}
 			t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
 			v1 = t2
-			t3 := m._strstr(v1, i32(69385))
+			t3 := m._strstr(v1, i32(69854))
 			if t3 == 0 {
 				goto l1
 			}
-			t4 := m._strstr(v1, i32(69323))
+			t4 := m._strstr(v1, i32(69792))
 			var p5 int32
 			if t4 != i32(0) {
 				p5 = 1
@@ -90481,7 +90481,7 @@ func (m *Module) fn930(v0, v1, v2 int32) {
 			case 0:
 				goto l1
 			default:
-				m._rlk_link_unexpected(v0, i32(64423))
+				m._rlk_link_unexpected(v0, i32(64892))
 				return
 			case 4:
 				t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
@@ -90518,7 +90518,7 @@ func (m *Module) _on_auth(v0, v1, v2 int32) {
 			if uint32(v3+i32(-5)) < uint32(i32(2)) {
 				goto l1
 			}
-			m._rlk_link_unexpected(v0, i32(66499))
+			m._rlk_link_unexpected(v0, i32(66968))
 			return
 		}
 	l1:
@@ -90571,40 +90571,40 @@ func (m *Module) _go_on(v0 int32) {
 					if t5 == 0 {
 						goto l2
 					}
-					p6 := i32(41734)
+					p6 := i32(42244)
 					if v2 == i32(1) {
-						p6 = i32(39605)
+						p6 = i32(40115)
 					}
 					v2 = p6
-					v3 = i32(63182)
+					v3 = i32(63651)
 					goto l3
 				}
 			l2:
 				if v2 != i32(2) {
 					goto l4
 				}
-				v3 = i32(63182)
-				v2 = i32(41734)
+				v3 = i32(63651)
+				v2 = i32(42244)
 				goto l3
 			l4:
 				v3 = v0 + i32(1404)
 				t7 := m._strlen(v3)
 				mem = m.memory
-				p8 := i32(63182)
+				p8 := i32(63651)
 				if uint32(t7) < uint32(i32(96)) {
 					p8 = v3
 				}
 				v3 = p8
-				p9 := i32(41734)
+				p9 := i32(42244)
 				if v2 == i32(1) {
-					p9 = i32(39605)
+					p9 = i32(40115)
 				}
 				v2 = p9
 			}
 		l3:
 			store32(mem, uint64(uint32(v1))+68, uint32(v3))
 			store32(mem, uint64(uint32(v1))+64, uint32(v2))
-			m._rlk_node_error_set(v0+i32(9580), i32(33), i32(66904), v1+i32(64))
+			m._rlk_node_error_set(v0+i32(9580), i32(33), i32(67373), v1+i32(64))
 			mem = m.memory
 			goto l5
 		}
@@ -90619,7 +90619,7 @@ func (m *Module) _go_on(v0 int32) {
 			if t12 == 0 {
 				goto l6
 			}
-			m._rlk_link_fail(v0, i32(1), i32(39636))
+			m._rlk_link_fail(v0, i32(1), i32(40146))
 			mem = m.memory
 			goto l0
 		}
@@ -90664,7 +90664,7 @@ func (m *Module) _go_on(v0 int32) {
 				}
 			}
 		l9:
-			m._rlk_link_fail(v0, i32(7), i32(39780))
+			m._rlk_link_fail(v0, i32(7), i32(40290))
 			mem = m.memory
 			goto l0
 		}
@@ -90707,7 +90707,7 @@ func (m *Module) _go_on(v0 int32) {
 				mem = m.memory
 				v2 = t30
 				store32(mem, uint64(uint32(v1))+48, uint32(v3))
-				m._rlk_node_error_set(v4, v2, i32(48188), v1+i32(48))
+				m._rlk_node_error_set(v4, v2, i32(48698), v1+i32(48))
 				mem = m.memory
 				goto l13
 			}
@@ -90729,19 +90729,19 @@ func (m *Module) _go_on(v0 int32) {
 						l19:
 							{
 								{
-									t35 := m._strcspn(v2, i32(34643))
+									t35 := m._strcspn(v2, i32(35153))
 									mem = m.memory
 									if t35 != i32(5) {
 										goto l17
 									}
-									t36 := m._memcmp(v2, i32(50018), i32(5))
+									t36 := m._memcmp(v2, i32(50528), i32(5))
 									mem = m.memory
 									if t36 == 0 {
 										goto l18
 									}
 								}
 							l17:
-								t37 := m._strcspn(v2, i32(87372))
+								t37 := m._strcspn(v2, i32(87882))
 								mem = m.memory
 								v2 = v2 + t37
 								t38 := int32(mem[uint32(v2)])
@@ -90767,12 +90767,12 @@ func (m *Module) _go_on(v0 int32) {
 						if t43 != 0 {
 							goto l14
 						}
-						m._rlk_node_error_set(v4, i32(67), i32(60914), i32(0))
+						m._rlk_node_error_set(v4, i32(67), i32(61383), i32(0))
 						mem = m.memory
 						goto l13
 					}
 					store32(mem, uint64(uint32(v1))+32, uint32(v3))
-					m._rlk_node_error_set(v4, i32(38), i32(61073), v1+i32(32))
+					m._rlk_node_error_set(v4, i32(38), i32(61542), v1+i32(32))
 					mem = m.memory
 					t32 := int32(load32(mem, uint64(uint32(v0))+9580))
 					t33 := m._rlk_server_info_unseen_code(v0, t32)
@@ -90797,12 +90797,12 @@ func (m *Module) _go_on(v0 int32) {
 				v5 = t47
 				store32(mem, uint64(uint32(v1))+20, uint32(v3))
 				store32(mem, uint64(uint32(v1))+16, uint32(v5))
-				m._rlk_node_error_set(v4, v2, i32(46284), v1+i32(16))
+				m._rlk_node_error_set(v4, v2, i32(46794), v1+i32(16))
 				mem = m.memory
 				goto l13
 			}
 		l18:
-			m._rlk_node_error_set(v4, i32(27), i32(60997), i32(0))
+			m._rlk_node_error_set(v4, i32(27), i32(61466), i32(0))
 			mem = m.memory
 		l13:
 			t48 := int32(load32(mem, uint64(uint32(v0))+9580))
@@ -90836,7 +90836,7 @@ func (m *Module) _go_on(v0 int32) {
 			t58 := m._strchr(v2, i32(123))
 			mem = m.memory
 			v3 = t58
-			store32(mem, uint64(uint32(v1))+8, uint32(i32(11256)))
+			store32(mem, uint64(uint32(v1))+8, uint32(i32(11511)))
 			store32(mem, uint64(uint32(v1))+4, uint32(v2))
 			t60 := v1
 			p59 := i32(192)
@@ -90844,9 +90844,9 @@ func (m *Module) _go_on(v0 int32) {
 				p59 = i32(0)
 			}
 			store32(mem, uint32(t60), uint32(p59))
-			_ = m._snprintf(v1+i32(80), i32(202), i32(44718), v1)
+			_ = m._snprintf(v1+i32(80), i32(202), i32(45228), v1)
 			mem = m.memory
-			store32(mem, uint64(uint32(v1))+72, uint32(i32(65321)))
+			store32(mem, uint64(uint32(v1))+72, uint32(i32(65790)))
 			store32(mem, uint64(uint32(v1))+76, uint32(v1+i32(80)))
 			m._rlk_link_ask(v0, i32(173), i32(2), v1+i32(72), i32(0))
 			mem = m.memory
@@ -90903,7 +90903,7 @@ func (m *Module) _on_tag_shard(v0, v1, v2 int32) {
 			case 0:
 				store32(mem, uint32(v3), uint32(i32(191)))
 				store32(mem, uint64(uint32(v3))+4, uint32(v0+i32(1404)))
-				_ = m._snprintf(v0+i32(10264), i32(192), i32(44256), v3)
+				_ = m._snprintf(v0+i32(10264), i32(192), i32(44766), v3)
 				goto l0
 			case 3:
 				m._rlk_server_error_shard(v0, v0+i32(10264), v1)
@@ -90919,18 +90919,18 @@ func (m *Module) _rlk_mismatch_blame(v0 int32) int32 {
 	v1 = t0 - i32(2480)
 	m.___stack_pointer = v1
 	mem := m.memory
-	t1 := int64(load64(mem, uint64(uint32(i32(0)))+43164))
+	t1 := int64(load64(mem, uint64(uint32(i32(0)))+43674))
 	store64(mem, uint32(v0+i32(7759)), uint64(t1))
-	t2 := int64(load64(mem, uint64(uint32(i32(0)))+43158))
+	t2 := int64(load64(mem, uint64(uint32(i32(0)))+43668))
 	store64(mem, uint32(v0+i32(7753)), uint64(t2))
-	t3 := int64(load64(mem, uint64(uint32(i32(0)))+43150))
+	t3 := int64(load64(mem, uint64(uint32(i32(0)))+43660))
 	store64(mem, uint32(v0+i32(7745)), uint64(t3))
-	t4 := int64(load64(mem, uint64(uint32(i32(0)))+43142))
+	t4 := int64(load64(mem, uint64(uint32(i32(0)))+43652))
 	store64(mem, uint32(v0+i32(7737)), uint64(t4))
-	t5 := int64(load64(mem, uint64(uint32(i32(0)))+43134))
+	t5 := int64(load64(mem, uint64(uint32(i32(0)))+43644))
 	store64(mem, uint32(v0+i32(7729)), uint64(t5))
 	v2 = v0 + i32(7721)
-	t6 := int64(load64(mem, uint64(uint32(i32(0)))+43126))
+	t6 := int64(load64(mem, uint64(uint32(i32(0)))+43636))
 	store64(mem, uint32(v2), uint64(t6))
 	m._visit_all(v1, v0, i32(174))
 	m.___stack_pointer = v1 + i32(2480)
@@ -91738,7 +91738,7 @@ func (m *Module) _compare(v0, v1 int32) {
 			}
 		l11:
 			store32(mem, uint64(uint32(v2))+16, uint32(v2+i32(32)))
-			m._rlk_warn(v4, i32(0), v3, v8, i32(46327), v2+i32(16))
+			m._rlk_warn(v4, i32(0), v3, v8, i32(46837), v2+i32(16))
 			mem = m.memory
 			t24 := m._strlen(v7)
 			mem = m.memory
@@ -91749,9 +91749,9 @@ func (m *Module) _compare(v0, v1 int32) {
 				goto l1
 			}
 			t27 := v0 + v10 + i32(428)
-			p26 := i32(87862)
+			p26 := i32(88372)
 			if v10 != 0 {
-				p26 = i32(87858)
+				p26 = i32(88368)
 			}
 			t28 := m.___stpcpy(t27, p26)
 			mem = m.memory
@@ -91952,7 +91952,7 @@ func (m *Module) _rlk_profile_format(v0, v1, v2 int32) {
 		store32(mem, uint64(uint32(v3))+8, uint32(v5))
 		store32(mem, uint32(v3), uint32(i32(151)))
 		store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(16)))
-		t4 := m._sprintf(v1, i32(35987), v3)
+		t4 := m._sprintf(v1, i32(36497), v3)
 		mem = m.memory
 		v4 = t4
 	}
@@ -91968,7 +91968,7 @@ func (m *Module) _rlk_profile_begin(v0, v1, v2 int32) int32 {
 	m.___stack_pointer = v3
 	mem := m.memory
 	store32(mem, uint64(uint32(v3))+16, uint32(v1))
-	t1 := m._sprintf(v0, i32(87063), v3+i32(16))
+	t1 := m._sprintf(v0, i32(87573), v3+i32(16))
 	mem = m.memory
 	v4 = v0 + t1
 	{
@@ -92009,7 +92009,7 @@ func (m *Module) _rlk_profile_begin(v0, v1, v2 int32) int32 {
 		store32(mem, uint64(uint32(v3))+8, uint32(v1))
 		store32(mem, uint32(v3), uint32(i32(151)))
 		store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(32)))
-		t5 := m._sprintf(v4, i32(35987), v3)
+		t5 := m._sprintf(v4, i32(36497), v3)
 		v0 = t5
 	}
 l1:
@@ -92030,17 +92030,17 @@ func (m *Module) _add_name(v0, v1, v2 int32) int32 {
 	{
 		{
 			{
-				t1 := m._strncmp(v1, i32(75630), i32(4))
+				t1 := m._strncmp(v1, i32(76140), i32(4))
 				mem = m.memory
 				if t1 == 0 {
 					goto l0
 				}
-				t2 := m._strncmp(v1, i32(69312), i32(10))
+				t2 := m._strncmp(v1, i32(69781), i32(10))
 				mem = m.memory
 				if t2 == 0 {
 					goto l0
 				}
-				t3 := m._strncmp(v1, i32(69437), i32(6))
+				t3 := m._strncmp(v1, i32(69906), i32(6))
 				mem = m.memory
 				if t3 != 0 {
 					goto l1
@@ -92052,7 +92052,7 @@ func (m *Module) _add_name(v0, v1, v2 int32) int32 {
 			v1 = t4
 			store32(mem, uint64(uint32(v3))+20, uint32(v2))
 			store32(mem, uint64(uint32(v3))+16, uint32(v1))
-			_ = m._snprintf(v3+i32(48), i32(1024), i32(45099), v3+i32(16))
+			_ = m._snprintf(v3+i32(48), i32(1024), i32(45609), v3+i32(16))
 			mem = m.memory
 			v1 = v3 + i32(48)
 			goto l2
@@ -92064,14 +92064,14 @@ func (m *Module) _add_name(v0, v1, v2 int32) int32 {
 		}
 		store32(mem, uint64(uint32(v3))+36, uint32(v2))
 		store32(mem, uint64(uint32(v3))+32, uint32(v1))
-		_ = m._snprintf(v3+i32(48), i32(1024), i32(45108), v3+i32(32))
+		_ = m._snprintf(v3+i32(48), i32(1024), i32(45618), v3+i32(32))
 		mem = m.memory
 		v1 = v3 + i32(48)
 	}
 l2:
 	{
 		{
-			t8 := m._rlk_percent_write(v3+i32(1072), v1, i32(1024), i32(86662))
+			t8 := m._rlk_percent_write(v3+i32(1072), v1, i32(1024), i32(87172))
 			mem = m.memory
 			v2 = t8 - (v3 + i32(1072))
 			if uint32(v2) > uint32(i32(72)) {
@@ -92107,7 +92107,7 @@ l2:
 		store32(mem, uint64(uint32(v3))+8, uint32(v4))
 		store32(mem, uint32(v3), uint32(i32(63)))
 		store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(1072)))
-		t11 := m._sprintf(v0, i32(35987), v3)
+		t11 := m._sprintf(v0, i32(36497), v3)
 		v2 = t11
 	}
 l4:
@@ -92120,7 +92120,7 @@ func (m *Module) _rlk_profile_add_third_voter(v0, v1, v2, v3 int32) int32 {
 	v4 = t0 - i32(16)
 	m.___stack_pointer = v4
 	store32(m.memory, uint32(v4), uint32(v1))
-	t1 := m._sprintf(v0, i32(73900), v4)
+	t1 := m._sprintf(v0, i32(74410), v4)
 	t2 := m._add_name(v0+t1, v2, v3)
 	v0 = t2
 	m.___stack_pointer = v4 + i32(16)
@@ -92302,7 +92302,7 @@ l0:
 				v11 = i32(1)
 				{
 					t12 := int32(int8(mem[uint32(v5)]))
-					t13 := m._memchr(i32(34640), t12, i32(3))
+					t13 := m._memchr(i32(35150), t12, i32(3))
 					mem = m.memory
 					if t13 != 0 {
 						goto l17
@@ -92319,7 +92319,7 @@ l0:
 						v8 = v8 + i32(-1)
 						v1 = v10 + i32(1)
 						t14 := int32(int8(mem[uint32(v10)]))
-						t15 := m._memchr(i32(34640), t14, i32(3))
+						t15 := m._memchr(i32(35150), t14, i32(3))
 						mem = m.memory
 						if t15 != 0 {
 							goto l19
@@ -92445,19 +92445,19 @@ func (m *Module) _rlk_other_name(v0, v1 int32) {
 	mem := m.memory
 	t1 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+40, uint64(t1))
-	m._read_part(v2+i32(40), i32(69010), v2+i32(192), i32(65))
+	m._read_part(v2+i32(40), i32(69479), v2+i32(192), i32(65))
 	mem = m.memory
 	t2 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+32, uint64(t2))
-	m._read_part(v2+i32(32), i32(69245), v2+i32(176), i32(16))
+	m._read_part(v2+i32(32), i32(69714), v2+i32(176), i32(16))
 	mem = m.memory
 	t3 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+24, uint64(t3))
-	m._read_part(v2+i32(24), i32(69069), v2+i32(128), i32(33))
+	m._read_part(v2+i32(24), i32(69538), v2+i32(128), i32(33))
 	mem = m.memory
 	t4 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+16, uint64(t4))
-	m._read_part(v2+i32(16), i32(69041), v2+i32(48), i32(65))
+	m._read_part(v2+i32(16), i32(69510), v2+i32(48), i32(65))
 	mem = m.memory
 	{
 		{
@@ -92471,9 +92471,9 @@ func (m *Module) _rlk_other_name(v0, v1 int32) {
 			}
 		}
 	l0:
-		t7 := int64(load64(mem, uint64(uint32(i32(0)))+37651))
+		t7 := int64(load64(mem, uint64(uint32(i32(0)))+38161))
 		store64(mem, uint32(v0+i32(7)), uint64(t7))
-		t8 := int64(load64(mem, uint64(uint32(i32(0)))+37644))
+		t8 := int64(load64(mem, uint64(uint32(i32(0)))+38154))
 		store64(mem, uint32(v0), uint64(t8))
 		goto l2
 	}
@@ -92482,7 +92482,7 @@ l1:
 	store32(mem, uint64(uint32(v2))+8, uint32(v2+i32(176)))
 	store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(48)))
 	store32(mem, uint32(v2), uint32(v2+i32(192)))
-	_ = m._snprintf(v0, i32(256), i32(76067), v2)
+	_ = m._snprintf(v0, i32(256), i32(76577), v2)
 l2:
 	m.___stack_pointer = v2 + i32(272)
 }
@@ -92901,7 +92901,7 @@ l21:
 			goto l10
 		}
 		t23 := int32(load32(mem, uint32(v5+i32(20))))
-		t24 := m._memcmp(t23, i32(73902), i32(7))
+		t24 := m._memcmp(t23, i32(74412), i32(7))
 		mem = m.memory
 		if t24 != 0 {
 			goto l10
@@ -92959,7 +92959,7 @@ l21:
 			goto l10
 		}
 		t33 := int32(load32(mem, uint32(v5+i32(20))))
-		t34 := m._memcmp(t33, i32(73902), i32(7))
+		t34 := m._memcmp(t33, i32(74412), i32(7))
 		mem = m.memory
 		if t34 != 0 {
 			goto l10
@@ -93912,7 +93912,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 			store32(mem, uint32(v4), uint32(v1+i32(404)))
 			store32(mem, uint64(uint32(v4))+8, uint32(v4+i32(928)))
 			store32(mem, uint64(uint32(v4))+4, uint32(v4+i32(416)))
-			_ = m._snprintf(v3, i32(1536), i32(43296), v4)
+			_ = m._snprintf(v3, i32(1536), i32(43806), v4)
 			mem = m.memory
 			goto l2
 		}
@@ -93923,21 +93923,21 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 				store32(mem, uint64(uint32(v4))+56, uint32(v9))
 				store32(mem, uint64(uint32(v4))+52, uint32(v7))
 				store32(mem, uint64(uint32(v4))+48, uint32(v2))
-				_ = m._snprintf(v3, i32(1536), i32(43542), v4+i32(48))
+				_ = m._snprintf(v3, i32(1536), i32(44052), v4+i32(48))
 				mem = m.memory
 				goto l2
 			}
 			store32(mem, uint64(uint32(v4))+40, uint32(v9))
 			store32(mem, uint64(uint32(v4))+36, uint32(v8))
 			store32(mem, uint64(uint32(v4))+32, uint32(v2))
-			_ = m._snprintf(v3, i32(1536), i32(43172), v4+i32(32))
+			_ = m._snprintf(v3, i32(1536), i32(0xaaa2), v4+i32(32))
 			mem = m.memory
 			goto l2
 		}
 		store32(mem, uint64(uint32(v4))+24, uint32(v8))
 		store32(mem, uint64(uint32(v4))+20, uint32(v7))
 		store32(mem, uint64(uint32(v4))+16, uint32(v1+i32(404)))
-		_ = m._snprintf(v3, i32(1536), i32(43415), v4+i32(16))
+		_ = m._snprintf(v3, i32(1536), i32(43925), v4+i32(16))
 		mem = m.memory
 		goto l2
 	case 1:
@@ -94000,7 +94000,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 		store32(mem, uint64(uint32(v4))+64, uint32(v1+i32(404)))
 		store32(mem, uint64(uint32(v4))+72, uint32(v4+i32(928)))
 		store32(mem, uint64(uint32(v4))+68, uint32(v4+i32(416)))
-		_ = m._snprintf(v3, i32(1536), i32(38854), v4+i32(64))
+		_ = m._snprintf(v3, i32(1536), i32(39364), v4+i32(64))
 		mem = m.memory
 		goto l2
 	case 3:
@@ -94011,9 +94011,9 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 		t40 := v2
 		v11 = t39
 		v13 = t40 - v11*i32(1000)
-		p41 := i32(46376)
+		p41 := i32(46886)
 		if v13 != 0 {
-			p41 = i32(41518)
+			p41 = i32(42028)
 		}
 		store32(mem, uint64(uint32(t38))+116, uint32(p41))
 		t43 := v4
@@ -94022,7 +94022,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 			p42 = v2
 		}
 		store32(mem, uint64(uint32(t43))+112, uint32(p42))
-		_ = m._snprintf(v4+i32(416), i32(24), i32(45401), v4+i32(112))
+		_ = m._snprintf(v4+i32(416), i32(24), i32(45911), v4+i32(112))
 		mem = m.memory
 		t45 := int32(load32(mem, uint64(uint32(v0))+4))
 		t46 := v4
@@ -94031,9 +94031,9 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 		t48 := v2
 		v11 = t47
 		v13 = t48 - v11*i32(1000)
-		p49 := i32(46376)
+		p49 := i32(46886)
 		if v13 != 0 {
-			p49 = i32(41518)
+			p49 = i32(42028)
 		}
 		store32(mem, uint64(uint32(t46))+100, uint32(p49))
 		t51 := v4
@@ -94042,12 +94042,12 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 			p50 = v2
 		}
 		store32(mem, uint64(uint32(t51))+96, uint32(p50))
-		_ = m._snprintf(v4+i32(928), i32(24), i32(45401), v4+i32(96))
+		_ = m._snprintf(v4+i32(928), i32(24), i32(45911), v4+i32(96))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+80, uint32(v1+i32(404)))
 		store32(mem, uint64(uint32(v4))+88, uint32(v4+i32(928)))
 		store32(mem, uint64(uint32(v4))+84, uint32(v4+i32(416)))
-		_ = m._snprintf(v3, i32(1536), i32(65466), v4+i32(80))
+		_ = m._snprintf(v3, i32(1536), i32(65935), v4+i32(80))
 		mem = m.memory
 		goto l2
 	case 7:
@@ -94088,7 +94088,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 				goto l22
 			}
 			v11 = v1 + i32(404)
-			v2 = i32(36755)
+			v2 = i32(37265)
 			{
 				t57 := m._shares_list(v0, i32(0), v1, v4+i32(160))
 				mem = m.memory
@@ -94097,16 +94097,16 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 				}
 				t58 := m._shares_list(v0, i32(1), v1, v4+i32(160))
 				mem = m.memory
-				p59 := i32(39248)
+				p59 := i32(39758)
 				if t58 != 0 {
-					p59 = i32(36886)
+					p59 = i32(37396)
 				}
 				v2 = p59
 			}
 		l26:
 			store32(mem, uint64(uint32(v4))+148, uint32(v2))
 			store32(mem, uint64(uint32(v4))+144, uint32(v11))
-			_ = m._snprintf(v3, i32(1536), i32(54315), v4+i32(144))
+			_ = m._snprintf(v3, i32(1536), i32(54825), v4+i32(144))
 			mem = m.memory
 			goto l2
 		}
@@ -94119,7 +94119,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 				if v13 != 0 {
 					goto l27
 				}
-				v2 = i32(36768)
+				v2 = i32(37278)
 				goto l28
 			}
 		l27:
@@ -94150,16 +94150,16 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 				}
 			}
 		l30:
-			p64 := i32(36768)
+			p64 := i32(37278)
 			if v7&i32(1) != 0 {
-				p64 = i32(39238)
+				p64 = i32(39748)
 			}
 			v2 = p64
 		}
 	l28:
 		store32(mem, uint64(uint32(v4))+132, uint32(v2))
 		store32(mem, uint64(uint32(v4))+128, uint32(v10))
-		_ = m._snprintf(v3, i32(1536), i32(57380), v4+i32(128))
+		_ = m._snprintf(v3, i32(1536), i32(0xe222), v4+i32(128))
 	}
 l2:
 	m.___stack_pointer = v4 + i32(1440)
@@ -94230,28 +94230,28 @@ func (m *Module) _name_unpaired(v0, v1, v2, v3 int32) {
 				if v5 != 0 {
 					goto l5
 				}
-				v1 = i32(87862)
+				v1 = i32(88372)
 				goto l6
 			}
 		l5:
 			mem[uint32(v5)] = byte(i32(0))
-			v1 = i32(87102)
+			v1 = i32(87612)
 		l6:
 			store32(mem, uint64(uint32(v4))+8, uint32(v1))
 			t11 := v4
-			p10 := i32(87862)
+			p10 := i32(88372)
 			if v8 != 0 {
-				p10 = i32(87121)
+				p10 = i32(87631)
 			}
 			store32(mem, uint32(t11), uint32(p10))
 			t13 := v4
-			p12 := i32(87862)
+			p12 := i32(88372)
 			if v5 != 0 {
 				p12 = v5 + i32(1)
 			}
 			store32(mem, uint64(uint32(t13))+12, uint32(p12))
 			store32(mem, uint64(uint32(v4))+4, uint32(v4+i32(16)))
-			t14 := m._snprintf(v3+v8, i32(512)-v8, i32(44736), v4)
+			t14 := m._snprintf(v3+v8, i32(512)-v8, i32(45246), v4)
 			mem = m.memory
 			v8 = t14 + v8
 			t15 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -94567,16 +94567,16 @@ l2:
 l7:
 	{
 		{
-			t2 := m._strcspn(v0, i32(87372))
+			t2 := m._strcspn(v0, i32(87882))
 			v3 = t2
 			if v3 == 0 {
 				goto l6
 			}
-			t3 := m._strspn(v0, i32(62836))
+			t3 := m._strspn(v0, i32(63305))
 			if t3 != v3 {
 				goto l6
 			}
-			t4 := m._strncmp(v0, i32(87141), i32(4))
+			t4 := m._strncmp(v0, i32(87651), i32(4))
 			if t4 == 0 {
 				goto l6
 			}
@@ -94663,97 +94663,97 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 	v1 = i32(0)
 	mem := m.memory
 	{
-		t0 := m._rlk_wire_is_error(v0, i32(64465))
+		t0 := m._rlk_wire_is_error(v0, i32(64934))
 		mem = m.memory
 		if t0 != 0 {
 			goto l0
 		}
 		v1 = i32(1)
-		t1 := m._rlk_wire_is_error(v0, i32(66472))
+		t1 := m._rlk_wire_is_error(v0, i32(66941))
 		mem = m.memory
 		if t1 != 0 {
 			goto l0
 		}
 		v1 = i32(2)
-		t2 := m._rlk_wire_is_error(v0, i32(65295))
+		t2 := m._rlk_wire_is_error(v0, i32(65764))
 		mem = m.memory
 		if t2 != 0 {
 			goto l0
 		}
 		v1 = i32(3)
-		t3 := m._rlk_wire_is_error(v0, i32(66433))
+		t3 := m._rlk_wire_is_error(v0, i32(66902))
 		mem = m.memory
 		if t3 != 0 {
 			goto l0
 		}
 		v1 = i32(4)
-		t4 := m._rlk_wire_is_error(v0, i32(62894))
+		t4 := m._rlk_wire_is_error(v0, i32(63363))
 		mem = m.memory
 		if t4 != 0 {
 			goto l0
 		}
 		v1 = i32(5)
-		t5 := m._rlk_wire_is_error(v0, i32(65069))
+		t5 := m._rlk_wire_is_error(v0, i32(65538))
 		mem = m.memory
 		if t5 != 0 {
 			goto l0
 		}
 		v1 = i32(6)
-		t6 := m._rlk_wire_is_error(v0, i32(66841))
+		t6 := m._rlk_wire_is_error(v0, i32(67310))
 		mem = m.memory
 		if t6 != 0 {
 			goto l0
 		}
 		v1 = i32(7)
-		t7 := m._rlk_wire_is_error(v0, i32(66869))
+		t7 := m._rlk_wire_is_error(v0, i32(67338))
 		mem = m.memory
 		if t7 != 0 {
 			goto l0
 		}
 		v1 = i32(8)
-		t8 := m._rlk_wire_is_error(v0, i32(65302))
+		t8 := m._rlk_wire_is_error(v0, i32(65771))
 		mem = m.memory
 		if t8 != 0 {
 			goto l0
 		}
 		v1 = i32(9)
-		t9 := m._rlk_wire_is_error(v0, i32(64688))
+		t9 := m._rlk_wire_is_error(v0, i32(65157))
 		mem = m.memory
 		if t9 != 0 {
 			goto l0
 		}
 		v1 = i32(10)
-		t10 := m._rlk_wire_is_error(v0, i32(64402))
+		t10 := m._rlk_wire_is_error(v0, i32(64871))
 		mem = m.memory
 		if t10 != 0 {
 			goto l0
 		}
 		v1 = i32(11)
-		t11 := m._rlk_wire_is_error(v0, i32(68535))
+		t11 := m._rlk_wire_is_error(v0, i32(69004))
 		mem = m.memory
 		if t11 != 0 {
 			goto l0
 		}
 		v1 = i32(12)
-		t12 := m._rlk_wire_is_error(v0, i32(66457))
+		t12 := m._rlk_wire_is_error(v0, i32(66926))
 		mem = m.memory
 		if t12 != 0 {
 			goto l0
 		}
 		v1 = i32(13)
-		t13 := m._rlk_wire_is_error(v0, i32(65080))
+		t13 := m._rlk_wire_is_error(v0, i32(65549))
 		mem = m.memory
 		if t13 != 0 {
 			goto l0
 		}
 		v1 = i32(14)
-		t14 := m._rlk_wire_is_error(v0, i32(65057))
+		t14 := m._rlk_wire_is_error(v0, i32(65526))
 		mem = m.memory
 		if t14 != 0 {
 			goto l0
 		}
 		v1 = i32(15)
-		t15 := m._rlk_wire_is_error(v0, i32(66881))
+		t15 := m._rlk_wire_is_error(v0, i32(67350))
 		mem = m.memory
 		if t15 != 0 {
 			goto l0
@@ -94761,7 +94761,7 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 		v2 = i32(0)
 	l7:
 		{
-			t16 := int32(load32(mem, uint32(v2<<3+i32(92656))))
+			t16 := int32(load32(mem, uint32(v2<<3+i32(93168))))
 			t17 := m._strstr(v0, t16)
 			mem = m.memory
 			v3 = t17
@@ -94803,7 +94803,7 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 			if uint32(v3) >= uint32(v1) {
 				goto l1
 			}
-			t20 := int32(load32(mem, uint32(v2<<3+i32(92660))))
+			t20 := int32(load32(mem, uint32(v2<<3+i32(93172))))
 			return t20
 		}
 	l1:
@@ -94814,12 +94814,12 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 		return i32(1)
 	}
 l0:
-	t21 := int32(load32(mem, uint32(v1<<3+i32(92532))))
+	t21 := int32(load32(mem, uint32(v1<<3+i32(93044))))
 	return t21
 }
 func (m *Module) _rlk_reply_denied(v0 int32) int32 {
 	var v1, v2, v3, v4, v5 int32
-	t0 := m._strstr(v0, i32(87093))
+	t0 := m._strstr(v0, i32(87603))
 	v1 = t0
 	mem := m.memory
 	{
@@ -94830,7 +94830,7 @@ func (m *Module) _rlk_reply_denied(v0 int32) int32 {
 				goto l0
 			}
 			v2 = i32(0)
-			t2 := m._strstr(v0, i32(39097))
+			t2 := m._strstr(v0, i32(39607))
 			mem = m.memory
 			v3 = t2
 			if v3 == 0 {
@@ -94879,7 +94879,7 @@ func (m *Module) _rlk_reply_denied(v0 int32) int32 {
 				p5 = v1
 			}
 			v0 = p5
-			t6 := m._strstr(v0, i32(86656))
+			t6 := m._strstr(v0, i32(87166))
 			mem = m.memory
 			v2 = t6
 			if v2 == 0 {
@@ -94925,11 +94925,11 @@ func (m *Module) _rlk_reply_denied(v0 int32) int32 {
 		}
 	l7:
 		v2 = i32(3)
-		t10 := m._strstr(v0, i32(51468))
+		t10 := m._strstr(v0, i32(51978))
 		if t10 != 0 {
 			goto l1
 		}
-		t11 := m._strstr(v0, i32(35419))
+		t11 := m._strstr(v0, i32(35929))
 		p12 := i32(1)
 		if t11 != 0 {
 			p12 = i32(2)
@@ -94943,7 +94943,7 @@ func (m *Module) _rlk_reply_denies(v0, v1 int32) int32 {
 	var v2 int32
 	v2 = i32(0)
 	{
-		t0 := m._rlk_wire_is_error(v0, i32(65295))
+		t0 := m._rlk_wire_is_error(v0, i32(65764))
 		if t0 == 0 {
 			goto l0
 		}
@@ -94951,7 +94951,7 @@ func (m *Module) _rlk_reply_denies(v0, v1 int32) int32 {
 		if t1 != i32(1) {
 			goto l0
 		}
-		t2 := m._strstr(v0, i32(87093))
+		t2 := m._strstr(v0, i32(87603))
 		v2 = t2
 		p3 := v0
 		if v2 != 0 {
@@ -95009,7 +95009,7 @@ func (m *Module) _rlk_recheck_begin(v0 int32) {
 			v1 = t5
 		}
 	l3:
-		m._rlk_encode_get(v2, v1, i32(87862))
+		m._rlk_encode_get(v2, v1, i32(88372))
 		mem = m.memory
 		{
 			t6 := int32(load32(mem, uint32(v0)))
@@ -95106,7 +95106,7 @@ func (m *Module) fn964(v0, v1, v2 int32) {
 			}
 		l4:
 			mem[uint64(uint32(v0))+11073] = byte(i32(1))
-			store32(mem, uint64(uint32(v3))+12, uint32(i32(66891)))
+			store32(mem, uint64(uint32(v3))+12, uint32(i32(67360)))
 			t14 := int32(load32(mem, uint32(v0)))
 			m._rlk_encode_args(t14+i32(48), i32(1), v3+i32(12), i32(0))
 			mem = m.memory
@@ -95155,7 +95155,7 @@ func (m *Module) fn964(v0, v1, v2 int32) {
 			v6 = t26
 		}
 	l8:
-		m._rlk_encode_get(v1, v6, i32(41756))
+		m._rlk_encode_get(v1, v6, i32(42266))
 		mem = m.memory
 		{
 			t27 := int32(load32(mem, uint32(v0)))
@@ -95279,7 +95279,7 @@ func (m *Module) _on_lives(v0, v1, v2 int32) {
 		}
 	l2:
 		mem[uint64(uint32(v0))+11073] = byte(v5)
-		store32(mem, uint64(uint32(v3))+12, uint32(i32(66891)))
+		store32(mem, uint64(uint32(v3))+12, uint32(i32(67360)))
 		t12 := int32(load32(mem, uint32(v0)))
 		m._rlk_encode_args(t12+i32(48), i32(1), v3+i32(12), i32(0))
 		mem = m.memory
@@ -95463,12 +95463,12 @@ func (m *Module) _write_own_profile(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	t1 := int32(load32(mem, uint32(v0+i32(368))))
 	v4 = t1 + i32(5)
-	t2 := m._strcspn(v4, i32(74699))
+	t2 := m._strcspn(v4, i32(75209))
 	mem = m.memory
 	v5 = t2
 	store32(mem, uint64(uint32(v3))+20, uint32(v4))
 	store32(mem, uint64(uint32(v3))+16, uint32(v5))
-	_ = m._snprintf(v3+i32(32), i32(72), i32(44256), v3+i32(16))
+	_ = m._snprintf(v3+i32(32), i32(72), i32(44766), v3+i32(16))
 	mem = m.memory
 	v4 = v0 + i32(372)
 	t4 := int32(load32(mem, uint64(uint32(v1))+4))
@@ -95506,7 +95506,7 @@ l2:
 	v1 = int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24) + i32(1)
 l1:
 	store32(mem, uint32(v3), uint32(v1))
-	t9 := m._sprintf(v4, i32(87055), v3)
+	t9 := m._sprintf(v4, i32(87565), v3)
 	mem = m.memory
 	v1 = v0 + i32(360) + t9 + i32(12)
 	{
@@ -95518,11 +95518,11 @@ l1:
 		if t11 != 0 {
 			goto l3
 		}
-		v4 = i32(87862)
+		v4 = i32(88372)
 		goto l4
 	}
 l3:
-	v4 = i32(73885)
+	v4 = i32(74395)
 l4:
 	t12 := m.___stpcpy(v1, v4)
 	mem = m.memory
@@ -95619,7 +95619,7 @@ func (m *Module) _add_list(v0, v1, v2, v3 int32) int32 {
 				l4:
 					store32(mem, uint64(uint32(v4))+4, uint32(v10))
 					store32(mem, uint32(v4), uint32(v4+i32(1104)))
-					_ = m._snprintf(v4+i32(16), i32(544), i32(44885), v4)
+					_ = m._snprintf(v4+i32(16), i32(544), i32(45395), v4)
 					mem = m.memory
 					{
 						t15 := int32(load32(mem, uint32(v9+i32(1684))))
@@ -95683,7 +95683,7 @@ l10:
 		if t2 == 0 {
 			goto l1
 		}
-		t3 := m._strcspn(v4, i32(87858))
+		t3 := m._strcspn(v4, i32(88368))
 		mem = m.memory
 		t4 := v1
 		t5 := v4
@@ -95804,7 +95804,7 @@ l10:
 			t29 := int32(load32(mem, uint64(uint32(v0))+40))
 			v12 = t29
 			{
-				t30 := m._strstr(v1, i32(69195))
+				t30 := m._strstr(v1, i32(69664))
 				mem = m.memory
 				v4 = t30
 				if v4 == 0 {
@@ -95818,7 +95818,7 @@ l10:
 				{
 					v4 = v4 + i32(8)
 					{
-						t31 := m._strcspn(v4, i32(87436))
+						t31 := m._strcspn(v4, i32(87946))
 						mem = m.memory
 						t32 := v13
 						v1 = v4 + t31
@@ -95893,7 +95893,7 @@ l10:
 						store32(mem, uint64(uint32(t53))+40, uint32(p55))
 					}
 				l7:
-					t56 := m._strstr(v4, i32(69195))
+					t56 := m._strstr(v4, i32(69664))
 					mem = m.memory
 					v4 = t56
 					if v4 == 0 {
@@ -96036,7 +96036,7 @@ l0:
 			}
 		}
 	l3:
-		m._rlk_link_fail(v0, i32(1), i32(34876))
+		m._rlk_link_fail(v0, i32(1), i32(35386))
 		mem = m.memory
 		goto l1
 	l5:
@@ -96102,7 +96102,7 @@ l0:
 			store32(mem, uint64(uint32(v3))+20, uint32(v6))
 			store32(mem, uint64(uint32(v3))+28, uint32(v2))
 			store32(mem, uint64(uint32(v3))+16, uint32(v2-v6))
-			_ = m._snprintf(v3+i32(400), i32(1072), i32(44727), v3+i32(16))
+			_ = m._snprintf(v3+i32(400), i32(1072), i32(45237), v3+i32(16))
 			mem = m.memory
 			m._rlk_profile_format(v3+i32(56), v3+i32(64), v3+i32(400))
 			mem = m.memory
@@ -96121,7 +96121,7 @@ l0:
 				t41 := v3
 				v2 = v2 + i32(1)
 				store32(mem, uint64(uint32(t41))+40, uint32(v2))
-				t42 := m._strcspn(v2, i32(87372))
+				t42 := m._strcspn(v2, i32(87882))
 				mem = m.memory
 				store32(mem, uint64(uint32(v3))+44, uint32(t42))
 				t43 := int64(load64(mem, uint64(uint32(v3))+56))
@@ -96157,7 +96157,7 @@ l0:
 		v4 = i32(1)
 		v2 = i32(1)
 		{
-			t52 := m._strstr(v9, i32(68989))
+			t52 := m._strstr(v9, i32(69458))
 			mem = m.memory
 			if t52 != 0 {
 				goto l15
@@ -96254,19 +96254,19 @@ func (m *Module) _rlk_records_args(v0, v1 int32) int32 {
 			store32(mem, uint64(uint32(v2))+4, uint32(v5))
 			store32(mem, uint64(uint32(v2))+12, uint32(v4))
 			store32(mem, uint32(v2), uint32(v4-v5))
-			_ = m._snprintf(v2+i32(16), i32(1072), i32(44727), v2)
+			_ = m._snprintf(v2+i32(16), i32(1072), i32(45237), v2)
 			mem = m.memory
 			v5 = v2 + i32(16)
 		}
 	l2:
 		_ = m._write_own_profile(v3, v0, v5)
 		mem = m.memory
-		v4 = i32(87862)
+		v4 = i32(88372)
 		t13 := int32(load32(mem, uint64(uint32(v3))+360))
 		t15 := v1
 		p14 := v3 + i32(372)
 		if t13 == i32(3) {
-			p14 = i32(87862)
+			p14 = i32(88372)
 		}
 		store32(mem, uint32(t15), uint32(p14))
 		t16 := int32(load32(mem, uint32(v3+i32(368))))
@@ -96278,9 +96278,9 @@ func (m *Module) _rlk_records_args(v0, v1 int32) int32 {
 			}
 			t18 := m._rlk_server_info_is_cluster(v0)
 			mem = m.memory
-			p19 := i32(39525)
+			p19 := i32(40035)
 			if t18 != 0 {
-				p19 = i32(87862)
+				p19 = i32(88372)
 			}
 			v4 = p19
 		}
@@ -96289,9 +96289,9 @@ func (m *Module) _rlk_records_args(v0, v1 int32) int32 {
 		t20 := m._rlk_server_info_evicts(v0)
 		mem = m.memory
 		t22 := v1
-		p21 := i32(73885)
+		p21 := i32(74395)
 		if t20 != 0 {
-			p21 = i32(71639)
+			p21 = i32(72149)
 		}
 		store32(mem, uint64(uint32(t22))+12, uint32(p21))
 		v4 = i32(4)
@@ -96351,7 +96351,7 @@ func (m *Module) _rlk_restart_guard_finish(v0 int32, v1, v2 int64) {
 		v9 = t9
 		store32(mem, uint32(v3), uint32(v7+i32(1)))
 		store32(mem, uint64(uint32(v3))+4, uint32(v9+i32(1)))
-		_ = m._snprintf(v3+i32(272), i32(64), i32(36232), v3)
+		_ = m._snprintf(v3+i32(272), i32(64), i32(36742), v3)
 		mem = m.memory
 		v9 = v3 + i32(272)
 	}
@@ -96411,7 +96411,7 @@ l0:
 		if t28 == 0 {
 			goto l1
 		}
-		t29 := m._strcspn(v6, i32(87372))
+		t29 := m._strcspn(v6, i32(87882))
 		mem = m.memory
 		v8 = t29
 		if v8 == 0 {
@@ -96486,7 +96486,7 @@ l1:
 	t46 := v3
 	t47 := v0
 	v8 = t45
-	p48 := i32(87862)
+	p48 := i32(88372)
 	if v8 != 0 {
 		p48 = t47 + v8<<6 + i32(8198)
 	}
@@ -96661,7 +96661,7 @@ func (m *Module) fn979(v0, v1, v2 int32) {
 			if t3 == i32(6) {
 				goto l1
 			}
-			m._rlk_link_unexpected(v0, i32(66891))
+			m._rlk_link_unexpected(v0, i32(67360))
 			return
 		}
 	l1:
@@ -96705,7 +96705,7 @@ func (m *Module) fn980(v0, v1, v2 int32) {
 					t5 := int32(load32(mem, uint64(uint32(v1))+28))
 					store32(mem, uint64(uint32(v3))+32, uint32(t5))
 					v4 = v0 + i32(9944)
-					_ = m._snprintf(v4, i32(96), i32(46327), v3+i32(32))
+					_ = m._snprintf(v4, i32(96), i32(46837), v3+i32(32))
 					mem = m.memory
 					t7 := m._strlen(v4)
 					mem = m.memory
@@ -96713,7 +96713,7 @@ func (m *Module) fn980(v0, v1, v2 int32) {
 					if t7 == t8 {
 						goto l4
 					}
-					m._rlk_link_fail(v0, i32(1), i32(53318))
+					m._rlk_link_fail(v0, i32(1), i32(53828))
 					mem = m.memory
 					goto l0
 				}
@@ -96747,22 +96747,22 @@ func (m *Module) fn980(v0, v1, v2 int32) {
 							store32(mem, uint32(v3+i32(16)), uint32(t17))
 							store64(mem, uint64(uint32(v3))+8, uint64(v5))
 							store32(mem, uint32(v3), uint32(v0+i32(10876)))
-							_ = m._snprintf(v3+i32(96), i32(96), i32(61526), v3)
+							_ = m._snprintf(v3+i32(96), i32(96), i32(61995), v3)
 							mem = m.memory
 							{
 								t19 := int32(mem[uint64(uint32(v0))+9936])
 								if t19 == 0 {
-									store32(mem, uint64(uint32(v3))+72, uint32(i32(62909)))
+									store32(mem, uint64(uint32(v3))+72, uint32(i32(63378)))
 									store32(mem, uint64(uint32(v3))+64, uint32(v1))
-									store32(mem, uint64(uint32(v3))+60, uint32(i32(64419)))
+									store32(mem, uint64(uint32(v3))+60, uint32(i32(64888)))
 									store32(mem, uint64(uint32(v3))+68, uint32(v3+i32(96)))
 									m._rlk_link_ask(v0, i32(179), i32(4), v3+i32(60), i32(0))
 									mem = m.memory
 									goto l0
 								}
-								store32(mem, uint64(uint32(v3))+88, uint32(i32(64934)))
+								store32(mem, uint64(uint32(v3))+88, uint32(i32(65403)))
 								store32(mem, uint64(uint32(v3))+80, uint32(v1))
-								store32(mem, uint64(uint32(v3))+76, uint32(i32(64419)))
+								store32(mem, uint64(uint32(v3))+76, uint32(i32(64888)))
 								store32(mem, uint64(uint32(v3))+92, uint32(v0+i32(9944)))
 								store32(mem, uint64(uint32(v3))+84, uint32(v3+i32(96)))
 								m._rlk_link_ask(v0, i32(179), i32(5), v3+i32(76), i32(0))
@@ -96789,13 +96789,13 @@ func (m *Module) fn980(v0, v1, v2 int32) {
 					}
 				}
 			default:
-				m._rlk_link_unexpected(v0, i32(64419))
+				m._rlk_link_unexpected(v0, i32(64888))
 				mem = m.memory
 				goto l0
 			case 5:
 				{
 					t20 := int32(load32(mem, uint64(uint32(v1))+28))
-					t21 := m._rlk_reply_says(t20, i32(46393))
+					t21 := m._rlk_reply_says(t20, i32(46903))
 					mem = m.memory
 					if t21 != 0 {
 						goto l11
@@ -96887,7 +96887,7 @@ l1:
 		if t12 != 0 {
 			goto l2
 		}
-		m._rlk_node_error_set(v4, i32(68), i32(61110), i32(0))
+		m._rlk_node_error_set(v4, i32(68), i32(61579), i32(0))
 		mem = m.memory
 	}
 l2:
@@ -97140,21 +97140,21 @@ func (m *Module) fn983(v0, v1, v2 int32) {
 				v6 = t14
 				store64(mem, uint32(v0+i32(9784)), uint64(i64(0)))
 				store64(mem, uint32(v0+i32(9800)), uint64(v6))
-				store32(mem, uint64(uint32(v3))+28, uint32(i32(66891)))
+				store32(mem, uint64(uint32(v3))+28, uint32(i32(67360)))
 				m._rlk_link_ask(v0, i32(180), i32(1), v3+i32(28), i32(0))
 				mem = m.memory
-				store32(mem, uint64(uint32(v3))+20, uint32(i32(64430)))
-				store32(mem, uint64(uint32(v3))+16, uint32(i32(68990)))
-				store32(mem, uint64(uint32(v3))+12, uint32(i32(64934)))
-				store32(mem, uint64(uint32(v3))+8, uint32(i32(68990)))
+				store32(mem, uint64(uint32(v3))+20, uint32(i32(64899)))
+				store32(mem, uint64(uint32(v3))+16, uint32(i32(69459)))
+				store32(mem, uint64(uint32(v3))+12, uint32(i32(65403)))
+				store32(mem, uint64(uint32(v3))+8, uint32(i32(69459)))
 				store32(mem, uint64(uint32(v3))+4, uint32(v4))
-				store32(mem, uint32(v3), uint32(i32(64419)))
+				store32(mem, uint32(v3), uint32(i32(64888)))
 				m._rlk_link_ask(v0, i32(181), i32(6), v3, i32(0))
 				goto l0
 			}
 		}
 	l4:
-		m._rlk_link_unexpected(v0, i32(57171))
+		m._rlk_link_unexpected(v0, i32(57681))
 	}
 l0:
 	m.___stack_pointer = v3 + i32(32)
@@ -97182,7 +97182,7 @@ func (m *Module) _rlk_restart_guard_read_history(v0, v1 int32) {
 	t1 := int32(load32(mem, uint32(v1)))
 	v3 = t1
 	store32(mem, uint32(v2), uint32(v2+i32(56)))
-	v4 = i32(87862)
+	v4 = i32(88372)
 	{
 		if v3 != i32(1) {
 			goto l0
@@ -97192,7 +97192,7 @@ func (m *Module) _rlk_restart_guard_read_history(v0, v1 int32) {
 		t3 := m._strlen(v4)
 		mem = m.memory
 		t4 := int32(load32(mem, uint64(uint32(v1))+24))
-		p5 := i32(87862)
+		p5 := i32(88372)
 		if t3 == t4 {
 			p5 = v4
 		}
@@ -97204,7 +97204,7 @@ l0:
 l4:
 	{
 		{
-			t6 := m._strspn(v4, i32(69545))
+			t6 := m._strspn(v4, i32(70014))
 			mem = m.memory
 			v5 = t6
 			if uint32(v5+i32(-17)) < uint32(i32(-16)) {
@@ -97254,9 +97254,9 @@ func (m *Module) _rlk_restart_guard_run_script(v0, v1, v2, v3, v4 int32) {
 	store64(mem, uint32(v5+i32(288)), uint64(i64(0)))
 	store64(mem, uint64(uint32(v5))+280, uint64(i64(0)))
 	store64(mem, uint64(uint32(v5))+272, uint64(i64(0)))
-	store32(mem, uint64(uint32(v5))+120, uint32(i32(71639)))
+	store32(mem, uint64(uint32(v5))+120, uint32(i32(72149)))
 	store32(mem, uint64(uint32(v5))+116, uint32(v2))
-	store32(mem, uint64(uint32(v5))+112, uint32(i32(66452)))
+	store32(mem, uint64(uint32(v5))+112, uint32(i32(66921)))
 	{
 		{
 			t1 := int32(load32(mem, uint64(uint32(v0))+11976))
@@ -97277,17 +97277,17 @@ l1:
 	t4 := m._rlk_server_info_durable(v0)
 	mem = m.memory
 	t6 := v5
-	p5 := i32(73885)
+	p5 := i32(74395)
 	if t4 != 0 {
-		p5 = i32(71639)
+		p5 = i32(72149)
 	}
 	store32(mem, uint64(uint32(t6))+132, uint32(p5))
 	t7 := m._rlk_server_info_loaded_all(v0)
 	mem = m.memory
 	t9 := v5
-	p8 := i32(73885)
+	p8 := i32(74395)
 	if t7 != 0 {
-		p8 = i32(71639)
+		p8 = i32(72149)
 	}
 	store32(mem, uint64(uint32(t9))+136, uint32(p8))
 	store32(mem, uint64(uint32(v5))+160, uint32(v5+i32(192)))
@@ -97308,7 +97308,7 @@ l1:
 	memory_copy(mem, uint32(v6), uint32(v3), uint32(v2))
 	t13 := int32(load32(mem, uint32(v0+i32(376))))
 	store32(mem, uint64(uint32(v5))+96, uint32(t13))
-	_ = m._snprintf(v5+i32(304), i32(16), i32(36360), v5+i32(96))
+	_ = m._snprintf(v5+i32(304), i32(16), i32(36870), v5+i32(96))
 	mem = m.memory
 	{
 		t15 := int32(mem[uint32(v0+i32(10782))])
@@ -97317,7 +97317,7 @@ l1:
 		}
 		t16 := int64(load64(mem, uint32(v0+i32(10784))))
 		store64(mem, uint64(uint32(v5))+80, uint64(t16))
-		_ = m._snprintf(v5+i32(272), i32(24), i32(36192), v5+i32(80))
+		_ = m._snprintf(v5+i32(272), i32(24), i32(36702), v5+i32(80))
 		mem = m.memory
 	}
 l2:
@@ -97327,18 +97327,18 @@ l2:
 	t19 := int32(mem[uint32(v0+i32(10802))])
 	v3 = t19
 	t21 := v5
-	p20 := i32(87862)
+	p20 := i32(88372)
 	if v2 != 0 {
-		p20 = i32(53153)
+		p20 = i32(53663)
 	}
 	store32(mem, uint64(uint32(t21))+64, uint32(p20))
 	t23 := v5
-	p22 := i32(87862)
+	p22 := i32(88372)
 	if v3 != 0 {
-		p22 = i32(62280)
+		p22 = i32(62749)
 	}
 	store32(mem, uint64(uint32(t23))+68, uint32(p22))
-	_ = m._snprintf(v5+i32(268), i32(4), i32(44885), v5+i32(64))
+	_ = m._snprintf(v5+i32(268), i32(4), i32(45395), v5+i32(64))
 	mem = m.memory
 	mem[uint64(uint32(v5))+192] = byte(i32(0))
 	v2 = v0 + i32(10809)
@@ -97366,7 +97366,7 @@ l2:
 		l5:
 			t29 := int64(load64(mem, uint32(v0+i32(10944))))
 			store64(mem, uint64(uint32(v5))+48, uint64(t29))
-			_ = m._snprintf(v5+i32(192), i32(65), i32(36192), v5+i32(48))
+			_ = m._snprintf(v5+i32(192), i32(65), i32(36702), v5+i32(48))
 			mem = m.memory
 			goto l3
 		}
@@ -97375,7 +97375,7 @@ l2:
 			goto l3
 		}
 		store32(mem, uint64(uint32(v5))+32, uint32(v2))
-		_ = m._snprintf(v5+i32(192), i32(65), i32(45114), v5+i32(32))
+		_ = m._snprintf(v5+i32(192), i32(65), i32(45624), v5+i32(32))
 		mem = m.memory
 	}
 l3:
@@ -97404,7 +97404,7 @@ l3:
 			p42 = i64(0)
 		}
 		store64(mem, uint64(uint32(t41))+24, uint64(p42))
-		_ = m._snprintf(v5+i32(320), i32(88), i32(36145), v5+i32(16))
+		_ = m._snprintf(v5+i32(320), i32(88), i32(36655), v5+i32(16))
 		mem = m.memory
 	}
 l6:
@@ -97414,7 +97414,7 @@ l6:
 			goto l7
 		}
 		store32(mem, uint32(v5), uint32(v2))
-		_ = m._snprintf(v5+i32(416), i32(16), i32(44209), v5)
+		_ = m._snprintf(v5+i32(416), i32(16), i32(44719), v5)
 		mem = m.memory
 	}
 l7:
@@ -97449,7 +97449,7 @@ func (m *Module) _rlk_restart_guard_by_script(v0 int32) {
 		mem = m.memory
 	}
 l0:
-	t4 := int32(load32(mem, uint64(uint32(i32(95008)))+48))
+	t4 := int32(load32(mem, uint64(uint32(i32(95520)))+48))
 	m._rlk_restart_guard_run_script(v0, i32(182), t4, v1, v2)
 	m.___stack_pointer = v1 + i32(16)
 }
@@ -97493,7 +97493,7 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 		l2:
 			m._rlk_server_error_note_right(v0, v1, i32(3))
 			mem = m.memory
-			v4 = i32(39396)
+			v4 = i32(39906)
 			{
 				t7 := int32(load32(mem, uint32(v0+i32(1676))))
 				if t7 != 0 {
@@ -97506,7 +97506,7 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 					if t9 == 0 {
 						goto l4
 					}
-					m._rlk_server_error_about(v0, v0+i32(9580), i32(39385), i32(0), v1, i32(3))
+					m._rlk_server_error_about(v0, v0+i32(9580), i32(39895), i32(0), v1, i32(3))
 					mem = m.memory
 					{
 						{
@@ -97539,21 +97539,21 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 					v6 = t19
 					store64(mem, uint32(v0+i32(9784)), uint64(i64(0)))
 					store64(mem, uint32(v0+i32(9800)), uint64(v6))
-					store32(mem, uint64(uint32(v3))+4, uint32(i32(66891)))
+					store32(mem, uint64(uint32(v3))+4, uint32(i32(67360)))
 					m._rlk_link_ask(v0, i32(180), i32(1), v3+i32(4), i32(0))
 					mem = m.memory
-					store32(mem, uint64(uint32(v3))+28, uint32(i32(64430)))
-					store32(mem, uint64(uint32(v3))+24, uint32(i32(68990)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(64934)))
-					store32(mem, uint64(uint32(v3))+16, uint32(i32(68990)))
+					store32(mem, uint64(uint32(v3))+28, uint32(i32(64899)))
+					store32(mem, uint64(uint32(v3))+24, uint32(i32(69459)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(65403)))
+					store32(mem, uint64(uint32(v3))+16, uint32(i32(69459)))
 					store32(mem, uint64(uint32(v3))+12, uint32(v4))
-					store32(mem, uint64(uint32(v3))+8, uint32(i32(64419)))
+					store32(mem, uint64(uint32(v3))+8, uint32(i32(64888)))
 					m._rlk_link_ask(v0, i32(181), i32(6), v3+i32(8), i32(0))
 					mem = m.memory
 					goto l0
 				}
 			l4:
-				v4 = i32(58416)
+				v4 = i32(58885)
 				t20 := int32(load32(mem, uint64(uint32(v0))+4))
 				t21 := m._rlk_guard_applies(t20)
 				mem = m.memory
@@ -97606,7 +97606,7 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 			}
 		}
 	l8:
-		m._rlk_link_unexpected(v0, i32(37179))
+		m._rlk_link_unexpected(v0, i32(37689))
 		mem = m.memory
 		goto l0
 	l9:
@@ -97772,7 +97772,7 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 				}
 				t74 := int32(load32(mem, uint64(uint32(v5))+28))
 				store32(mem, uint32(v3), uint32(t74))
-				_ = m._snprintf(v0+i32(11008), i32(64), i32(46327), v3)
+				_ = m._snprintf(v0+i32(11008), i32(64), i32(46837), v3)
 				mem = m.memory
 				t76 := int32(load32(mem, uint64(uint32(v1))+36))
 				v4 = t76
@@ -97845,7 +97845,7 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 			if t96 != 0 {
 				goto l26
 			}
-			m._rlk_node_error_set(v0+i32(9580), i32(68), i32(61110), i32(0))
+			m._rlk_node_error_set(v0+i32(9580), i32(68), i32(61579), i32(0))
 			mem = m.memory
 		}
 	l26:
@@ -97885,7 +97885,7 @@ func (m *Module) _quote(v0, v1, v2, v3, v4, v5 int32) {
 	v6 = i32(0)
 	mem := m.memory
 	{
-		p0 := i32(95328)
+		p0 := i32(95840)
 		if v3 != 0 {
 			p0 = v2
 		}
@@ -97896,7 +97896,7 @@ func (m *Module) _quote(v0, v1, v2, v3, v4, v5 int32) {
 			p1 = v3
 		}
 		v2 = p1
-		t3 := m._memmem(t2, v2, i32(95392), i32(26))
+		t3 := m._memmem(t2, v2, i32(95904), i32(26))
 		mem = m.memory
 		v8 = t3
 		p4 := v2
@@ -97907,7 +97907,7 @@ func (m *Module) _quote(v0, v1, v2, v3, v4, v5 int32) {
 		if v9 == 0 {
 			goto l0
 		}
-		p5 := i32(95360)
+		p5 := i32(95872)
 		if v3 != 0 {
 			p5 = v4
 		}
@@ -98113,9 +98113,9 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 	default:
 		goto l3
 	case 2:
-		t2 := int64(load64(mem, uint64(uint32(i32(0)))+75725))
+		t2 := int64(load64(mem, uint64(uint32(i32(0)))+76235))
 		store64(mem, uint32(v0+i32(8)), uint64(t2))
-		t3 := int64(load64(mem, uint64(uint32(i32(0)))+75717))
+		t3 := int64(load64(mem, uint64(uint32(i32(0)))+76227))
 		store64(mem, uint32(v0), uint64(t3))
 		goto l3
 	case 1:
@@ -98123,7 +98123,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		goto l3
 	case 0:
 		{
-			t4 := m._strstr(v1, i32(95419))
+			t4 := m._strstr(v1, i32(95931))
 			mem = m.memory
 			v4 = t4
 			if v4 == 0 {
@@ -98232,14 +98232,14 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 			}
 		l6:
 			mem[uint32(v0+v1)] = byte(i32(0))
-			t21 := m._strcmp(v0, i32(52967))
+			t21 := m._strcmp(v0, i32(53477))
 			mem = m.memory
 			if t21 != 0 {
 				goto l3
 			}
-			t22 := int32(load32(mem, uint64(uint32(i32(0)))+38613))
+			t22 := int32(load32(mem, uint64(uint32(i32(0)))+39123))
 			store32(mem, uint32(v0+i32(8)), uint32(t22))
-			t23 := int64(load64(mem, uint64(uint32(i32(0)))+38605))
+			t23 := int64(load64(mem, uint64(uint32(i32(0)))+39115))
 			store64(mem, uint32(v0), uint64(t23))
 			goto l3
 		}
@@ -98249,7 +98249,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		}
 		{
 			{
-				t24 := m._strstr(v1, i32(95429))
+				t24 := m._strstr(v1, i32(95941))
 				mem = m.memory
 				v1 = t24
 				if v1 != 0 {
@@ -98265,7 +98265,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		}
 	l11:
 		t26 := v1
-		v4 = i32(95008) + v2<<4
+		v4 = i32(95520) + v2<<4
 		t27 := int32(load32(mem, uint64(uint32(v4))+12))
 		if uint32(t26) >= uint32(t27) {
 			goto l3
@@ -98277,7 +98277,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 			goto l3
 		}
 		store32(mem, uint32(v3), uint32(v1))
-		_ = m._snprintf(v0, i32(128), i32(46327), v3)
+		_ = m._snprintf(v0, i32(128), i32(46837), v3)
 	}
 l3:
 	m.___stack_pointer = v3 + i32(16)
@@ -98311,7 +98311,7 @@ func (m *Module) _rlk_rights_note(v0, v1 int32) {
 		l3:
 			{
 				{
-					t5 := m._strcspn(v4, i32(87372))
+					t5 := m._strcspn(v4, i32(87882))
 					mem = m.memory
 					v6 = t5
 					if v6 != v5 {
@@ -98346,12 +98346,12 @@ func (m *Module) _rlk_rights_note(v0, v1 int32) {
 		}
 		store32(mem, uint64(uint32(v2))+4, uint32(v1))
 		t14 := v2
-		p13 := i32(87862)
+		p13 := i32(88372)
 		if v3 != 0 {
-			p13 = i32(87372)
+			p13 = i32(87882)
 		}
 		store32(mem, uint32(t14), uint32(p13))
-		_ = m._snprintf(v0+v3, i32(128)-v3, i32(44885), v2)
+		_ = m._snprintf(v0+v3, i32(128)-v3, i32(45395), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(16)
@@ -98364,7 +98364,7 @@ func (m *Module) _rlk_rights_forbid(v0 int32) int32 {
 		if t0 != 0 {
 			goto l0
 		}
-		t1 := m._rlk_reply_says(v0, i32(59021))
+		t1 := m._rlk_reply_says(v0, i32(59490))
 		v1 = t1
 	}
 l0:
@@ -98374,15 +98374,15 @@ func (m *Module) _rlk_rights_forbid_scripts(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m._strncmp(v0, i32(59017), i32(19))
+		t0 := m._strncmp(v0, i32(59486), i32(19))
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := m._strncmp(v0, i32(56010), i32(35))
+		t1 := m._strncmp(v0, i32(56520), i32(35))
 		if t1 == 0 {
 			goto l0
 		}
-		t2 := m._rlk_reply_denies(v0, i32(86309))
+		t2 := m._rlk_reply_denies(v0, i32(86819))
 		v1 = t2
 	}
 l0:
@@ -98444,7 +98444,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 	mem[uint32(v1)] = byte(i32(0))
 	mem[uint64(uint32(v4))+32] = byte(i32(0))
 	{
-		t1 := m._strncmp(v2, i32(87158), i32(6))
+		t1 := m._strncmp(v2, i32(87668), i32(6))
 		mem = m.memory
 		if t1 != 0 {
 			goto l0
@@ -98455,7 +98455,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 			goto l0
 		}
 		v2 = v2 + i32(6)
-		t3 := m._strspn(v2, i32(69545))
+		t3 := m._strspn(v2, i32(70014))
 		mem = m.memory
 		v2 = v2 + t3
 		t4 := m._strrchr(v2, i32(58))
@@ -98469,7 +98469,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 			goto l0
 		}
 		v2 = v2 + i32(1)
-		t6 := m._strspn(v2, i32(69444))
+		t6 := m._strspn(v2, i32(69913))
 		mem = m.memory
 		t7 := int32(mem[uint32(v2+t6)])
 		if t7 != 0 {
@@ -98479,7 +98479,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 		if t8 == 0 {
 			goto l0
 		}
-		t9 := m._strspn(v5+i32(1), i32(69545))
+		t9 := m._strspn(v5+i32(1), i32(70014))
 		mem = m.memory
 		t10 := int32(mem[uint32(t9+v5+i32(1))])
 		if t10 != 0 {
@@ -98514,18 +98514,18 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 		store32(mem, uint64(uint32(v4))+8, uint32(v2))
 		store32(mem, uint64(uint32(v4))+4, uint32(v6))
 		t16 := v4
-		p15 := i32(87862)
+		p15 := i32(88372)
 		if v0 != 0 {
-			p15 = i32(62797)
+			p15 = i32(63266)
 		}
 		store32(mem, uint64(uint32(t16))+12, uint32(p15))
 		t18 := v4
-		p17 := i32(87862)
+		p17 := i32(88372)
 		if v0 != 0 {
-			p17 = i32(62808)
+			p17 = i32(63277)
 		}
 		store32(mem, uint32(t18), uint32(p17))
-		t19 := m._snprintf(v4+i32(32), i32(192), i32(44725), v4)
+		t19 := m._snprintf(v4+i32(32), i32(192), i32(45235), v4)
 		mem = m.memory
 		if t19 > i32(191) {
 			goto l0
@@ -98593,7 +98593,7 @@ func (m *Module) fn999(v0, v1, v2, v3, v4 int32) {
 	m.___stack_pointer = v5
 	t1 := int32(load32(m.memory, uint64(uint32(v2))+28))
 	v6 = t1
-	p2 := i32(87862)
+	p2 := i32(88372)
 	if v6 != 0 {
 		p2 = v6
 	}
@@ -98606,7 +98606,7 @@ func (m *Module) fn999(v0, v1, v2, v3, v4 int32) {
 	t5 := int32(load32(m.memory, uint64(uint32(v2))+28))
 	t6 := v5 + i32(128)
 	v10 = t5
-	p7 := i32(87862)
+	p7 := i32(88372)
 	if v10 != 0 {
 		p7 = v10
 	}
@@ -98637,7 +98637,7 @@ func (m *Module) fn999(v0, v1, v2, v3, v4 int32) {
 		}
 	l2:
 		t13 := m._strlen(v10)
-		m._quote(v5+i32(128)|i32(1), i32(127), v10, t13, i32(95360), i32(0))
+		m._quote(v5+i32(128)|i32(1), i32(127), v10, t13, i32(95872), i32(0))
 	}
 l0:
 	{
@@ -98651,7 +98651,7 @@ l0:
 		}
 	l3:
 		store32(m.memory, uint64(uint32(v5))+112, uint32(v5+i32(128)))
-		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(87273), v5+i32(112))
+		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(87783), v5+i32(112))
 		t16 := m._strlen(v8)
 		v9 = t16
 		t18 := v1
@@ -98671,13 +98671,13 @@ l4:
 		if v7&i32(255) != 0 {
 			goto l5
 		}
-		t20 := m._rlk_reply_says(v6, i32(51220))
+		t20 := m._rlk_reply_says(v6, i32(51730))
 		if t20 == 0 {
 			goto l5
 		}
 		{
 			{
-				t21 := m._strstr(v6, i32(95429))
+				t21 := m._strstr(v6, i32(95941))
 				v7 = t21
 				if v7 != 0 {
 					goto l6
@@ -98692,7 +98692,7 @@ l4:
 	l7:
 		{
 			t23 := v7
-			v3 = i32(95008) + v3<<4
+			v3 = i32(95520) + v3<<4
 			t24 := int32(load32(m.memory, uint64(uint32(v3))+12))
 			if uint32(t23) >= uint32(t24) {
 				goto l8
@@ -98704,7 +98704,7 @@ l4:
 				goto l8
 			}
 			store32(m.memory, uint64(uint32(v5))+96, uint32(v3))
-			_ = m._snprintf(v5+i32(128), i32(128), i32(46327), v5+i32(96))
+			_ = m._snprintf(v5+i32(128), i32(128), i32(46837), v5+i32(96))
 		}
 	l8:
 		t28 := int32(m.memory[uint64(uint32(v5))+128])
@@ -98712,7 +98712,7 @@ l4:
 			goto l5
 		}
 		store32(m.memory, uint64(uint32(v5))+80, uint32(v5+i32(128)))
-		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(87262), v5+i32(80))
+		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(87772), v5+i32(80))
 		t30 := m._strlen(v8)
 		v9 = t30
 	}
@@ -98723,29 +98723,29 @@ l5:
 			goto l9
 		}
 		{
-			t32 := m._rlk_wire_is_error(v6, i32(68535))
+			t32 := m._rlk_wire_is_error(v6, i32(69004))
 			if t32 != 0 {
 				goto l10
 			}
-			t33 := m._rlk_wire_is_error(v6, i32(66457))
+			t33 := m._rlk_wire_is_error(v6, i32(66926))
 			if t33 != 0 {
 				goto l10
 			}
-			t34 := m._rlk_wire_is_error(v6, i32(65080))
+			t34 := m._rlk_wire_is_error(v6, i32(65549))
 			if t34 != 0 {
 				goto l10
 			}
-			t35 := m._rlk_wire_is_error(v6, i32(65057))
+			t35 := m._rlk_wire_is_error(v6, i32(65526))
 			if t35 != 0 {
 				goto l10
 			}
-			t36 := m._rlk_reply_says(v6, i32(35410))
+			t36 := m._rlk_reply_says(v6, i32(35920))
 			if t36 == 0 {
 				goto l9
 			}
 		}
 	l10:
-		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(87325), i32(0))
+		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(87835), i32(0))
 		t38 := m._strlen(v8)
 		v9 = t38
 		store32(m.memory, uint32(v1), uint32(i32(61)))
@@ -98760,10 +98760,10 @@ l9:
 		v3 = t40
 		switch v3 + i32(-19) {
 		case 4:
-			_ = m._snprintf(v9, v2, i32(58292), i32(0))
+			_ = m._snprintf(v9, v2, i32(58761), i32(0))
 			goto l14
 		case 0:
-			_ = m._snprintf(v9, v2, i32(57693), i32(0))
+			_ = m._snprintf(v9, v2, i32(58203), i32(0))
 			goto l14
 		default:
 			t43 := v9
@@ -98790,21 +98790,21 @@ l15:
 	{
 		{
 			{
-				t50 := m._strncmp(v6, i32(87158), i32(6))
+				t50 := m._strncmp(v6, i32(87668), i32(6))
 				if t50 != 0 {
 					goto l16
 				}
-				v3 = i32(68535)
+				v3 = i32(69004)
 				goto l17
 			}
 		l16:
-			v3 = i32(35396)
-			t51 := m._rlk_reply_says(v6, i32(35410))
+			v3 = i32(35906)
+			t51 := m._rlk_reply_says(v6, i32(35920))
 			if t51 != 0 {
 				goto l17
 			}
-			v3 = i32(64402)
-			t52 := m._rlk_reply_says(v6, i32(37207))
+			v3 = i32(64871)
+			t52 := m._rlk_reply_says(v6, i32(37717))
 			if t52 == 0 {
 				goto l18
 			}
@@ -98826,10 +98826,10 @@ l15:
 					goto l19
 				}
 				store32(m.memory, uint64(uint32(v5))+72, uint32(v7))
-				store32(m.memory, uint64(uint32(v5))+68, uint32(i32(11256)))
+				store32(m.memory, uint64(uint32(v5))+68, uint32(i32(11511)))
 				store32(m.memory, uint64(uint32(v5))+64, uint32(v3))
 				v7 = i32(50)
-				t57 := m._snprintf(v5+i32(256), i32(384), i32(45597), v5+i32(64))
+				t57 := m._snprintf(v5+i32(256), i32(384), i32(46107), v5+i32(64))
 				v3 = t57
 				goto l20
 			}
@@ -98847,12 +98847,12 @@ l15:
 			if uint32(v7) > uint32(i32(64)) {
 				goto l18
 			}
-			m._quote(v5+i32(640), i32(65), v8, v7, i32(95456), i32(0))
+			m._quote(v5+i32(640), i32(65), v8, v7, i32(95968), i32(0))
 			store32(m.memory, uint64(uint32(v5))+48, uint32(v3))
 			store32(m.memory, uint64(uint32(v5))+56, uint32(v5+i32(720)))
 			store32(m.memory, uint64(uint32(v5))+52, uint32(v5+i32(640)))
 			v7 = i32(49)
-			t61 := m._snprintf(v5+i32(256), i32(384), i32(45532), v5+i32(48))
+			t61 := m._snprintf(v5+i32(256), i32(384), i32(46042), v5+i32(48))
 			v3 = t61
 		}
 	l20:
@@ -98875,21 +98875,21 @@ l22:
 	{
 		{
 			{
-				t62 := m._strncmp(v6, i32(87158), i32(6))
+				t62 := m._strncmp(v6, i32(87668), i32(6))
 				if t62 != 0 {
 					goto l23
 				}
-				v3 = i32(68535)
+				v3 = i32(69004)
 				goto l24
 			}
 		l23:
-			v3 = i32(35396)
-			t63 := m._rlk_reply_says(v6, i32(35410))
+			v3 = i32(35906)
+			t63 := m._rlk_reply_says(v6, i32(35920))
 			if t63 != 0 {
 				goto l24
 			}
-			v3 = i32(64402)
-			t64 := m._rlk_reply_says(v6, i32(37207))
+			v3 = i32(64871)
+			t64 := m._rlk_reply_says(v6, i32(37717))
 			if t64 == 0 {
 				goto l25
 			}
@@ -98906,12 +98906,12 @@ l22:
 		}
 		store32(m.memory, uint64(uint32(v5))+36, uint32(v0+i32(1404)))
 		t68 := v5
-		p67 := i32(41734)
+		p67 := i32(42244)
 		if v6 == i32(1) {
-			p67 = i32(39605)
+			p67 = i32(40115)
 		}
 		store32(m.memory, uint64(uint32(t68))+32, uint32(p67))
-		_ = m._snprintf(v5+i32(256), i32(304), i32(45263), v5+i32(32))
+		_ = m._snprintf(v5+i32(256), i32(304), i32(45773), v5+i32(32))
 		{
 			if v8 != 0 {
 				goto l26
@@ -98923,17 +98923,17 @@ l22:
 			}
 			store32(m.memory, uint64(uint32(v5))+16, uint32(v3))
 			t73 := v5
-			p72 := i32(58430)
+			p72 := i32(58899)
 			if v7 == i32(50) {
-				p72 = i32(52975)
+				p72 = i32(53485)
 			}
 			store32(m.memory, uint64(uint32(t73))+20, uint32(p72))
-			_ = m._snprintf(v5+i32(720), i32(192), i32(46042), v5+i32(16))
+			_ = m._snprintf(v5+i32(720), i32(192), i32(46552), v5+i32(16))
 			goto l27
 		}
 	l26:
 		store32(m.memory, uint32(v5), uint32(v9))
-		_ = m._snprintf(v5+i32(720), i32(192), i32(46327), v5)
+		_ = m._snprintf(v5+i32(720), i32(192), i32(46837), v5)
 	l27:
 		t76 := m._strlen(v5 + i32(720))
 		t77 := m._strlen(v5 + i32(256))
@@ -98954,7 +98954,7 @@ func (m *Module) _rlk_server_error_about(v0, v1, v2, v3, v4, v5 int32) {
 	m.___stack_pointer = v6
 	mem := m.memory
 	store32(mem, uint32(v6), uint32(v2))
-	m._rlk_node_error_set(v1, v3, i32(87294), v6)
+	m._rlk_node_error_set(v1, v3, i32(87804), v6)
 	mem = m.memory
 	t1 := v6
 	v3 = v0 + i32(892)
@@ -99043,28 +99043,28 @@ func (m *Module) _rlk_server_error_quote(v0, v1, v2 int32) {
 		v5 = t1
 		switch v5 + i32(-19) {
 		case 4:
-			t2 := int64(load64(mem, uint64(uint32(i32(0)))+58322))
+			t2 := int64(load64(mem, uint64(uint32(i32(0)))+58791))
 			store64(mem, uint32(v4+i32(30)), uint64(t2))
-			t3 := int64(load64(mem, uint64(uint32(i32(0)))+58316))
+			t3 := int64(load64(mem, uint64(uint32(i32(0)))+58785))
 			store64(mem, uint32(v4+i32(24)), uint64(t3))
-			t4 := int64(load64(mem, uint64(uint32(i32(0)))+58308))
+			t4 := int64(load64(mem, uint64(uint32(i32(0)))+58777))
 			store64(mem, uint32(v4+i32(16)), uint64(t4))
-			t5 := int64(load64(mem, uint64(uint32(i32(0)))+58300))
+			t5 := int64(load64(mem, uint64(uint32(i32(0)))+58769))
 			store64(mem, uint32(v4+i32(8)), uint64(t5))
-			t6 := int64(load64(mem, uint64(uint32(i32(0)))+58292))
+			t6 := int64(load64(mem, uint64(uint32(i32(0)))+58761))
 			store64(mem, uint32(v4), uint64(t6))
 			store32(mem, uint32(v0), uint32(v5))
 			return
 		case 0:
-			t7 := int64(load64(mem, uint64(uint32(i32(0)))+57724))
+			t7 := int64(load64(mem, uint64(uint32(i32(0)))+58234))
 			store64(mem, uint32(v4+i32(31)), uint64(t7))
-			t8 := int64(load64(mem, uint64(uint32(i32(0)))+57717))
+			t8 := int64(load64(mem, uint64(uint32(i32(0)))+58227))
 			store64(mem, uint32(v4+i32(24)), uint64(t8))
-			t9 := int64(load64(mem, uint64(uint32(i32(0)))+57709))
+			t9 := int64(load64(mem, uint64(uint32(i32(0)))+58219))
 			store64(mem, uint32(v4+i32(16)), uint64(t9))
-			t10 := int64(load64(mem, uint64(uint32(i32(0)))+57701))
+			t10 := int64(load64(mem, uint64(uint32(i32(0)))+58211))
 			store64(mem, uint32(v4+i32(8)), uint64(t10))
-			t11 := int64(load64(mem, uint64(uint32(i32(0)))+57693))
+			t11 := int64(load64(mem, uint64(uint32(i32(0)))+58203))
 			store64(mem, uint32(v4), uint64(t11))
 			store32(mem, uint32(v0), uint32(v5))
 			return
@@ -99091,7 +99091,7 @@ func (m *Module) _rlk_server_error_note_right(v0, v1, v2 int32) {
 	t1 := int32(load32(m.memory, uint64(uint32(v1))+28))
 	t2 := v3
 	v1 = t1
-	p3 := i32(87862)
+	p3 := i32(88372)
 	if v1 != 0 {
 		p3 = v1
 	}
@@ -99103,19 +99103,19 @@ func (m *Module) _rlk_server_error_is_temporary(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m._rlk_wire_is_error(v0, i32(62872))
+		t0 := m._rlk_wire_is_error(v0, i32(63341))
 		if t0 != 0 {
 			goto l0
 		}
-		t1 := m._rlk_wire_is_error(v0, i32(66841))
+		t1 := m._rlk_wire_is_error(v0, i32(67310))
 		if t1 != 0 {
 			goto l0
 		}
-		t2 := m._rlk_wire_is_error(v0, i32(65069))
+		t2 := m._rlk_wire_is_error(v0, i32(65538))
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := m._rlk_wire_is_error(v0, i32(62894))
+		t3 := m._rlk_wire_is_error(v0, i32(63363))
 		v1 = t3
 	}
 l0:
@@ -99125,7 +99125,7 @@ func (m *Module) _rlk_server_info_is_no_master(v0 int32) int32 {
 	v0 = v0 + i32(10652)
 	t0 := int32(m.memory[uint32(v0)])
 	if t0 != 0 {
-		t1 := m._strcmp(v0, i32(48686))
+		t1 := m._strcmp(v0, i32(49196))
 		var p2 int32
 		if t1 != i32(0) {
 			p2 = 1
@@ -99135,7 +99135,7 @@ func (m *Module) _rlk_server_info_is_no_master(v0 int32) int32 {
 	return i32(0)
 }
 func (m *Module) _rlk_server_info_is_sentinel(v0 int32) int32 {
-	t0 := m._strcmp(v0+i32(10584), i32(51477))
+	t0 := m._strcmp(v0+i32(10584), i32(51987))
 	var p1 int32
 	if t0 == 0 {
 		p1 = 1
@@ -99143,7 +99143,7 @@ func (m *Module) _rlk_server_info_is_sentinel(v0 int32) int32 {
 	return p1
 }
 func (m *Module) _rlk_server_info_is_cluster(v0 int32) int32 {
-	t0 := m._strcmp(v0+i32(10584), i32(48602))
+	t0 := m._strcmp(v0+i32(10584), i32(49112))
 	var p1 int32
 	if t0 == 0 {
 		p1 = 1
@@ -99176,11 +99176,11 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		}
 		mem[uint32(v0+i32(10874))] = byte(i32(1))
 		t2 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t2, i32(59922), v0+i32(10876))
+		_ = m._info_field(t2, i32(60391), v0+i32(10876))
 		mem = m.memory
 		{
 			t4 := int32(load32(mem, uint64(uint32(v1))+28))
-			t5 := m._info_field(t4, i32(43989), v2)
+			t5 := m._info_field(t4, i32(44499), v2)
 			mem = m.memory
 			if t5 == 0 {
 				goto l1
@@ -99194,18 +99194,18 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 	l1:
 		{
 			t7 := int32(load32(mem, uint64(uint32(v1))+28))
-			t8 := m._info_field(t7, i32(50732), v2)
+			t8 := m._info_field(t7, i32(51242), v2)
 			mem = m.memory
 			if t8 == 0 {
 				goto l2
 			}
-			m._rlk_node_error_set(v0+i32(9580), i32(34), i32(61642), i32(0))
+			m._rlk_node_error_set(v0+i32(9580), i32(34), i32(62111), i32(0))
 			mem = m.memory
 		}
 	l2:
 		{
 			t9 := int32(load32(mem, uint64(uint32(v1))+28))
-			t10 := m._info_field(t9, i32(56293), v2)
+			t10 := m._info_field(t9, i32(56803), v2)
 			mem = m.memory
 			if t10 == 0 {
 				goto l3
@@ -99218,13 +99218,13 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 	l3:
 		{
 			t12 := int32(load32(mem, uint64(uint32(v1))+28))
-			t13 := m._info_field(t12, i32(38471), v2)
+			t13 := m._info_field(t12, i32(38981), v2)
 			mem = m.memory
 			if t13 == 0 {
 				goto l4
 			}
 			mem[uint32(v0+i32(10803))] = byte(i32(1))
-			t14 := m._memcmp(v2, i32(70288), i32(3))
+			t14 := m._memcmp(v2, i32(70798), i32(3))
 			mem = m.memory
 			t15 := v0 + i32(10804)
 			var p16 int32
@@ -99236,7 +99236,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 	l4:
 		{
 			t17 := int32(load32(mem, uint64(uint32(v1))+28))
-			t18 := m._info_field(t17, i32(41763), v2)
+			t18 := m._info_field(t17, i32(42273), v2)
 			mem = m.memory
 			if t18 == 0 {
 				goto l5
@@ -99251,13 +99251,13 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		}
 	l5:
 		t22 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t22, i32(59879), v0+i32(10809))
+		_ = m._info_field(t22, i32(60348), v0+i32(10809))
 		mem = m.memory
 		{
 			{
 				t24 := int32(load32(mem, uint64(uint32(v1))+28))
 				v4 = t24
-				t25 := m._info_field(v4, i32(61685), v2+i32(128))
+				t25 := m._info_field(v4, i32(62154), v2+i32(128))
 				mem = m.memory
 				if t25 != 0 {
 					goto l6
@@ -99267,12 +99267,12 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			}
 		l6:
 			v5 = i32(0)
-			t26 := m._memcmp(v2+i32(128), i32(70288), i32(3))
+			t26 := m._memcmp(v2+i32(128), i32(70798), i32(3))
 			mem = m.memory
 			if t26 != 0 {
 				goto l7
 			}
-			t27 := m._info_field(v4, i32(39612), v2+i32(128))
+			t27 := m._info_field(v4, i32(40122), v2+i32(128))
 			mem = m.memory
 			if t27 == 0 {
 				goto l7
@@ -99282,7 +99282,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 				goto l7
 			}
 			v5 = i32(0)
-			t29 := m._info_field(v4, i32(60614), v2+i32(128))
+			t29 := m._info_field(v4, i32(61083), v2+i32(128))
 			mem = m.memory
 			if t29 == 0 {
 				goto l7
@@ -99300,7 +99300,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		mem[uint32(v6)] = byte(t32 | v5)
 		v5 = i32(0)
 		{
-			t33 := m._info_field(v4, i32(60691), v2+i32(128))
+			t33 := m._info_field(v4, i32(61160), v2+i32(128))
 			mem = m.memory
 			if t33 == 0 {
 				goto l8
@@ -99317,23 +99317,23 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		t36 := int32(mem[uint32(v6)])
 		mem[uint32(v6)] = byte(t36 | v5)
 		v5 = v0 + i32(10807)
-		t37 := m._info_field(v4, i32(65285), v2+i32(128))
+		t37 := m._info_field(v4, i32(65754), v2+i32(128))
 		mem = m.memory
 		t38 := int32(mem[uint32(v5)])
 		mem[uint32(v5)] = byte(t37 | t38)
 		t39 := int32(load32(mem, uint64(uint32(v1))+28))
 		v4 = v0 + i32(10584)
-		_ = m._info_field(t39, i32(57642), v4)
+		_ = m._info_field(t39, i32(58152), v4)
 		mem = m.memory
 		t41 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t41, i32(57653), v4)
+		_ = m._info_field(t41, i32(0xe333), v4)
 		mem = m.memory
 		t43 := int32(load32(mem, uint64(uint32(v1))+28))
 		v4 = t43
-		_ = m._info_field(v4, i32(35424), v0+i32(10716))
+		_ = m._info_field(v4, i32(35934), v0+i32(10716))
 		mem = m.memory
 		{
-			t45 := m._info_field(v4, i32(34833), v2+i32(128))
+			t45 := m._info_field(v4, i32(35343), v2+i32(128))
 			mem = m.memory
 			if t45 == 0 {
 				goto l9
@@ -99347,7 +99347,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			mem[uint32(t47)] = byte(p48)
 			v5 = i32(0)
 			{
-				t49 := m._info_field(v4, i32(52146), v2+i32(64))
+				t49 := m._info_field(v4, i32(52656), v2+i32(64))
 				mem = m.memory
 				if t49 == 0 {
 					goto l10
@@ -99368,7 +99368,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		}
 	l9:
 		{
-			t54 := m._info_field(v4, i32(39132), v2+i32(64))
+			t54 := m._info_field(v4, i32(39642), v2+i32(64))
 			mem = m.memory
 			if t54 == 0 {
 				goto l11
@@ -99377,7 +99377,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			t55 := m._strtoull(v2+i32(64), i32(0), i32(10))
 			mem = m.memory
 			store64(mem, uint32(v0+i32(10784)), uint64(t55))
-			t56 := m._info_field(v4, i32(60241), v2+i32(64))
+			t56 := m._info_field(v4, i32(60710), v2+i32(64))
 			mem = m.memory
 			if t56 == 0 {
 				goto l11
@@ -99393,14 +99393,14 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			goto l0
 		}
 		t59 := int32(load32(mem, uint64(uint32(v1))+28))
-		t60 := m._info_field(t59, i32(50747), v4)
+		t60 := m._info_field(t59, i32(51257), v4)
 		mem = m.memory
 		if t60 == 0 {
 			goto l0
 		}
-		t61 := int32(load16(mem, uint64(uint32(i32(0)))+41738))
+		t61 := int32(load16(mem, uint64(uint32(i32(0)))+42248))
 		store16(mem, uint32(v0+i32(10460)), uint16(t61))
-		t62 := int32(load32(mem, uint64(uint32(i32(0)))+41734))
+		t62 := int32(load32(mem, uint64(uint32(i32(0)))+42244))
 		store32(mem, uint64(uint32(v0))+10456, uint32(t62))
 	}
 l0:
@@ -99431,11 +99431,11 @@ l2:
 			}
 			v4 = i32(1)
 			v0 = v6 + i32(1)
-			t4 := m._strcspn(v0, i32(87857))
+			t4 := m._strcspn(v0, i32(88367))
 			v6 = t4
 			store32(m.memory, uint64(uint32(v3))+4, uint32(v0))
 			store32(m.memory, uint32(v3), uint32(v6))
-			_ = m._snprintf(v2, i32(64), i32(44256), v3)
+			_ = m._snprintf(v2, i32(64), i32(44766), v3)
 			goto l0
 		}
 	l1:
@@ -99464,7 +99464,7 @@ func (m *Module) _note_role(v0, v1, v2 int32) {
 		if t1 == 0 {
 			goto l1
 		}
-		t2 := m._strcmp(v4, i32(48686))
+		t2 := m._strcmp(v4, i32(49196))
 		if t2 != 0 {
 			goto l0
 		}
@@ -99474,23 +99474,23 @@ l1:
 	default:
 		goto l5
 	case 1:
-		t3 := m._memcmp(i32(48686), v1, i32(6))
+		t3 := m._memcmp(i32(49196), v1, i32(6))
 		if t3 != 0 {
 			goto l5
 		}
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+48689))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+49199))
 		store32(m.memory, uint32(v4+i32(3)), uint32(t4))
-		t5 := int32(load32(m.memory, uint64(uint32(i32(0)))+48686))
+		t5 := int32(load32(m.memory, uint64(uint32(i32(0)))+49196))
 		store32(m.memory, uint32(v4), uint32(t5))
 		goto l0
 	case 2:
-		t6 := m._memcmp(i32(62185), v1, v2)
+		t6 := m._memcmp(i32(62654), v1, v2)
 		if t6 != 0 {
 			goto l5
 		}
 		goto l6
 	case 0:
-		t7 := m._memcmp(i32(53176), v1, v2)
+		t7 := m._memcmp(i32(53686), v1, v2)
 		if t7 == 0 {
 			goto l6
 		}
@@ -99498,11 +99498,11 @@ l1:
 l5:
 	m._rlk_server_text(v0, v4, i32(64), v1, v2)
 	store32(m.memory, uint32(v3), uint32(v4))
-	m._rlk_node_error_set(v0+i32(9580), i32(32), i32(86220), v3)
+	m._rlk_node_error_set(v0+i32(9580), i32(32), i32(86730), v3)
 	goto l0
 l6:
 	store64(m.memory, uint64(uint32(v0))+10652, uint64(i64(27412377182954866)))
-	m._rlk_node_error_set(v0+i32(9580), i32(30), i32(48666), i32(0))
+	m._rlk_node_error_set(v0+i32(9580), i32(30), i32(49176), i32(0))
 l0:
 	m.___stack_pointer = v3 + i32(16)
 }
@@ -99519,11 +99519,11 @@ func (m *Module) _rlk_server_info_has_stayed_master(v0, v1 int32) int32 {
 		}
 		{
 			t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
-			t3 := m._info_field(t2, i32(56293), v2)
+			t3 := m._info_field(t2, i32(56803), v2)
 			if t3 == 0 {
 				goto l1
 			}
-			t4 := m._memcmp(v2, i32(48686), i32(7))
+			t4 := m._memcmp(v2, i32(49196), i32(7))
 			if t4 != 0 {
 				goto l0
 			}
@@ -99531,7 +99531,7 @@ func (m *Module) _rlk_server_info_has_stayed_master(v0, v1 int32) int32 {
 	l1:
 		{
 			t5 := int32(load32(m.memory, uint64(uint32(v1))+28))
-			t6 := m._info_field(t5, i32(59879), v2)
+			t6 := m._info_field(t5, i32(60348), v2)
 			if t6 != 0 {
 				goto l2
 			}
@@ -99550,11 +99550,11 @@ func (m *Module) _rlk_server_info_has_stayed_master(v0, v1 int32) int32 {
 	l3:
 		v3 = i32(1)
 		t8 := int32(load32(m.memory, uint64(uint32(v1))+28))
-		t9 := m._info_field(t8, i32(38471), v2)
+		t9 := m._info_field(t8, i32(38981), v2)
 		if t9 == 0 {
 			goto l0
 		}
-		t10 := m._memcmp(v2, i32(70288), i32(3))
+		t10 := m._memcmp(v2, i32(70798), i32(3))
 		var p11 int32
 		if t10 == 0 {
 			p11 = 1
@@ -99597,7 +99597,7 @@ func (m *Module) _rlk_server_info_syncs(v0 int32) int32 {
 				goto l1
 			}
 			t7 := int32(load32(mem, uint64(uint32(v5))+28))
-			t8 := m._strcmp(t7, i32(35168))
+			t8 := m._strcmp(t7, i32(35678))
 			mem = m.memory
 			if t8 != 0 {
 				goto l1
@@ -99612,14 +99612,14 @@ func (m *Module) _rlk_server_info_syncs(v0 int32) int32 {
 		if uint32(v4) < uint32(v2) {
 			goto l3
 		}
-		v3 = i32(87862)
+		v3 = i32(88372)
 	l2:
-		t10 := m._strcmp(v3, i32(41752))
+		t10 := m._strcmp(v3, i32(42262))
 		mem = m.memory
 		if t10 != 0 {
 			goto l0
 		}
-		v7 = i32(87862)
+		v7 = i32(88372)
 		{
 			if uint32(v2) < uint32(i32(2)) {
 				goto l4
@@ -99642,7 +99642,7 @@ func (m *Module) _rlk_server_info_syncs(v0 int32) int32 {
 					goto l5
 				}
 				t16 := int32(load32(mem, uint64(uint32(v5))+28))
-				t17 := m._strcmp(t16, i32(61630))
+				t17 := m._strcmp(t16, i32(62099))
 				mem = m.memory
 				if t17 != 0 {
 					goto l5
@@ -99659,12 +99659,12 @@ func (m *Module) _rlk_server_info_syncs(v0 int32) int32 {
 			}
 		}
 	l4:
-		t19 := m._strcmp(v7, i32(39145))
+		t19 := m._strcmp(v7, i32(39655))
 		mem = m.memory
 		if t19 != 0 {
 			goto l0
 		}
-		v3 = i32(50015)
+		v3 = i32(50525)
 		{
 			if uint32(v2) < uint32(i32(2)) {
 				goto l7
@@ -99687,7 +99687,7 @@ func (m *Module) _rlk_server_info_syncs(v0 int32) int32 {
 					goto l8
 				}
 				t25 := int32(load32(mem, uint64(uint32(v5))+28))
-				t26 := m._strcmp(t25, i32(53610))
+				t26 := m._strcmp(t25, i32(54120))
 				mem = m.memory
 				if t26 != 0 {
 					goto l8
@@ -99702,10 +99702,10 @@ func (m *Module) _rlk_server_info_syncs(v0 int32) int32 {
 			if uint32(v4) < uint32(v2) {
 				goto l9
 			}
-			v3 = i32(50015)
+			v3 = i32(50525)
 		}
 	l7:
-		t28 := m._strcmp(v3, i32(50015))
+		t28 := m._strcmp(v3, i32(50525))
 		var p29 int32
 		if t28 == 0 {
 			p29 = 1
@@ -99729,7 +99729,7 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 	t3 := m._rlk_server_info_syncs(v1)
 	mem = m.memory
 	mem[uint32(v0+i32(10801))] = byte(t3)
-	v3 = i32(87862)
+	v3 = i32(88372)
 	{
 		if v2 != i32(2) {
 			goto l0
@@ -99757,7 +99757,7 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 				goto l1
 			}
 			t10 := int32(load32(mem, uint64(uint32(v5))+28))
-			t11 := m._strcmp(t10, i32(56437))
+			t11 := m._strcmp(t10, i32(56947))
 			mem = m.memory
 			if t11 != 0 {
 				goto l1
@@ -99824,27 +99824,27 @@ func (m *Module) _rlk_server_info_hello(v0, v1 int32) {
 				{
 					t8 := int32(load32(mem, uint64(uint32(v10))+28))
 					v10 = t8
-					t9 := m._strcmp(v10, i32(48595))
+					t9 := m._strcmp(v10, i32(49105))
 					mem = m.memory
 					if t9 != 0 {
 						goto l2
 					}
 					t10 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint32(v2), uint64(t10))
-					_ = m._snprintf(v3, i32(64), i32(44256), v2)
+					_ = m._snprintf(v3, i32(64), i32(44766), v2)
 					mem = m.memory
 					goto l1
 				}
 			l2:
 				{
-					t12 := m._strcmp(v10, i32(50753))
+					t12 := m._strcmp(v10, i32(51263))
 					mem = m.memory
 					if t12 != 0 {
 						goto l3
 					}
 					t13 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint64(uint32(v2))+16, uint64(t13))
-					_ = m._snprintf(v4, i32(64), i32(44256), v2+i32(16))
+					_ = m._snprintf(v4, i32(64), i32(44766), v2+i32(16))
 					mem = m.memory
 					t15 := int32(load32(mem, uint64(uint32(v9))+28))
 					t16 := m._strtoul(t15, i32(0), i32(10))
@@ -99854,20 +99854,20 @@ func (m *Module) _rlk_server_info_hello(v0, v1 int32) {
 				}
 			l3:
 				{
-					t17 := m._strcmp(v10, i32(57727))
+					t17 := m._strcmp(v10, i32(58237))
 					mem = m.memory
 					if t17 != 0 {
 						goto l4
 					}
 					t18 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint64(uint32(v2))+32, uint64(t18))
-					_ = m._snprintf(v5, i32(64), i32(44256), v2+i32(32))
+					_ = m._snprintf(v5, i32(64), i32(44766), v2+i32(32))
 					mem = m.memory
 					goto l1
 				}
 			l4:
 				{
-					t20 := m._strcmp(v10, i32(56293))
+					t20 := m._strcmp(v10, i32(56803))
 					mem = m.memory
 					if t20 != 0 {
 						goto l5
@@ -99879,12 +99879,12 @@ func (m *Module) _rlk_server_info_hello(v0, v1 int32) {
 					goto l1
 				}
 			l5:
-				t23 := m._strcmp(v10, i32(50732))
+				t23 := m._strcmp(v10, i32(51242))
 				mem = m.memory
 				if t23 != 0 {
 					goto l1
 				}
-				m._rlk_node_error_set(v6, i32(34), i32(61642), i32(0))
+				m._rlk_node_error_set(v6, i32(34), i32(62111), i32(0))
 				mem = m.memory
 			}
 		l1:
@@ -99921,7 +99921,7 @@ func (m *Module) _rlk_server_info_durable(v0 int32) int32 {
 			if t3 == 0 {
 				goto l1
 			}
-			t4 := m._strcmp(v2, i32(50464))
+			t4 := m._strcmp(v2, i32(50974))
 			mem = m.memory
 			if t4 == 0 {
 				goto l1
@@ -99953,7 +99953,7 @@ func (m *Module) _rlk_server_info_evicts(v0 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := m._strcmp(v2, i32(50464))
+		t1 := m._strcmp(v2, i32(50974))
 		if t1 == 0 {
 			goto l0
 		}
@@ -99977,7 +99977,7 @@ func (m *Module) _rlk_server_info_was_full(v0 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := m._strcmp(v2, i32(50464))
+		t1 := m._strcmp(v2, i32(50974))
 		mem = m.memory
 		if t1 == 0 {
 			goto l0
@@ -100096,9 +100096,9 @@ l2:
 }
 func (m *Module) _rlk_server_info_unnoticed(v0 int32) int32 {
 	t0 := int32(m.memory[uint32(v0+i32(10875))])
-	p1 := i32(40395)
+	p1 := i32(40905)
 	if t0 != 0 {
-		p1 = i32(40408)
+		p1 = i32(40918)
 	}
 	return p1
 }
@@ -100110,12 +100110,12 @@ func (m *Module) _rlk_server_info_unseen(v0 int32) int32 {
 		if t0 != 0 {
 			goto l0
 		}
-		v1 = i32(64997)
+		v1 = i32(65466)
 		t1 := int32(m.memory[uint32(v0+i32(10874))])
 		if t1 != 0 {
 			goto l0
 		}
-		v1 = i32(65042)
+		v1 = i32(65511)
 		t2 := int32(m.memory[uint64(uint32(v0))+11520])
 		if t2 == 0 {
 			goto l0
@@ -100124,18 +100124,18 @@ func (m *Module) _rlk_server_info_unseen(v0 int32) int32 {
 	l2:
 		{
 			{
-				t3 := m._strcspn(v0, i32(34643))
+				t3 := m._strcspn(v0, i32(35153))
 				if t3 != i32(5) {
 					goto l1
 				}
-				t4 := m._memcmp(v0, i32(50018), i32(5))
+				t4 := m._memcmp(v0, i32(50528), i32(5))
 				if t4 != 0 {
 					goto l1
 				}
-				return i32(65019)
+				return i32(65488)
 			}
 		l1:
-			t5 := m._strcspn(v0, i32(87372))
+			t5 := m._strcspn(v0, i32(87882))
 			v0 = v0 + t5
 			t6 := int32(m.memory[uint32(v0)])
 			t7 := v0
@@ -100167,18 +100167,18 @@ func (m *Module) _rlk_server_info_unseen_code(v0, v1 int32) int32 {
 	l2:
 		{
 			{
-				t2 := m._strcspn(v0, i32(34643))
+				t2 := m._strcspn(v0, i32(35153))
 				if t2 != i32(5) {
 					goto l1
 				}
-				t3 := m._memcmp(v0, i32(50018), i32(5))
+				t3 := m._memcmp(v0, i32(50528), i32(5))
 				if t3 != 0 {
 					goto l1
 				}
 				return i32(27)
 			}
 		l1:
-			t4 := m._strcspn(v0, i32(87372))
+			t4 := m._strcspn(v0, i32(87882))
 			v0 = v0 + t4
 			t5 := int32(m.memory[uint32(v0)])
 			t6 := v0
@@ -100219,18 +100219,18 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 	{
 		t1 := int32(load32(mem, uint32(v0+i32(9292))))
 		if t1 == 0 {
-			m.___assert_fail(i32(73801), i32(61995), i32(280), i32(50894))
+			m.___assert_fail(i32(74311), i32(62464), i32(280), i32(51404))
 			panic("unreachable")
 		}
 		v2 = v0 + i32(7464)
 		t2 := int32(load32(mem, uint32(v2)))
 		if t2 != 0 {
-			m.___assert_fail(i32(66349), i32(61995), i32(281), i32(50894))
+			m.___assert_fail(i32(66818), i32(62464), i32(281), i32(51404))
 			panic("unreachable")
 		}
 		t3 := int32(mem[uint32(v0+i32(7795))])
 		if t3 != 0 {
-			m.___assert_fail(i32(60646), i32(61995), i32(282), i32(50894))
+			m.___assert_fail(i32(61115), i32(62464), i32(282), i32(51404))
 			panic("unreachable")
 		}
 		t4 := int32(load32(mem, uint32(v0)))
@@ -100238,7 +100238,7 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		v3 = t5
 		mem[uint32(v0+i32(7794))] = byte(i32(0))
 		store32(mem, uint32(v1), uint32(v3+i32(328)))
-		_ = m._snprintf(v0+i32(7768), i32(26), i32(45209), v1)
+		_ = m._snprintf(v0+i32(7768), i32(26), i32(45719), v1)
 		mem = m.memory
 		v4 = v3 + i32(20)
 		t7 := int64(load32(mem, uint32(v4)))
@@ -100261,7 +100261,7 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		m._rlk_timer_set_timeout(t8, t14, t12, t15, p16)
 		mem = m.memory
 		{
-			t17 := m._rlk_io_open(v2, i32(95480), v2, v0+i32(7468), v0+i32(7800))
+			t17 := m._rlk_io_open(v2, i32(95992), v2, v0+i32(7468), v0+i32(7800))
 			mem = m.memory
 			if t17 != 0 {
 				goto l3
@@ -100321,7 +100321,7 @@ func (m *Module) fn1028(v0 int32) {
 				t8 := int32(load32(mem, uint64(uint32(v1))+56))
 				v4 = t8
 				store32(mem, uint64(uint32(v1))+32, uint32(v2))
-				m._rlk_node_error_set(v0+i32(336), v4, i32(46327), v1+i32(32))
+				m._rlk_node_error_set(v0+i32(336), v4, i32(46837), v1+i32(32))
 				mem = m.memory
 			}
 		l2:
@@ -100385,11 +100385,11 @@ func (m *Module) fn1028(v0 int32) {
 				if t23 != 0 {
 					goto l7
 				}
-				if v0+i32(340) == i32(52860) {
+				if v0+i32(340) == i32(53370) {
 					goto l8
 				}
-				store32(mem, uint64(uint32(v1))+16, uint32(i32(52860)))
-				m._rlk_node_error_set(v0+i32(336), i32(1), i32(46327), v1+i32(16))
+				store32(mem, uint64(uint32(v1))+16, uint32(i32(53370)))
+				m._rlk_node_error_set(v0+i32(336), i32(1), i32(46837), v1+i32(16))
 				mem = m.memory
 			l8:
 				store16(mem, uint64(uint32(v0))+331, uint16(i32(1)))
@@ -100403,7 +100403,7 @@ func (m *Module) fn1028(v0 int32) {
 			mem = m.memory
 		}
 	l5:
-		store32(mem, uint64(uint32(v1))+48, uint32(i32(68192)))
+		store32(mem, uint64(uint32(v1))+48, uint32(i32(68661)))
 		store32(mem, uint64(uint32(v1))+52, uint32(v0+i32(304)))
 		t26 := int32(mem[uint64(uint32(v0))+331])
 		if t26 != 0 {
@@ -100434,11 +100434,11 @@ func (m *Module) fn1028(v0 int32) {
 			if t33 != 0 {
 				goto l10
 			}
-			if v0+i32(340) == i32(52860) {
+			if v0+i32(340) == i32(53370) {
 				goto l11
 			}
-			store32(mem, uint32(v1), uint32(i32(52860)))
-			m._rlk_node_error_set(v0+i32(336), i32(1), i32(46327), v1)
+			store32(mem, uint32(v1), uint32(i32(53370)))
+			m._rlk_node_error_set(v0+i32(336), i32(1), i32(46837), v1)
 			mem = m.memory
 		l11:
 			store16(mem, uint64(uint32(v0))+331, uint16(i32(1)))
@@ -100496,16 +100496,16 @@ func (m *Module) _on_greeted(v0, v1, v2 int32) {
 					goto l3
 				}
 				t10 := v0 + i32(340)
-				p9 := i32(64950)
+				p9 := i32(65419)
 				if v1 != 0 {
-					p9 = i32(66479)
+					p9 = i32(66948)
 				}
 				v1 = p9
 				if t10 == v1 {
 					goto l2
 				}
 				store32(mem, uint32(v3), uint32(v1))
-				m._rlk_node_error_set(v0+i32(336), i32(10), i32(46327), v3)
+				m._rlk_node_error_set(v0+i32(336), i32(10), i32(46837), v3)
 				mem = m.memory
 			}
 		l2:
@@ -100542,7 +100542,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 						{
 							t3 := int32(load32(mem, uint64(uint32(v1))+28))
 							v4 = t3
-							t4 := m._strncmp(v4, i32(65295), i32(6))
+							t4 := m._strncmp(v4, i32(65764), i32(6))
 							mem = m.memory
 							if t4 != 0 {
 								goto l4
@@ -100551,7 +100551,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 							goto l5
 						}
 					l4:
-						t5 := m._rlk_reply_says(v4, i32(59021))
+						t5 := m._rlk_reply_says(v4, i32(59490))
 						mem = m.memory
 						v4 = t5
 					}
@@ -100588,7 +100588,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 						goto l2
 					}
 					t14 := int32(load32(mem, uint64(uint32(v1))+28))
-					t15 := m._memcmp(t14, i32(58109), i32(9))
+					t15 := m._memcmp(t14, i32(58578), i32(9))
 					mem = m.memory
 					if t15 != 0 {
 						goto l2
@@ -100627,11 +100627,11 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 				}
 			}
 		l2:
-			if v0+i32(340) == i32(68172) {
+			if v0+i32(340) == i32(68641) {
 				goto l7
 			}
-			store32(mem, uint32(v3), uint32(i32(68172)))
-			m._rlk_node_error_set(v0+i32(336), i32(10), i32(46327), v3)
+			store32(mem, uint32(v3), uint32(i32(68641)))
+			m._rlk_node_error_set(v0+i32(336), i32(10), i32(46837), v3)
 			mem = m.memory
 		l7:
 			store16(mem, uint64(uint32(v0))+331, uint16(i32(1)))
@@ -100674,7 +100674,7 @@ func (m *Module) fn1031(v0, v1 int32) {
 			t3 := int32(load32(mem, uint32(v1)))
 			v1 = t3
 			store32(mem, uint32(v2), uint32(v3))
-			m._rlk_node_error_set(v0+i32(336), v1, i32(46327), v2)
+			m._rlk_node_error_set(v0+i32(336), v1, i32(46837), v2)
 			mem = m.memory
 		}
 	l1:
@@ -100744,7 +100744,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 					goto l2
 				}
 				t12 := int32(load32(mem, uint64(uint32(v1))+28))
-				t13 := m._memcmp(t12, i32(57513), i32(7))
+				t13 := m._memcmp(t12, i32(58023), i32(7))
 				mem = m.memory
 				if t13 != 0 {
 					goto l2
@@ -100763,11 +100763,11 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				}
 			}
 		l2:
-			if v0+i32(340) == i32(36899) {
+			if v0+i32(340) == i32(37409) {
 				goto l4
 			}
-			store32(mem, uint32(v3), uint32(i32(36899)))
-			m._rlk_node_error_set(v0+i32(336), i32(1), i32(46327), v3)
+			store32(mem, uint32(v3), uint32(i32(37409)))
+			m._rlk_node_error_set(v0+i32(336), i32(1), i32(46837), v3)
 			mem = m.memory
 		l4:
 			store16(mem, uint64(uint32(v0))+331, uint16(i32(1)))
@@ -100841,65 +100841,65 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 		}
 	l7:
 		t33 := int32(int8(mem[uint64(uint32(v1))+1]))
-		t34 := m._memchr(i32(95504), t33, i32(16))
+		t34 := m._memchr(i32(96016), t33, i32(16))
 		mem = m.memory
 		v6 = t34
 		if v6 == 0 {
 			goto l0
 		}
 		t35 := int32(int8(mem[uint64(uint32(v1))+2]))
-		t36 := m._memchr(i32(95504), t35, i32(16))
+		t36 := m._memchr(i32(96016), t35, i32(16))
 		mem = m.memory
 		v8 = t36
 		if v8 == 0 {
 			goto l0
 		}
 		t37 := int32(int8(mem[uint64(uint32(v1))+3]))
-		t38 := m._memchr(i32(95504), t37, i32(16))
+		t38 := m._memchr(i32(96016), t37, i32(16))
 		mem = m.memory
 		v9 = t38
 		if v9 == 0 {
 			goto l0
 		}
 		t39 := int32(int8(mem[uint64(uint32(v1))+4]))
-		t40 := m._memchr(i32(95504), t39, i32(16))
+		t40 := m._memchr(i32(96016), t39, i32(16))
 		mem = m.memory
 		v10 = t40
 		if v10 == 0 {
 			goto l0
 		}
 		t41 := int32(int8(mem[uint64(uint32(v1))+5]))
-		t42 := m._memchr(i32(95504), t41, i32(16))
+		t42 := m._memchr(i32(96016), t41, i32(16))
 		mem = m.memory
 		v11 = t42
 		if v11 == 0 {
 			goto l0
 		}
 		t43 := int32(int8(mem[uint64(uint32(v1))+6]))
-		t44 := m._memchr(i32(95504), t43, i32(16))
+		t44 := m._memchr(i32(96016), t43, i32(16))
 		mem = m.memory
 		v12 = t44
 		if v12 == 0 {
 			goto l0
 		}
 		t45 := int32(int8(mem[uint64(uint32(v1))+7]))
-		t46 := m._memchr(i32(95504), t45, i32(16))
+		t46 := m._memchr(i32(96016), t45, i32(16))
 		mem = m.memory
 		v13 = t46
 		if v13 == 0 {
 			goto l0
 		}
 		t47 := int32(int8(mem[uint64(uint32(v1))+8]))
-		t48 := m._memchr(i32(95504), t47, i32(16))
+		t48 := m._memchr(i32(96016), t47, i32(16))
 		mem = m.memory
 		v14 = t48
 		if v14 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v3))+20, uint32((v13-i32(95504)+(v12-i32(95504)+(v11-i32(95504)+(v10-i32(95504)+(v9-i32(95504)+(v8-i32(95504)+(v6-i32(95504))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(95504)+v14))
+		store32(mem, uint64(uint32(v3))+20, uint32((v13-i32(96016)+(v12-i32(96016)+(v11-i32(96016)+(v10-i32(96016)+(v9-i32(96016)+(v8-i32(96016)+(v6-i32(96016))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(96016)+v14))
 		v6 = v1 + v7
 		t49 := int32(int8(mem[uint32(v6+i32(9))]))
-		t50 := m._memchr(i32(95504), t49, i32(16))
+		t50 := m._memchr(i32(96016), t49, i32(16))
 		mem = m.memory
 		v8 = t50
 		if v8 == 0 {
@@ -100913,7 +100913,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 	l9:
 		{
 			t51 := v3
-			v7 = v7<<4 + (v8 - i32(95504))
+			v7 = v7<<4 + (v8 - i32(96016))
 			store32(mem, uint64(uint32(t51))+24, uint32(v7))
 			if v9 == v6 {
 				goto l8
@@ -100922,7 +100922,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 			v11 = v6 + i32(1)
 			v6 = v11
 			t52 := int32(int8(mem[uint32(v8)]))
-			t53 := m._memchr(i32(95504), t52, i32(16))
+			t53 := m._memchr(i32(96016), t52, i32(16))
 			mem = m.memory
 			v8 = t53
 			if v8 != 0 {
@@ -100947,7 +100947,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				goto l0
 			}
 			t54 := int32(int8(mem[uint64(uint32(v1))+17]))
-			t55 := m._memchr(i32(95504), t54, i32(10))
+			t55 := m._memchr(i32(96016), t54, i32(10))
 			mem = m.memory
 			v5 = t55
 			if v5 == 0 {
@@ -100960,7 +100960,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 		l12:
 			{
 				t56 := v3
-				v4 = v4*i32(10) + (v5 - i32(95504))
+				v4 = v4*i32(10) + (v5 - i32(96016))
 				store32(mem, uint64(uint32(t56))+28, uint32(v4))
 				if v6 == v1 {
 					goto l11
@@ -100969,7 +100969,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				v8 = v1 + i32(1)
 				v1 = v8
 				t57 := int32(int8(mem[uint32(v5)]))
-				t58 := m._memchr(i32(95504), t57, i32(10))
+				t58 := m._memchr(i32(96016), t57, i32(10))
 				mem = m.memory
 				v5 = t58
 				if v5 != 0 {
@@ -101073,7 +101073,7 @@ l0:
 		}
 		mem[uint64(uint32(v0))+200] = byte(i32(1))
 		v2 = i32(3)
-		v1 = i32(75679)
+		v1 = i32(76189)
 	l2:
 		if v3 != 0 {
 			goto l3
@@ -101163,12 +101163,12 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 					v1 = t6
 					store32(mem, uint64(uint32(v2))+20, uint32(v4))
 					t8 := v2
-					p7 := i32(36695)
+					p7 := i32(37205)
 					if v1 != 0 {
 						p7 = v3
 					}
 					store32(mem, uint64(uint32(t8))+16, uint32(p7))
-					m._rlk_node_error_set(v0, i32(14), i32(45407), v2+i32(16))
+					m._rlk_node_error_set(v0, i32(14), i32(45917), v2+i32(16))
 					mem = m.memory
 					goto l5
 				}
@@ -101177,23 +101177,23 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 				v1 = t3
 				store32(mem, uint64(uint32(v2))+36, uint32(v4))
 				t5 := v2
-				p4 := i32(64475)
+				p4 := i32(64944)
 				if v1 != 0 {
-					p4 = i32(64939)
+					p4 = i32(65408)
 				}
 				store32(mem, uint64(uint32(t5))+32, uint32(p4))
-				m._rlk_node_error_set(v0, i32(14), i32(45118), v2+i32(32))
+				m._rlk_node_error_set(v0, i32(14), i32(45628), v2+i32(32))
 				mem = m.memory
 				goto l5
 			}
 		case 1:
 			store32(mem, uint64(uint32(v2))+64, uint32(v3))
-			m._rlk_node_error_set(v0, i32(15), i32(76028), v2+i32(64))
+			m._rlk_node_error_set(v0, i32(15), i32(76538), v2+i32(64))
 			mem = m.memory
 			goto l5
 		case 5:
 			store32(mem, uint64(uint32(v2))+48, uint32(v3))
-			m._rlk_node_error_set(v0, i32(1), i32(46153), v2+i32(48))
+			m._rlk_node_error_set(v0, i32(1), i32(46663), v2+i32(48))
 			mem = m.memory
 			goto l5
 		default:
@@ -101203,7 +101203,7 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 					switch v4 + i32(-296) {
 					case 0:
 						v1 = i32(1)
-						v5 = i32(37519)
+						v5 = i32(38029)
 						goto l13
 					case 1, 7, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 31, 32, 33, 34, 35, 36, 37, 38, 39, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52, 53, 54, 55, 56, 57, 58, 59, 60, 61, 62, 63, 64, 65, 66, 67, 68, 69, 70, 71, 73, 74, 75:
 						goto l8
@@ -101217,7 +101217,7 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 						goto l7
 					default:
 						v1 = i32(11)
-						v5 = i32(37010)
+						v5 = i32(37520)
 						switch v4 + i32(-2) {
 						case 0:
 							goto l13
@@ -101247,7 +101247,7 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 					goto l11
 				default:
 					v1 = i32(11)
-					v5 = i32(37010)
+					v5 = i32(37520)
 					switch v4 + i32(-2) {
 					case 0:
 						goto l13
@@ -101266,38 +101266,38 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 			}
 		l10:
 			v1 = i32(12)
-			v5 = i32(47967)
+			v5 = i32(48477)
 			goto l13
 		l14:
 			v1 = i32(15)
-			v5 = i32(60587)
+			v5 = i32(61056)
 			goto l13
 		l15:
 			v1 = i32(16)
-			v5 = i32(60409)
+			v5 = i32(60878)
 			goto l13
 		l16:
 			v1 = i32(17)
-			v5 = i32(59893)
+			v5 = i32(60362)
 			goto l13
 		l7:
 			v1 = i32(13)
-			v5 = i32(53713)
+			v5 = i32(54223)
 			goto l13
 		l9:
 			v1 = i32(13)
-			v5 = i32(53663)
+			v5 = i32(54173)
 			goto l13
 		l11:
 			v1 = i32(1)
-			v5 = i32(65867)
+			v5 = i32(66336)
 			goto l13
 		l8:
 			v1 = i32(1)
 			v5 = v3
 		l13:
 			store32(mem, uint32(v2), uint32(v5))
-			m._rlk_node_error_set(v0, v1, i32(46327), v2)
+			m._rlk_node_error_set(v0, v1, i32(46837), v2)
 		}
 	}
 l5:
@@ -101361,7 +101361,7 @@ l5:
 			goto l1
 		}
 		store32(mem, uint32(v2), uint32(v2+i32(8)))
-		_ = m._snprintf(v1, i32(256), i32(46327), v2)
+		_ = m._snprintf(v1, i32(256), i32(46837), v2)
 		mem = m.memory
 		{
 			t4 := m._strchr(v1, i32(58))
@@ -101369,7 +101369,7 @@ l5:
 			if t4 == 0 {
 				goto l2
 			}
-			t5 := m._strcspn(v1, i32(86738))
+			t5 := m._strcspn(v1, i32(87248))
 			mem = m.memory
 			mem[uint32(v1+t5)] = byte(i32(0))
 		}
@@ -101423,14 +101423,14 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 		if t1 == 0 {
 			goto l0
 		}
-		v3 = i32(35179)
+		v3 = i32(35689)
 		t2 := m._is_list(v1)
 		if t2 != 0 {
 			goto l1
 		}
 	}
 l0:
-	v3 = i32(41872)
+	v3 = i32(42382)
 	{
 		t3 := int32(m.memory[uint32(v1)])
 		switch t3 + i32(-34) {
@@ -101438,7 +101438,7 @@ l0:
 			goto l1
 		default:
 			{
-				t4 := m._strncasecmp(v1, i32(74443), i32(8))
+				t4 := m._strncasecmp(v1, i32(74953), i32(8))
 				if t4 != 0 {
 					goto l3
 				}
@@ -101450,7 +101450,7 @@ l0:
 		l3:
 			v3 = i32(0)
 			{
-				t5 := m._strncasecmp(v1, i32(73970), i32(9))
+				t5 := m._strncasecmp(v1, i32(74480), i32(9))
 				if t5 != 0 {
 					goto l5
 				}
@@ -101461,7 +101461,7 @@ l0:
 		l5:
 			v4 = i32(1)
 			{
-				t6 := m._strncasecmp(v1, i32(73910), i32(9))
+				t6 := m._strncasecmp(v1, i32(74420), i32(9))
 				if t6 != 0 {
 					goto l6
 				}
@@ -101470,7 +101470,7 @@ l0:
 			}
 		l6:
 			{
-				t7 := m._strncasecmp(v1, i32(73928), i32(10))
+				t7 := m._strncasecmp(v1, i32(74438), i32(10))
 				if t7 != 0 {
 					goto l7
 				}
@@ -101479,7 +101479,7 @@ l0:
 			}
 		l7:
 			{
-				t8 := m._strncasecmp(v1, i32(73920), i32(7))
+				t8 := m._strncasecmp(v1, i32(74430), i32(7))
 				if t8 != 0 {
 					goto l8
 				}
@@ -101492,7 +101492,7 @@ l0:
 			v4 = i32(0)
 			{
 				{
-					t9 := m._strncasecmp(v1, i32(74683), i32(17))
+					t9 := m._strncasecmp(v1, i32(75193), i32(17))
 					if t9 != 0 {
 						goto l9
 					}
@@ -101501,7 +101501,7 @@ l0:
 				}
 			l9:
 				{
-					t10 := m._strncasecmp(v1, i32(74664), i32(18))
+					t10 := m._strncasecmp(v1, i32(75174), i32(18))
 					if t10 != 0 {
 						goto l11
 					}
@@ -101510,7 +101510,7 @@ l0:
 				}
 			l11:
 				{
-					t11 := m._strncasecmp(v1, i32(74608), i32(16))
+					t11 := m._strncasecmp(v1, i32(75118), i32(16))
 					if t11 != 0 {
 						goto l12
 					}
@@ -101519,7 +101519,7 @@ l0:
 				}
 			l12:
 				{
-					t12 := m._strncasecmp(v1, i32(74489), i32(17))
+					t12 := m._strncasecmp(v1, i32(74999), i32(17))
 					if t12 != 0 {
 						goto l13
 					}
@@ -101528,7 +101528,7 @@ l0:
 				}
 			l13:
 				{
-					t13 := m._strncasecmp(v1, i32(74625), i32(18))
+					t13 := m._strncasecmp(v1, i32(75135), i32(18))
 					if t13 != 0 {
 						goto l14
 					}
@@ -101537,7 +101537,7 @@ l0:
 				}
 			l14:
 				{
-					t14 := m._strncasecmp(v1, i32(74644), i32(19))
+					t14 := m._strncasecmp(v1, i32(75154), i32(19))
 					if t14 != 0 {
 						goto l15
 					}
@@ -101546,7 +101546,7 @@ l0:
 				}
 			l15:
 				{
-					t15 := m._strncasecmp(v1, i32(74452), i32(17))
+					t15 := m._strncasecmp(v1, i32(74962), i32(17))
 					if t15 != 0 {
 						goto l16
 					}
@@ -101554,8 +101554,8 @@ l0:
 					goto l10
 				}
 			l16:
-				v3 = i32(74507)
-				t16 := m._strncasecmp(v1, i32(74470), i32(18))
+				v3 = i32(75017)
+				t16 := m._strncasecmp(v1, i32(74980), i32(18))
 				if t16 != 0 {
 					goto l1
 				}
@@ -101566,11 +101566,11 @@ l0:
 		l4:
 			t17 := v0
 			v5 = v5 * i32(12)
-			t18 := int32(load32(m.memory, uint32(v5+i32(95544))))
+			t18 := int32(load32(m.memory, uint32(v5+i32(96056))))
 			store32(m.memory, uint64(uint32(t17))+1668, uint32(t18))
-			t19 := int32(load32(m.memory, uint32(v5+i32(95540))))
+			t19 := int32(load32(m.memory, uint32(v5+i32(96052))))
 			store32(m.memory, uint32(v0), uint32(t19))
-			t20 := int32(load32(m.memory, uint32(v5+i32(95536))))
+			t20 := int32(load32(m.memory, uint32(v5+i32(96048))))
 			t21 := m._strlen(t20)
 			t22 := v2
 			v5 = v1 + t21
@@ -101585,7 +101585,7 @@ l0:
 					goto l18
 				}
 			l17:
-				t24 := m._strcspn(v5, i32(86752))
+				t24 := m._strcspn(v5, i32(87262))
 				v4 = t24
 				{
 					{
@@ -101602,7 +101602,7 @@ l0:
 						}
 					}
 				l19:
-					v3 = i32(70050)
+					v3 = i32(70560)
 					t27 := m._strchr(v5+v4, i32(64))
 					if t27 != 0 {
 						goto l1
@@ -101636,7 +101636,7 @@ l0:
 		}
 	}
 l1:
-	v5 = i32(35179)
+	v5 = i32(35689)
 	{
 		t33 := m._is_list(v1)
 		if t33 != 0 {
@@ -101687,9 +101687,9 @@ l22:
 				goto l28
 			}
 			v3 = v0 + i32(264)
-			t40 := m._strspn(v3, i32(74699))
+			t40 := m._strspn(v3, i32(75209))
 			v1 = v3 + t40
-			t41 := m._strcspn(v1, i32(74699))
+			t41 := m._strcspn(v1, i32(75209))
 			v6 = t41
 			t42 := m._strchr(v1, i32(58))
 			v5 = t42
@@ -101738,7 +101738,7 @@ l22:
 					if t48 == i32(47) {
 						goto l31
 					}
-					t49 := m._strcspn(v1, i32(87050))
+					t49 := m._strcspn(v1, i32(87560))
 					if uint32(v1+t49) >= uint32(v5) {
 						goto l30
 					}
@@ -101777,19 +101777,19 @@ l22:
 			}
 		l32:
 			v7 = v1 - v3
-			v4 = i32(75740)
+			v4 = i32(76250)
 			if v5 != 0 {
 				goto l35
 			}
 		l34:
-			v4 = i32(87862)
+			v4 = i32(88372)
 			v5 = i32(0)
 		l35:
 			store32(m.memory, uint64(uint32(v2))+8, uint32(v4))
 			store32(m.memory, uint64(uint32(v2))+4, uint32(v3))
 			store32(m.memory, uint32(v2), uint32(v7))
 			store32(m.memory, uint64(uint32(v2))+12, uint32(v1+v5))
-			_ = m._snprintf(v6, i32(272), i32(44727), v2)
+			_ = m._snprintf(v6, i32(272), i32(45237), v2)
 			t54 := int32(m.memory[uint32(v6)])
 			if t54 == 0 {
 				goto l36
@@ -101798,7 +101798,7 @@ l22:
 		l38:
 			{
 				v3 = v0 + v1
-				t55 := m._strncasecmp(v3+i32(1396), i32(95692), i32(9))
+				t55 := m._strncasecmp(v3+i32(1396), i32(96204), i32(9))
 				if t55 != 0 {
 					v1 = v1 + i32(1)
 					v5 = i32(0)
@@ -101809,7 +101809,7 @@ l22:
 					goto l27
 				}
 				v5 = i32(0)
-				_ = m._snprintf(v3+i32(1405), i32(263)-v1, i32(75740), i32(0))
+				_ = m._snprintf(v3+i32(1405), i32(263)-v1, i32(76250), i32(0))
 				goto l27
 			}
 		}
@@ -101836,8 +101836,8 @@ l27:
 func (m *Module) _is_list(v0 int32) int32 {
 	var v1 int32
 	{
-		t0 := m._strcspn(v0, i32(69509))
-		t1 := m._strpbrk(v0+t0, i32(87570))
+		t0 := m._strcspn(v0, i32(69978))
+		t1 := m._strpbrk(v0+t0, i32(88080))
 		v0 = t1
 		if v0 == 0 {
 			goto l0
@@ -101846,59 +101846,59 @@ func (m *Module) _is_list(v0 int32) int32 {
 		{
 			v1 = i32(1)
 			v0 = v0 + i32(1)
-			t2 := m._strncasecmp(v0, i32(74443), i32(8))
+			t2 := m._strncasecmp(v0, i32(74953), i32(8))
 			if t2 == 0 {
 				goto l1
 			}
-			t3 := m._strncasecmp(v0, i32(73970), i32(9))
+			t3 := m._strncasecmp(v0, i32(74480), i32(9))
 			if t3 == 0 {
 				goto l1
 			}
-			t4 := m._strncasecmp(v0, i32(73910), i32(9))
+			t4 := m._strncasecmp(v0, i32(74420), i32(9))
 			if t4 == 0 {
 				goto l1
 			}
-			t5 := m._strncasecmp(v0, i32(73928), i32(10))
+			t5 := m._strncasecmp(v0, i32(74438), i32(10))
 			if t5 == 0 {
 				goto l1
 			}
-			t6 := m._strncasecmp(v0, i32(73920), i32(7))
+			t6 := m._strncasecmp(v0, i32(74430), i32(7))
 			if t6 == 0 {
 				goto l1
 			}
-			t7 := m._strncasecmp(v0, i32(74683), i32(17))
+			t7 := m._strncasecmp(v0, i32(75193), i32(17))
 			if t7 == 0 {
 				goto l1
 			}
-			t8 := m._strncasecmp(v0, i32(74664), i32(18))
+			t8 := m._strncasecmp(v0, i32(75174), i32(18))
 			if t8 == 0 {
 				goto l1
 			}
-			t9 := m._strncasecmp(v0, i32(74608), i32(16))
+			t9 := m._strncasecmp(v0, i32(75118), i32(16))
 			if t9 == 0 {
 				goto l1
 			}
-			t10 := m._strncasecmp(v0, i32(74489), i32(17))
+			t10 := m._strncasecmp(v0, i32(74999), i32(17))
 			if t10 == 0 {
 				goto l1
 			}
-			t11 := m._strncasecmp(v0, i32(74625), i32(18))
+			t11 := m._strncasecmp(v0, i32(75135), i32(18))
 			if t11 == 0 {
 				goto l1
 			}
-			t12 := m._strncasecmp(v0, i32(74644), i32(19))
+			t12 := m._strncasecmp(v0, i32(75154), i32(19))
 			if t12 == 0 {
 				goto l1
 			}
-			t13 := m._strncasecmp(v0, i32(74452), i32(17))
+			t13 := m._strncasecmp(v0, i32(74962), i32(17))
 			if t13 == 0 {
 				goto l1
 			}
-			t14 := m._strncasecmp(v0, i32(74470), i32(18))
+			t14 := m._strncasecmp(v0, i32(74980), i32(18))
 			if t14 == 0 {
 				goto l1
 			}
-			t15 := m._strpbrk(v0, i32(87570))
+			t15 := m._strpbrk(v0, i32(88080))
 			v0 = t15
 			if v0 != 0 {
 				goto l2
@@ -101932,7 +101932,7 @@ l0:
 	v4 = v3 - v1
 l1:
 	store32(mem, uint64(uint32(v2))+12, uint32(v4))
-	v5 = i32(38567)
+	v5 = i32(39077)
 	{
 		if uint32(v4) < uint32(i32(2)) {
 			goto l2
@@ -101943,7 +101943,7 @@ l1:
 		}
 		t4 := int64(load64(mem, uint64(uint32(v2))+8))
 		store64(mem, uint32(v2), uint64(t4))
-		v5 = i32(54239)
+		v5 = i32(54749)
 		t5 := v2
 		v1 = v0 + i32(264)
 		t6 := m._rlk_url_decode(t5, v1, i32(104))
@@ -101954,7 +101954,7 @@ l1:
 		t7 := m._rlk_url_is_shown_safely(v1)
 		mem = m.memory
 		v1 = t7
-		p8 := i32(48747)
+		p8 := i32(49257)
 		if v1 != 0 {
 			p8 = i32(0)
 		}
@@ -101965,8 +101965,8 @@ l1:
 		if v3 == 0 {
 			goto l2
 		}
-		v5 = i32(48701)
-		t9 := m._strncmp(v3, i32(69268), i32(4))
+		v5 = i32(49211)
+		t9 := m._strncmp(v3, i32(69737), i32(4))
 		mem = m.memory
 		if t9 != 0 {
 			goto l2
@@ -101992,30 +101992,30 @@ func (m *Module) _parse_tcp(v0, v1 int32) int32 {
 	v2 = t0 - i32(32)
 	m.___stack_pointer = v2
 	store32(m.memory, uint64(uint32(v2))+16, uint32(v1))
-	t1 := m._strcspn(v1, i32(86752))
+	t1 := m._strcspn(v1, i32(87262))
 	store32(m.memory, uint64(uint32(v2))+20, uint32(t1))
 	t2 := int64(load64(m.memory, uint64(uint32(v2))+16))
 	store64(m.memory, uint64(uint32(v2))+8, uint64(t2))
 	t3 := m._rlk_url_parse_authority(v0, v2+i32(8))
 	v3 = t3
-	t4 := m._strpbrk(v1, i32(86753))
+	t4 := m._strpbrk(v1, i32(87263))
 	v4 = t4
 	{
 		{
-			t5 := m._strcspn(v1, i32(69286))
+			t5 := m._strcspn(v1, i32(69755))
 			t6 := int32(load32(m.memory, uint64(uint32(v2))+20))
 			v5 = t6
 			if uint32(t5) >= uint32(v5) {
 				goto l0
 			}
-			t7 := m._strcspn(v1, i32(69282))
+			t7 := m._strcspn(v1, i32(69751))
 			if uint32(t7) < uint32(v5) {
 				goto l0
 			}
 			t8 := int32(load32(m.memory, uint32(v0)))
-			p9 := i32(74443)
+			p9 := i32(74953)
 			if t8 == i32(1) {
-				p9 = i32(73970)
+				p9 = i32(74480)
 			}
 			t10 := m._rlk_advice_for_hosts(p9)
 			v3 = t10
@@ -102029,38 +102029,38 @@ func (m *Module) _parse_tcp(v0, v1 int32) int32 {
 			if v4 == 0 {
 				goto l2
 			}
-			v3 = i32(68051)
+			v3 = i32(68520)
 			t11 := int32(m.memory[uint32(v4)])
 			if t11 == i32(35) {
 				goto l1
 			}
-			v3 = i32(60703)
-			t12 := m._strstr(v4, i32(68992))
+			v3 = i32(61172)
+			t12 := m._strstr(v4, i32(69461))
 			if t12 != 0 {
 				goto l1
 			}
-			t13 := m._strstr(v4, i32(69001))
+			t13 := m._strstr(v4, i32(69470))
 			if t13 != 0 {
 				goto l1
 			}
-			v3 = i32(64822)
-			t14 := m._strstr(v4, i32(69268))
+			v3 = i32(65291)
+			t14 := m._strstr(v4, i32(69737))
 			if t14 != 0 {
 				goto l1
 			}
-			t15 := m._strstr(v4, i32(69273))
+			t15 := m._strstr(v4, i32(69742))
 			if t15 != 0 {
 				goto l1
 			}
-			v3 = i32(62951)
-			t16 := m._strstr(v4, i32(69223))
+			v3 = i32(63420)
+			t16 := m._strstr(v4, i32(69692))
 			if t16 != 0 {
 				goto l1
 			}
-			t17 := m._strstr(v4, i32(69234))
-			p18 := i32(37659)
+			t17 := m._strstr(v4, i32(69703))
+			p18 := i32(38169)
 			if t17 != 0 {
-				p18 = i32(62951)
+				p18 = i32(63420)
 			}
 			v3 = p18
 			goto l1
@@ -102089,7 +102089,7 @@ func (m *Module) _parse_tcp(v0, v1 int32) int32 {
 		t25 := int64(load64(m.memory, uint64(uint32(v2))+24))
 		store64(m.memory, uint32(v2), uint64(t25))
 		t26 := m._rlk_url_number(v2, i32(0xffff), v0+i32(368))
-		p27 := i32(49406)
+		p27 := i32(49916)
 		if t26 != 0 {
 			p27 = i32(0)
 		}
@@ -102173,16 +102173,16 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 	var v1, v2 int32
 	v1 = i32(1)
 	{
-		t0 := m._strcasecmp(v0, i32(36605))
+		t0 := m._strcasecmp(v0, i32(37115))
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := m._strcmp(v0, i32(70284))
+		t1 := m._strcmp(v0, i32(70794))
 		if t1 == 0 {
 			goto l0
 		}
 		{
-			t2 := m._strncmp(v0, i32(75630), i32(4))
+			t2 := m._strncmp(v0, i32(76140), i32(4))
 			if t2 == 0 {
 				goto l1
 			}
@@ -102190,7 +102190,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 		}
 	l1:
 		{
-			t3 := m._strspn(v0, i32(69545))
+			t3 := m._strspn(v0, i32(70014))
 			v2 = t3
 			if uint32(v2+i32(-4)) >= uint32(i32(-3)) {
 				goto l2
@@ -102214,7 +102214,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 				goto l3
 			}
 			v1 = i32(0)
-			t5 := m._strncmp(v0, i32(69882), i32(3))
+			t5 := m._strncmp(v0, i32(70433), i32(3))
 			if t5 > i32(0) {
 				goto l0
 			}
@@ -102231,7 +102231,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 	l5:
 		{
 			v2 = v0 + i32(1)
-			t7 := m._strspn(v2, i32(69545))
+			t7 := m._strspn(v2, i32(70014))
 			v0 = t7
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l6
@@ -102255,7 +102255,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 				goto l7
 			}
 			v1 = i32(0)
-			t9 := m._strncmp(v2, i32(69882), i32(3))
+			t9 := m._strncmp(v2, i32(70433), i32(3))
 			if t9 > i32(0) {
 				goto l0
 			}
@@ -102272,7 +102272,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 	l9:
 		{
 			v2 = v0 + i32(1)
-			t11 := m._strspn(v2, i32(69545))
+			t11 := m._strspn(v2, i32(70014))
 			v0 = t11
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l10
@@ -102296,7 +102296,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 				goto l11
 			}
 			v1 = i32(0)
-			t13 := m._strncmp(v2, i32(69882), i32(3))
+			t13 := m._strncmp(v2, i32(70433), i32(3))
 			if t13 > i32(0) {
 				goto l0
 			}
@@ -102313,7 +102313,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 	l13:
 		{
 			v2 = v0 + i32(1)
-			t15 := m._strspn(v2, i32(69545))
+			t15 := m._strspn(v2, i32(70014))
 			v0 = t15
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l14
@@ -102334,7 +102334,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 				goto l15
 			}
 			v1 = i32(0)
-			t17 := m._strncmp(v2, i32(69882), i32(3))
+			t17 := m._strncmp(v2, i32(70433), i32(3))
 			if t17 > i32(0) {
 				goto l0
 			}
@@ -102398,7 +102398,7 @@ func (m *Module) _parse_db(v0, v1 int32) int32 {
 		t3 := int64(load64(mem, uint64(uint32(v2))+8))
 		store64(mem, uint32(v2), uint64(t3))
 		t4 := m._rlk_url_number(v2, i32(0xffff), v0+i32(368))
-		p5 := i32(49406)
+		p5 := i32(49916)
 		if t4 != 0 {
 			p5 = i32(0)
 		}
@@ -102623,7 +102623,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 						v8 = v6 + i32(1)
 						goto l3
 					}
-					v7 = i32(86505)
+					v7 = i32(87015)
 					goto l2
 				}
 			}
@@ -102644,12 +102644,12 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		if v7 != 0 {
 			goto l4
 		}
-		v7 = i32(52846)
+		v7 = i32(53356)
 		goto l2
 	l4:
 		t10 := int64(load64(mem, uint64(uint32(v2))+8))
 		store64(mem, uint32(v2), uint64(t10))
-		v7 = i32(54205)
+		v7 = i32(54715)
 		t11 := v2
 		v9 = v0 + i32(4)
 		t12 := m._rlk_url_decode(t11, v9, i32(256))
@@ -102657,13 +102657,13 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		if t12 == 0 {
 			goto l2
 		}
-		v7 = i32(63120)
-		t13 := m._strpbrk(v9, i32(69278))
+		v7 = i32(63589)
+		t13 := m._strpbrk(v9, i32(69747))
 		mem = m.memory
 		if t13 != 0 {
 			goto l2
 		}
-		t14 := m._strspn(v9, i32(75605))
+		t14 := m._strspn(v9, i32(76115))
 		mem = m.memory
 		t15 := int32(mem[uint32(v0+t14+i32(4))])
 		v6 = t15
@@ -102693,7 +102693,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		l8:
 			{
 				if v7<<24>>24 < i32(0) {
-					v7 = i32(51131)
+					v7 = i32(51641)
 					goto l2
 				}
 				t18 := int32(mem[uint32(v6)])
@@ -102709,7 +102709,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 				t19 := _iscntrl(v10 & i32(255))
 				mem = m.memory
 				if t19 != 0 {
-					v7 = i32(48782)
+					v7 = i32(49292)
 					goto l2
 				}
 				t20 := int32(mem[uint32(v7)])
@@ -102722,7 +102722,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 			}
 		}
 	l6:
-		v7 = i32(48782)
+		v7 = i32(49292)
 		t21 := m._strchr(v9, i32(32))
 		mem = m.memory
 		if t21 != 0 {
@@ -102742,7 +102742,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		v7 = i32(0)
 		goto l2
 	l12:
-		v7 = i32(86527)
+		v7 = i32(87037)
 		t25 := int32(mem[uint32(v8)])
 		if t25 != i32(58) {
 			goto l2
@@ -102755,7 +102755,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		t27 := v1
 		v5 = v8 + i32(1)
 		store32(mem, uint32(t27), uint32(v5))
-		v7 = i32(75870)
+		v7 = i32(76380)
 		if v6 == 0 {
 			goto l2
 		}
@@ -102778,7 +102778,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 				goto l13
 			}
 		}
-		p30 := i32(75870)
+		p30 := i32(76380)
 		if v4 != 0 {
 			p30 = i32(0)
 		}
@@ -102796,7 +102796,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 	mem := m.memory
 	t1 := int32(load32(mem, uint32(v1)))
 	v3 = t1
-	t2 := m._strcspn(v3, i32(86752))
+	t2 := m._strcspn(v3, i32(87262))
 	mem = m.memory
 	v4 = t2
 	{
@@ -102823,7 +102823,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 		v4 = t4
 		store32(mem, uint64(uint32(v2))+28, uint32(v6))
 		store32(mem, uint64(uint32(v2))+24, uint32(v3))
-		t5 := int64(load64(mem, uint64(uint32(i32(0)))+95704))
+		t5 := int64(load64(mem, uint64(uint32(i32(0)))+96216))
 		store64(mem, uint64(uint32(v2))+16, uint64(t5))
 		if v4 == 0 {
 			goto l3
@@ -102834,7 +102834,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 	l3:
 		t6 := int64(load64(mem, uint64(uint32(v2))+24))
 		store64(mem, uint64(uint32(v2))+8, uint64(t6))
-		v4 = i32(76549)
+		v4 = i32(77059)
 		{
 			t7 := v2 + i32(8)
 			v3 = v0 + i32(372)
@@ -102845,7 +102845,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 			}
 			t9 := int64(load64(mem, uint64(uint32(v2))+16))
 			store64(mem, uint32(v2), uint64(t9))
-			v4 = i32(76600)
+			v4 = i32(77110)
 			t10 := v2
 			v1 = v0 + i32(884)
 			t11 := m._rlk_url_decode(t10, v1, i32(512))
@@ -102858,7 +102858,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 				if t12 != 0 {
 					goto l5
 				}
-				v4 = i32(75812)
+				v4 = i32(76322)
 				if v6 != 0 {
 					goto l4
 				}
@@ -102873,7 +102873,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 		}
 	l4:
 		t15 := v4
-		p14 := i32(86548)
+		p14 := i32(87058)
 		if v5 != 0 {
 			p14 = v4
 		}
@@ -102898,9 +102898,9 @@ func (m *Module) _rlk_address_show(v0, v1, v2 int32) {
 	store32(mem, uint64(uint32(v3))+4, uint32(v2))
 	store32(mem, uint32(v3), uint32(v1))
 	t3 := v0
-	p2 := i32(36209)
+	p2 := i32(36719)
 	if v4 != 0 {
-		p2 = i32(36215)
+		p2 = i32(36725)
 	}
 	_ = m._snprintf(t3, i32(272), p2, v3)
 	m.___stack_pointer = v3 + i32(16)
@@ -102988,7 +102988,7 @@ func (m *Module) _rlk_warn(v0, v1 int32, v2 int64, v3, v4, v5 int32) {
 			if uint32(v11) > uint32(i32(5)) {
 				goto l3
 			}
-			t4 := int32(load32(mem, uint32(v11<<2+i32(95712))))
+			t4 := int32(load32(mem, uint32(v11<<2+i32(96224))))
 			v10 = t4
 		}
 	l3:
@@ -102998,9 +102998,9 @@ func (m *Module) _rlk_warn(v0, v1 int32, v2 int64, v3, v4, v5 int32) {
 		mem[uint32(v8)] = byte(v9 + i32(1))
 		store64(mem, uint32(v0+v1<<9+v9<<3+i32(9304)), uint64(v2))
 		store32(mem, uint64(uint32(v6))+12, uint32(v5))
-		t5 := int64(load64(mem, uint64(uint32(i32(0)))+87299))
+		t5 := int64(load64(mem, uint64(uint32(i32(0)))+87809))
 		store64(mem, uint64(uint32(v6))+16, uint64(t5))
-		t6 := int32(load16(mem, uint64(uint32(i32(0)))+87307))
+		t6 := int32(load16(mem, uint64(uint32(i32(0)))+87817))
 		store16(mem, uint64(uint32(v6))+24, uint16(t6))
 		v8 = v6 + i32(16) | i32(9)
 		_ = m._vsnprintf(v8, i32(1025), v4, v5)
@@ -103016,18 +103016,18 @@ func (m *Module) _rlk_warn(v0, v1 int32, v2 int64, v3, v4, v5 int32) {
 			v11 = t9
 			store32(mem, uint64(uint32(v6))+8, uint32(v8))
 			t11 := v6
-			p10 := i32(87862)
+			p10 := i32(88372)
 			if v11 != 0 {
-				p10 = i32(87165)
+				p10 = i32(87675)
 			}
 			store32(mem, uint64(uint32(t11))+4, uint32(p10))
 			t13 := v6
-			p12 := i32(87862)
+			p12 := i32(88372)
 			if v11 != 0 {
 				p12 = v10 + i32(4)
 			}
 			store32(mem, uint32(t13), uint32(p12))
-			_ = m._rlk_error(v10, i32(0), i32(44754), v6)
+			_ = m._rlk_error(v10, i32(0), i32(45264), v6)
 			mem = m.memory
 			mem[uint32(v9)] = byte(i32(1))
 		}
@@ -103238,16 +103238,16 @@ func (m *Module) _rlk_warn_of_type(v0, v1, v2, v3 int32) {
 		if v5 != 0 {
 			goto l0
 		}
-		v6 = i32(52899)
-		v7 = i32(76175)
+		v6 = i32(53409)
+		v7 = i32(76685)
 		goto l1
 	l0:
 		t6 := m._strlen(v3)
 		mem = m.memory
 		m._rlk_server_text(v0, v4+i32(16), i32(64), v3, t6)
 		mem = m.memory
-		v6 = i32(87107)
-		v7 = i32(87862)
+		v6 = i32(87617)
+		v7 = i32(88372)
 	}
 l1:
 	t7 := int32(load32(mem, uint32(v0)))
@@ -103304,7 +103304,7 @@ l3:
 	store32(mem, uint64(uint32(v4))+4, uint32(v6))
 	store32(mem, uint64(uint32(v4))+8, uint32(v4+i32(16)))
 	store32(mem, uint32(v4), uint32(v4+i32(80)))
-	m._rlk_warn(v8, i32(3), int64(uint64(v9)>>32)^v9|i64(1), v4+i32(80), i32(44596), v4)
+	m._rlk_warn(v8, i32(3), int64(uint64(v9)>>32)^v9|i64(1), v4+i32(80), i32(45106), v4)
 	m.___stack_pointer = v4 + i32(192)
 }
 func (m *Module) _rlk_warn_of_max_hold(v0, v1, v2 int32) {
@@ -103419,7 +103419,7 @@ l10:
 	}
 l1:
 	store32(mem, uint32(v3), uint32(v3+i32(16)))
-	m._rlk_warn(v0, i32(8), int64(uint64(v6)>>32)^v6|i64(1), v3+i32(16), i32(51556), v3)
+	m._rlk_warn(v0, i32(8), int64(uint64(v6)>>32)^v6|i64(1), v3+i32(16), i32(52066), v3)
 	m.___stack_pointer = v3 + i32(128)
 }
 func (m *Module) _rlk_warn_of_tls_files(v0, v1 int32) {
@@ -103487,7 +103487,7 @@ l1:
 	t9 := int64(load32(mem, uint32(v0+i32(9280))))
 	v8 = t9
 	store32(mem, uint32(v2), uint32(v1))
-	m._rlk_warn(v0, i32(5), v8+(int64(uint64(v4)>>32)^v4|i64(1)), i32(87862), i32(46177), v2)
+	m._rlk_warn(v0, i32(5), v8+(int64(uint64(v4)>>32)^v4|i64(1)), i32(88372), i32(46687), v2)
 	m.___stack_pointer = v2 + i32(16)
 }
 func (m *Module) _rlk_append(v0, v1, v2, v3 int32) int32 {
@@ -103617,7 +103617,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 	var v16 int32
 	var v17 int64
 	var v18 int32
-	v3 = i32(53155)
+	v3 = i32(53665)
 	mem := m.memory
 	{
 		t0 := int32(mem[uint32(v0)])
@@ -103772,7 +103772,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 						p15 = 1
 					}
 					v18 = t14 + p15
-					t16 := m._strspn(v18, i32(34648))
+					t16 := m._strspn(v18, i32(35158))
 					mem = m.memory
 					v14 = t16
 					if v14 == 0 {
@@ -103785,13 +103785,13 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 						if t25&p26 != 0 {
 							goto l20
 						}
-						return i32(95744)
+						return i32(96256)
 					}
 					v3 = i32(-176)
 				l18:
 					v12 = i32(0)
 					{
-						t17 := int32(load32(mem, uint32(v3+i32(96016))))
+						t17 := int32(load32(mem, uint32(v3+i32(96528))))
 						v9 = t17
 						t18 := m._strlen(v9)
 						mem = m.memory
@@ -103821,7 +103821,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 						t21 := m._memcmp(v9, v18, v4)
 						mem = m.memory
 						if t21 == 0 {
-							t22 := int64(load64(mem, uint32(v3+i32(96024))))
+							t22 := int64(load64(mem, uint32(v3+i32(96536))))
 							t23 := v16
 							v13 = t22
 							var p24 int32
@@ -103831,7 +103831,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 							if t23&p24 != 0 {
 								goto l19
 							}
-							return i32(95744)
+							return i32(96256)
 						}
 					}
 				l16:
@@ -103839,7 +103839,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 					if v3 != 0 {
 						goto l18
 					}
-					return i32(95744)
+					return i32(96256)
 				}
 			l19:
 				v12 = v18 + v14
@@ -103848,7 +103848,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 					goto l21
 				}
 			l20:
-				v3 = i32(95744)
+				v3 = i32(96256)
 				if v7 != v0 {
 					goto l0
 				}
@@ -103885,7 +103885,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 				goto l23
 			}
 		}
-		v3 = i32(95808)
+		v3 = i32(96320)
 		if v8 == 0 {
 			goto l0
 		}
@@ -104037,7 +104037,7 @@ l6:
 				t8 := int32(mem[uint32(v2+v6)])
 				store32(mem, uint32(v4), uint32(t8))
 				v8 = v8 + i32(-1)
-				t9 := m._snprintf(v0+v5, v1-v5, i32(35997), v4)
+				t9 := m._snprintf(v0+v5, v1-v5, i32(36507), v4)
 				mem = m.memory
 				v10 = t9
 				goto l5
@@ -104109,11 +104109,11 @@ func (m *Module) _find_url_colon(v0 int32) int32 {
 		}
 	l1:
 		{
-			t6 := m._strstr(v2, i32(73897))
+			t6 := m._strstr(v2, i32(74407))
 			if t6 != 0 {
 				goto l3
 			}
-			t7 := m._strstr(v2, i32(0xf555))
+			t7 := m._strstr(v2, i32(63274))
 			if t7 != 0 {
 				goto l3
 			}
@@ -104147,13 +104147,13 @@ func (m *Module) _rlk_path_shown(v0, v1 int32) int32 {
 l1:
 	t2 := m._escape(v0, i32(488), v1, v3)
 	t4 := v0
-	p3 := i32(87862)
+	p3 := i32(88372)
 	if uint32(t2) < uint32(v3) {
-		p3 = i32(75679)
+		p3 = i32(76189)
 	}
 	p5 := p3
 	if v2 != 0 {
-		p5 = i32(96016)
+		p5 = i32(96528)
 	}
 	t6 := m._strcat(t4, p5)
 	return t6
@@ -104184,7 +104184,7 @@ l0:
 			if v4 == 0 {
 				goto l1
 			}
-			t4 := int32(load32(m.memory, uint32(v5+i32(104968))))
+			t4 := int32(load32(m.memory, uint32(v5+i32(105480))))
 			if t4 == i32(27) {
 				goto l0
 			}
@@ -104212,7 +104212,7 @@ func (m *Module) _rlk_file_text(v0, v1, v2 int32) int32 {
 		v3 = p1
 	}
 l0:
-	v4 = i32(69638)
+	v4 = i32(70148)
 	mem := m.memory
 	{
 		t2 := m._memchr(v1, i32(0), v2)
@@ -104381,7 +104381,7 @@ func (m *Module) _rlk_line_is_utf8(v0, v1 int32) int32 {
 				if uint32(v2) > uint32(i32(1114111)) {
 					goto l9
 				}
-				t6 := int32(load32(mem, uint32(v4<<3+i32(96052))))
+				t6 := int32(load32(mem, uint32(v4<<3+i32(96564))))
 				if uint32(v2) < uint32(t6) {
 					goto l9
 				}
@@ -104403,7 +104403,7 @@ func (m *Module) _rlk_group_scheme(v0 int32) int32 {
 	var v1, v2, v3 int32
 	{
 		{
-			t0 := m._strspn(v0, i32(62810))
+			t0 := m._strspn(v0, i32(63279))
 			if t0 != 0 {
 				goto l0
 			}
@@ -104411,13 +104411,13 @@ func (m *Module) _rlk_group_scheme(v0 int32) int32 {
 			goto l1
 		}
 	l0:
-		t1 := m._strspn(v0, i32(62568))
+		t1 := m._strspn(v0, i32(63037))
 		v1 = t1
 	}
 l1:
 	{
 		v2 = v0 + v1
-		t2 := m._strncmp(v2, i32(74697), i32(3))
+		t2 := m._strncmp(v2, i32(75207), i32(3))
 		if t2 == 0 {
 			if v1 != 0 {
 				goto l4
@@ -104425,7 +104425,7 @@ l1:
 			return i32(0)
 		}
 		v3 = i32(0)
-		t3 := m._strncmp(v2, i32(73891), i32(5))
+		t3 := m._strncmp(v2, i32(74401), i32(5))
 		if t3 != 0 {
 			goto l3
 		}
@@ -104438,7 +104438,7 @@ l4:
 	v2 = i32(0)
 l7:
 	{
-		t4 := m._strncasecmp(v0+v2, i32(51477), i32(8))
+		t4 := m._strncasecmp(v0+v2, i32(51987), i32(8))
 		if t4 == 0 {
 			goto l5
 		}
@@ -104457,7 +104457,7 @@ l6:
 	v2 = i32(0)
 l10:
 	{
-		t6 := m._strncasecmp(v0+v2, i32(48602), i32(7))
+		t6 := m._strncasecmp(v0+v2, i32(49112), i32(7))
 		if t6 == 0 {
 			if v0 != 0 {
 				goto l8
@@ -104482,9 +104482,9 @@ func (m *Module) _rlk_group_url_is_open(v0 int32) int32 {
 		t0 := m._rlk_group_scheme(v0)
 		v1 = t0
 		if v1 != 0 {
-			t1 := m._strpbrk(v0+v1+i32(3), i32(68986))
+			t1 := m._strpbrk(v0+v1+i32(3), i32(69455))
 			if t1 != 0 {
-				t2 := m._strstr(v0, i32(62286))
+				t2 := m._strstr(v0, i32(62755))
 				var p3 int32
 				if t2 != i32(0) {
 					p3 = 1
@@ -104507,7 +104507,7 @@ func (m *Module) _rlk_password_parameter(v0 int32) int32 {
 		}
 	l2:
 		{
-			t1 := m._strncasecmp(v0, i32(96080), i32(9))
+			t1 := m._strncasecmp(v0, i32(96592), i32(9))
 			if t1 == 0 {
 				goto l1
 			}
@@ -104538,15 +104538,15 @@ func (m *Module) _rlk_advice_for_scheme(v0 int32) int32 {
 			v2 = i32(0)
 		l3:
 			{
-				t1 := m._strncasecmp(v0+v2, i32(51477), i32(8))
+				t1 := m._strncasecmp(v0+v2, i32(51987), i32(8))
 				if t1 == 0 {
 					if v0 == 0 {
 						goto l2
 					}
 					t3 := m._wants_tls(v0)
-					p4 := i32(67772)
+					p4 := i32(68241)
 					if t3 != 0 {
-						p4 = i32(67235)
+						p4 = i32(67704)
 					}
 					return p4
 				}
@@ -104559,9 +104559,9 @@ func (m *Module) _rlk_advice_for_scheme(v0 int32) int32 {
 			}
 		l2:
 			t5 := m._wants_tls(v0)
-			p6 := i32(63753)
+			p6 := i32(64222)
 			if t5 != 0 {
-				p6 = i32(63497)
+				p6 = i32(63966)
 			}
 			return p6
 		}
@@ -104571,13 +104571,13 @@ func (m *Module) _rlk_advice_for_scheme(v0 int32) int32 {
 func (m *Module) _wants_tls(v0 int32) int32 {
 	var v1, v2, v3 int32
 	{
-		t0 := m._strstr(v0, i32(74697))
+		t0 := m._strstr(v0, i32(75207))
 		v1 = t0
 		if v1 == 0 {
 			goto l0
 		}
 		{
-			t1 := m._strcspn(v0, i32(69509))
+			t1 := m._strcspn(v0, i32(69978))
 			v2 = t1
 			if v2 == 0 {
 				goto l1
@@ -104585,7 +104585,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			v3 = v0
 		l4:
 			{
-				t2 := m._strncasecmp(v3, i32(39605), i32(6))
+				t2 := m._strncasecmp(v3, i32(40115), i32(6))
 				if t2 == 0 {
 					goto l2
 				}
@@ -104608,7 +104608,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 		}
 	l1:
 		{
-			t3 := m._strcspn(v0, i32(69509))
+			t3 := m._strcspn(v0, i32(69978))
 			v2 = t3
 			if v2 == 0 {
 				goto l6
@@ -104616,7 +104616,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			v3 = v0
 		l8:
 			{
-				t4 := m._strncasecmp(v3, i32(39124), i32(7))
+				t4 := m._strncasecmp(v3, i32(39634), i32(7))
 				if t4 == 0 {
 					goto l7
 				}
@@ -104639,7 +104639,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 		}
 	l6:
 		{
-			t5 := m._strcspn(v0, i32(69509))
+			t5 := m._strcspn(v0, i32(69978))
 			v2 = t5
 			if v2 == 0 {
 				goto l10
@@ -104647,7 +104647,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			v3 = v0
 		l12:
 			{
-				t6 := m._strncasecmp(v3, i32(69338), i32(10))
+				t6 := m._strncasecmp(v3, i32(69807), i32(10))
 				if t6 == 0 {
 					goto l11
 				}
@@ -104670,7 +104670,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 		}
 	l10:
 		{
-			t7 := m._strcspn(v0, i32(69509))
+			t7 := m._strcspn(v0, i32(69978))
 			v2 = t7
 			if v2 == 0 {
 				goto l14
@@ -104678,7 +104678,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			v3 = v0
 		l16:
 			{
-				t8 := m._strncasecmp(v3, i32(51459), i32(3))
+				t8 := m._strncasecmp(v3, i32(51969), i32(3))
 				if t8 == 0 {
 					goto l15
 				}
@@ -104700,7 +104700,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			}
 		}
 	l14:
-		t9 := m._strcspn(v0, i32(69509))
+		t9 := m._strcspn(v0, i32(69978))
 		v2 = t9
 		if v2 == 0 {
 			goto l0
@@ -104708,7 +104708,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 		v3 = v0
 	l19:
 		{
-			t10 := m._strncasecmp(v3, i32(41528), i32(3))
+			t10 := m._strncasecmp(v3, i32(42038), i32(3))
 			if t10 == 0 {
 				goto l18
 			}
@@ -104727,7 +104727,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 	}
 l0:
 	{
-		t11 := m._strpbrk(v0, i32(69284))
+		t11 := m._strpbrk(v0, i32(69753))
 		v3 = t11
 		if v3 == 0 {
 			goto l20
@@ -104736,15 +104736,15 @@ l0:
 		{
 			v2 = i32(1)
 			v3 = v3 + i32(1)
-			t12 := m._strncasecmp(v3, i32(53191), i32(8))
+			t12 := m._strncasecmp(v3, i32(53701), i32(8))
 			if t12 == 0 {
 				goto l5
 			}
-			t13 := m._strncasecmp(v3, i32(53182), i32(8))
+			t13 := m._strncasecmp(v3, i32(53692), i32(8))
 			if t13 == 0 {
 				goto l5
 			}
-			t14 := m._strpbrk(v3, i32(69284))
+			t14 := m._strpbrk(v3, i32(69753))
 			v3 = t14
 			if v3 != 0 {
 				goto l21
@@ -104760,7 +104760,7 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 	var v1, v2, v3 int32
 	v1 = i32(0)
 	{
-		t0 := m._strpbrk(v0, i32(69284))
+		t0 := m._strpbrk(v0, i32(69753))
 		v2 = t0
 		if v2 == 0 {
 			goto l0
@@ -104769,51 +104769,51 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 	l2:
 		{
 			v3 = v3 + i32(1)
-			t1 := m._strncasecmp(v3, i32(69061), i32(7))
+			t1 := m._strncasecmp(v3, i32(69530), i32(7))
 			if t1 == 0 {
 				goto l1
 			}
-			t2 := m._strncasecmp(v3, i32(69116), i32(12))
+			t2 := m._strncasecmp(v3, i32(69585), i32(12))
 			if t2 == 0 {
 				goto l1
 			}
-			t3 := m._strncasecmp(v3, i32(69143), i32(11))
+			t3 := m._strncasecmp(v3, i32(69612), i32(11))
 			if t3 == 0 {
 				goto l1
 			}
-			t4 := m._strncasecmp(v3, i32(69016), i32(11))
+			t4 := m._strncasecmp(v3, i32(69485), i32(11))
 			if t4 == 0 {
 				goto l1
 			}
-			t5 := m._strncasecmp(v3, i32(69250), i32(17))
+			t5 := m._strncasecmp(v3, i32(69719), i32(17))
 			if t5 == 0 {
 				goto l1
 			}
-			t6 := m._strncasecmp(v3, i32(69168), i32(20))
+			t6 := m._strncasecmp(v3, i32(69637), i32(20))
 			if t6 == 0 {
 				goto l1
 			}
-			t7 := m._strncasecmp(v3, i32(69155), i32(12))
+			t7 := m._strncasecmp(v3, i32(69624), i32(12))
 			if t7 == 0 {
 				goto l1
 			}
-			t8 := m._strncasecmp(v3, i32(69129), i32(13))
+			t8 := m._strncasecmp(v3, i32(69598), i32(13))
 			if t8 == 0 {
 				goto l1
 			}
-			t9 := m._strncasecmp(v3, i32(69081), i32(15))
+			t9 := m._strncasecmp(v3, i32(69550), i32(15))
 			if t9 == 0 {
 				goto l1
 			}
-			t10 := m._strncasecmp(v3, i32(69097), i32(18))
+			t10 := m._strncasecmp(v3, i32(69566), i32(18))
 			if t10 == 0 {
 				goto l1
 			}
-			t11 := m._strncasecmp(v3, i32(69204), i32(18))
+			t11 := m._strncasecmp(v3, i32(69673), i32(18))
 			if t11 == 0 {
 				goto l1
 			}
-			t12 := m._strpbrk(v3, i32(69284))
+			t12 := m._strpbrk(v3, i32(69753))
 			v3 = t12
 			if v3 != 0 {
 				goto l2
@@ -104822,27 +104822,27 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 	l4:
 		{
 			v3 = v2 + i32(1)
-			t13 := m._strncasecmp(v3, i32(69075), i32(5))
+			t13 := m._strncasecmp(v3, i32(69544), i32(5))
 			if t13 == 0 {
 				goto l3
 			}
-			t14 := m._strncasecmp(v3, i32(69189), i32(5))
+			t14 := m._strncasecmp(v3, i32(69658), i32(5))
 			if t14 == 0 {
 				goto l3
 			}
-			t15 := m._strncasecmp(v3, i32(69052), i32(8))
+			t15 := m._strncasecmp(v3, i32(69521), i32(8))
 			if t15 == 0 {
 				goto l3
 			}
-			t16 := m._strncasecmp(v3, i32(69046), i32(14))
+			t16 := m._strncasecmp(v3, i32(69515), i32(14))
 			if t16 == 0 {
 				goto l3
 			}
-			t17 := m._strncasecmp(v3, i32(69028), i32(7))
+			t17 := m._strncasecmp(v3, i32(69497), i32(7))
 			if t17 == 0 {
 				goto l3
 			}
-			t18 := m._strpbrk(v3, i32(69284))
+			t18 := m._strpbrk(v3, i32(69753))
 			v2 = t18
 			if v2 != 0 {
 				goto l4
@@ -104851,9 +104851,9 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 		}
 	l3:
 		t19 := m._wants_tls(v0)
-		p20 := i32(63699)
+		p20 := i32(64168)
 		if t19 != 0 {
-			p20 = i32(63442)
+			p20 = i32(63911)
 		}
 		v1 = p20
 	}
@@ -104861,17 +104861,17 @@ l0:
 	return v1
 l1:
 	t21 := m._wants_tls(v0)
-	p22 := i32(67708)
+	p22 := i32(68177)
 	if t21 != 0 {
-		p22 = i32(67170)
+		p22 = i32(67639)
 	}
 	return p22
 }
 func (m *Module) _rlk_advice_for_hosts(v0 int32) int32 {
 	t0 := m._wants_tls(v0)
-	p1 := i32(63553)
+	p1 := i32(64022)
 	if t0 != 0 {
-		p1 = i32(63293)
+		p1 = i32(63762)
 	}
 	return p1
 }
@@ -104882,7 +104882,7 @@ func (m *Module) _rlk_next_step(v0 int32) int32 {
 		if uint32(v0) > uint32(i32(68)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(96096))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(96608))))
 		v1 = t0
 	}
 l0:
@@ -104900,13 +104900,13 @@ func (m *Module) _rlk_next_step_for_missing(v0, v1, v2, v3, v4 int32) {
 			goto l0
 		}
 		t2 := v5
-		p1 := i32(87862)
+		p1 := i32(88372)
 		if v3 != 0 {
-			p1 = i32(87165)
+			p1 = i32(87675)
 		}
 		store32(mem, uint64(uint32(t2))+36, uint32(p1))
 		store32(mem, uint64(uint32(v5))+32, uint32(v2-v3))
-		_ = m._rlk_append(v0, i32(700), i32(44908), v5+i32(32))
+		_ = m._rlk_append(v0, i32(700), i32(45418), v5+i32(32))
 		mem = m.memory
 	}
 l0:
@@ -104914,35 +104914,35 @@ l0:
 		if v3 != 0 {
 			goto l1
 		}
-		v3 = i32(42258)
+		v3 = i32(42768)
 		goto l2
 	l1:
 		t5 := v5
 		p4 := v4
 		if v1 != 0 {
-			p4 = i32(87862)
+			p4 = i32(88372)
 		}
 		store32(mem, uint64(uint32(t5))+28, uint32(p4))
 		t7 := v5
-		p6 := i32(87204)
+		p6 := i32(87714)
 		if v1 != 0 {
-			p6 = i32(56136)
+			p6 = i32(56646)
 		}
 		store32(mem, uint64(uint32(t7))+24, uint32(p6))
 		store32(mem, uint64(uint32(v5))+16, uint32(v3))
 		t9 := v5
-		p8 := i32(54149)
+		p8 := i32(54659)
 		if v3 == i32(1) {
-			p8 = i32(41740)
+			p8 = i32(42250)
 		}
 		store32(mem, uint64(uint32(t9))+20, uint32(p8))
-		_ = m._rlk_append(v0, i32(700), i32(44777), v5+i32(16))
+		_ = m._rlk_append(v0, i32(700), i32(45287), v5+i32(16))
 		mem = m.memory
-		v3 = i32(42278)
+		v3 = i32(42788)
 	}
 l2:
 	store32(mem, uint32(v5), uint32(v3))
-	_ = m._rlk_append(v0, i32(700), i32(45285), v5)
+	_ = m._rlk_append(v0, i32(700), i32(45795), v5)
 	m.___stack_pointer = v5 + i32(48)
 }
 func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
@@ -104959,15 +104959,15 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 			}
 			store32(m.memory, uint64(uint32(v3))+36, uint32(v2))
 			store32(m.memory, uint64(uint32(v3))+32, uint32(v4))
-			_ = m._snprintf(v0, v1, i32(75733), v3+i32(32))
+			_ = m._snprintf(v0, v1, i32(76243), v3+i32(32))
 			v2 = i32(1)
 			goto l1
 		}
 	l0:
-		t3 := m._strspn(v2, i32(62810))
+		t3 := m._strspn(v2, i32(63279))
 		t4 := v2
 		v4 = t3
-		t5 := m._strncmp(v2+v4, i32(74697), i32(3))
+		t5 := m._strncmp(v2+v4, i32(75207), i32(3))
 		p6 := v4 + i32(3)
 		if t5 != 0 {
 			p6 = i32(0)
@@ -104981,14 +104981,14 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 			p8 = v6 + i32(1)
 		}
 		v4 = p8
-		t9 := m._strspn(v4, i32(62370))
+		t9 := m._strspn(v4, i32(62839))
 		v7 = t9
 		{
 			t10 := int32(m.memory[uint32(v4)])
 			if t10 != i32(91) {
 				goto l2
 			}
-			t11 := m._strspn(v4+i32(1), i32(69531))
+			t11 := m._strspn(v4+i32(1), i32(70000))
 			v7 = t11 + i32(1)
 			t12 := int32(m.memory[uint32(v4+v7)])
 			t13 := v7
@@ -105006,7 +105006,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 				goto l3
 			}
 			v8 = v8 + i32(1)
-			t16 := m._strspn(v8, i32(69545))
+			t16 := m._strspn(v8, i32(70014))
 			v9 = t16
 			if uint32(v9+i32(-1)) > uint32(i32(4)) {
 				goto l3
@@ -105042,7 +105042,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 			{
 				{
 					{
-						t20 := m._strcspn(v2, i32(75695))
+						t20 := m._strcspn(v2, i32(76205))
 						t21 := m._strchr(v2+t20, i32(61))
 						v8 = t21
 						if v8 == 0 {
@@ -105058,7 +105058,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 					v9 = i32(0)
 					v10 = i32(0)
 					v8 = v4 + v7
-					t22 := m._strstr(v8, i32(71759))
+					t22 := m._strstr(v8, i32(72269))
 					if t22 != 0 {
 						goto l7
 					}
@@ -105087,7 +105087,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 						goto l7
 					}
 				l10:
-					t25 := m._strcmp(v8, i32(69509))
+					t25 := m._strcmp(v8, i32(69978))
 					if t25 == 0 {
 						goto l11
 					}
@@ -105096,36 +105096,36 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 					}
 					v9 = i32(1)
 					if v11 == i32(47) {
-						p27 := i32(87862)
+						p27 := i32(88372)
 						if v6 != 0 {
-							p27 = i32(68947)
+							p27 = i32(69416)
 						}
 						v6 = p27
 						v9 = i32(1)
-						t28 := m._strspn(v8+i32(1), i32(69545))
+						t28 := m._strspn(v8+i32(1), i32(70014))
 						t29 := int32(m.memory[uint32(t28+v8+i32(1))])
 						if t29 == 0 {
 							goto l14
 						}
 						v10 = v7
-						v8 = i32(75740)
+						v8 = i32(76250)
 						goto l13
 					}
 					v10 = v7
 				}
 			l7:
-				p26 := i32(87862)
+				p26 := i32(88372)
 				if v6 != 0 {
-					p26 = i32(68947)
+					p26 = i32(69416)
 				}
 				v6 = p26
-				v8 = i32(75740)
+				v8 = i32(76250)
 				goto l13
 			}
 		l11:
-			p30 := i32(87862)
+			p30 := i32(88372)
 			if v6 != 0 {
-				p30 = i32(68947)
+				p30 = i32(69416)
 			}
 			v6 = p30
 		}
@@ -105139,7 +105139,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 		store32(m.memory, uint64(uint32(v3))+8, uint32(v6))
 		store32(m.memory, uint64(uint32(v3))+4, uint32(v2))
 		store32(m.memory, uint32(v3), uint32(v5))
-		_ = m._snprintf(v0, v1, i32(44712), v3)
+		_ = m._snprintf(v0, v1, i32(45222), v3)
 		t32 := v9
 		var p33 int32
 		if v5 != i32(0) {
@@ -105152,7 +105152,7 @@ l1:
 	return v2
 }
 func (m *Module) _rlk_node_list_is_bar(v0 int32) int32 {
-	t0 := m._strcmp(v0, i32(34644))
+	t0 := m._strcmp(v0, i32(35154))
 	var p1 int32
 	if t0 == 0 {
 		p1 = 1
@@ -105223,12 +105223,12 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 			v9 = p6
 		l13:
 			{
-				t7 := m._strsep(v4+i32(8), i32(87858))
+				t7 := m._strsep(v4+i32(8), i32(88368))
 				v2 = t7
 				t8 := m._rlk_skip_blanks(v2)
 				t9 := m._rlk_skip_export(t8)
 				v1 = t9
-				t10 := m._strspn(v1, i32(62306))
+				t10 := m._strspn(v1, i32(62775))
 				t11 := v1
 				v5 = t10
 				t12 := m._rlk_skip_blanks(t11 + v5)
@@ -105239,11 +105239,11 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 							if v3 == 0 {
 								goto l3
 							}
-							t13 := m._rlk_line_is_utf8(v2, i32(86757))
+							t13 := m._rlk_line_is_utf8(v2, i32(87267))
 							if t13 != 0 {
 								goto l3
 							}
-							t14 := m._fail(v4+i32(16), i32(69638), i32(0))
+							t14 := m._fail(v4+i32(16), i32(70148), i32(0))
 							v1 = t14
 							goto l4
 						}
@@ -105273,14 +105273,14 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 								if v5 != i32(13) {
 									goto l8
 								}
-								t18 := m._strncmp(v1, i32(96372), i32(13))
+								t18 := m._strncmp(v1, i32(96884), i32(13))
 								if t18 == 0 {
 									goto l9
 								}
 							}
 						l8:
-							store32(m.memory, uint32(v4), uint32(i32(96372)))
-							t19 := m._fail(v4+i32(16), i32(42692), v4)
+							store32(m.memory, uint32(v4), uint32(i32(96884)))
+							t19 := m._fail(v4+i32(16), i32(43202), v4)
 							v1 = t19
 							goto l4
 						}
@@ -105295,7 +105295,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 							}
 						}
 					l10:
-						t21 := m._fail(v4+i32(16), i32(55789), i32(0))
+						t21 := m._fail(v4+i32(16), i32(56299), i32(0))
 						v1 = t21
 					}
 				l4:
@@ -105362,7 +105362,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 		if v2 != i32(1) {
 			goto l0
 		}
-		t31 := m._fail(v4+i32(16), i32(35642), i32(0))
+		t31 := m._fail(v4+i32(16), i32(36152), i32(0))
 		v1 = t31
 	}
 l0:
@@ -105390,7 +105390,7 @@ func (m *Module) _fail(v0, v1, v2 int32) int32 {
 		}
 	l0:
 		store32(mem, uint32(v3), uint32(v0))
-		t3 := m._snprintf(v5, i32(256), i32(87168), v3)
+		t3 := m._snprintf(v5, i32(256), i32(87678), v3)
 		mem = m.memory
 		v0 = t3
 	}
@@ -105439,7 +105439,7 @@ l39:
 					t5 := int32(load32(mem, uint64(uint32(v6))+264))
 					v7 = t5
 					if v7 == 0 {
-						t74 := m._fail(v0, i32(85912), i32(0))
+						t74 := m._fail(v0, i32(86422), i32(0))
 						mem = m.memory
 						v1 = t74
 						goto l1
@@ -105449,13 +105449,13 @@ l39:
 				l7:
 					{
 						t6 := int32(load32(mem, uint32(v1)))
-						t7 := m._strcmp(t6, i32(34644))
+						t7 := m._strcmp(t6, i32(35154))
 						mem = m.memory
 						if t7 == 0 {
 							if uint32(v5) >= uint32(v7) {
 								goto l8
 							}
-							t9 := m._fail(v0, i32(64638), i32(0))
+							t9 := m._fail(v0, i32(65107), i32(0))
 							mem = m.memory
 							v1 = t9
 							goto l1
@@ -105480,7 +105480,7 @@ l39:
 							goto l9
 						}
 						t13 := int32(load32(mem, uint32(v6<<2+v1+i32(-4))))
-						t14 := m._strcmp(t13, i32(34644))
+						t14 := m._strcmp(t13, i32(35154))
 						mem = m.memory
 						var p15 int32
 						if t14 != i32(0) {
@@ -105512,7 +105512,7 @@ l39:
 					}
 				l11:
 					store32(mem, uint64(uint32(v2))+64, uint32(v5))
-					t18 := m._fail(v0, i32(44068), v2+i32(64))
+					t18 := m._fail(v0, i32(44578), v2+i32(64))
 					mem = m.memory
 					v1 = t18
 					goto l1
@@ -105536,7 +105536,7 @@ l39:
 		l15:
 			{
 				t21 := int32(load32(mem, uint32(v1)))
-				t22 := m._strcmp(t21, i32(34644))
+				t22 := m._strcmp(t21, i32(35154))
 				mem = m.memory
 				if t22 == 0 {
 					goto l14
@@ -105577,7 +105577,7 @@ l39:
 											goto l20
 										}
 										mem[uint32(v5)] = byte(i32(0))
-										t30 := m._strspn(v6, i32(62436))
+										t30 := m._strspn(v6, i32(62905))
 										mem = m.memory
 										v1 = t30
 										t31 := int32(load32(mem, uint32(v0)))
@@ -105598,7 +105598,7 @@ l39:
 										if t35 != 0 {
 											goto l21
 										}
-										t36 := m._fail(v0, i32(74293), i32(0))
+										t36 := m._fail(v0, i32(74803), i32(0))
 										mem = m.memory
 										v1 = t36
 										goto l22
@@ -105622,7 +105622,7 @@ l39:
 										goto l25
 									}
 									v1 = v6 + v1
-									t39 := m._strncmp(v1, i32(74697), i32(3))
+									t39 := m._strncmp(v1, i32(75207), i32(3))
 									mem = m.memory
 									if t39 == 0 {
 										goto l26
@@ -105637,7 +105637,7 @@ l39:
 										t42 := int32(mem[uint32(v6)])
 										if t42 != i32(123) {
 											{
-												t44 := m._strstr(v6, i32(74697))
+												t44 := m._strstr(v6, i32(75207))
 												mem = m.memory
 												if t44 != 0 {
 													goto l29
@@ -105648,31 +105648,31 @@ l39:
 													goto l29
 												}
 												store32(mem, uint64(uint32(v2))+32, uint32(v2+i32(80)))
-												t46 := m._fail(v0, i32(63247), v2+i32(32))
+												t46 := m._fail(v0, i32(63716), v2+i32(32))
 												mem = m.memory
 												v1 = t46
 												goto l22
 											}
 										l29:
-											t47 := m._fail(v0, i32(42794), i32(0))
+											t47 := m._fail(v0, i32(43304), i32(0))
 											mem = m.memory
 											v1 = t47
 											goto l22
 										}
-										t43 := m._fail(v0, i32(43023), i32(0))
+										t43 := m._fail(v0, i32(43533), i32(0))
 										mem = m.memory
 										v1 = t43
 										goto l22
 									}
 									store32(mem, uint64(uint32(v2))+48, uint32(v1))
-									t41 := m._fail(v0, i32(46327), v2+i32(48))
+									t41 := m._fail(v0, i32(46837), v2+i32(48))
 									mem = m.memory
 									v1 = t41
 									goto l22
 								}
 							l26:
 								{
-									t48 := m._strstr(v1+i32(3), i32(74697))
+									t48 := m._strstr(v1+i32(3), i32(75207))
 									mem = m.memory
 									if t48 != 0 {
 										goto l30
@@ -105680,7 +105680,7 @@ l39:
 									t49 := m._strlen(v6)
 									mem = m.memory
 									t50 := int32(int8(mem[uint32(t49+v6+i32(-1))]))
-									t51 := m._memchr(i32(62802), t50, i32(3))
+									t51 := m._memchr(i32(63271), t50, i32(3))
 									mem = m.memory
 									if t51 == 0 {
 										goto l31
@@ -105688,10 +105688,10 @@ l39:
 								}
 							l30:
 								{
-									t52 := m._strncmp(v6, i32(69369), i32(9))
+									t52 := m._strncmp(v6, i32(69838), i32(9))
 									mem = m.memory
 									if t52 != 0 {
-										t55 := m._fail(v0, i32(42912), i32(0))
+										t55 := m._fail(v0, i32(43422), i32(0))
 										mem = m.memory
 										v1 = t55
 										goto l22
@@ -105699,7 +105699,7 @@ l39:
 									t53 := m._rlk_advice_for_scheme(v6)
 									mem = m.memory
 									store32(mem, uint64(uint32(v2))+16, uint32(t53))
-									t54 := m._fail(v0, i32(46327), v2+i32(16))
+									t54 := m._fail(v0, i32(46837), v2+i32(16))
 									mem = m.memory
 									v1 = t54
 									goto l22
@@ -105711,7 +105711,7 @@ l39:
 									if t57 != i32(2) {
 										goto l33
 									}
-									t58 := m._fail(v0, i32(44123), i32(0))
+									t58 := m._fail(v0, i32(44633), i32(0))
 									mem = m.memory
 									v1 = t58
 									goto l22
@@ -105722,7 +105722,7 @@ l39:
 								if t59 != 0 {
 									goto l34
 								}
-								t60 := m._strstr(v6, i32(74697))
+								t60 := m._strstr(v6, i32(75207))
 								mem = m.memory
 								v1 = t60 + i32(3)
 								t61 := m._strrchr(v1, i32(64))
@@ -105734,7 +105734,7 @@ l39:
 								}
 								v1 = p62
 								{
-									t63 := m._strcspn(v1, i32(73887))
+									t63 := m._strcspn(v1, i32(74397))
 									mem = m.memory
 									t64 := int32(mem[uint32(v1+t63)])
 									v1 = t64
@@ -105749,7 +105749,7 @@ l39:
 								t65 := m._rlk_advice_for_hosts(v6)
 								mem = m.memory
 								store32(mem, uint32(v2), uint32(t65))
-								t66 := m._fail(v0, i32(46327), v2)
+								t66 := m._fail(v0, i32(46837), v2)
 								mem = m.memory
 								v1 = t66
 							}
@@ -105773,7 +105773,7 @@ l39:
 							store32(mem, uint32(v5+i32(132)), uint32(t70))
 							v5 = i32(0)
 							{
-								t71 := m._strspn(v4+v3, i32(87860))
+								t71 := m._strspn(v4+v3, i32(88370))
 								mem = m.memory
 								t72 := int32(mem[uint32(v4+(t71+v3))])
 								if t72 != i32(44) {
@@ -105793,7 +105793,7 @@ l39:
 						goto l18
 					}
 				}
-				t26 := m._fail(v0, i32(36533), i32(0))
+				t26 := m._fail(v0, i32(37043), i32(0))
 				mem = m.memory
 				v1 = t26
 				goto l1
@@ -105812,7 +105812,7 @@ l39:
 			}
 		l37:
 			{
-				t76 := m._strdup(i32(34644))
+				t76 := m._strdup(i32(35154))
 				mem = m.memory
 				v5 = t76
 				if v5 != 0 {
@@ -105894,7 +105894,7 @@ func (m *Module) _rlk_node_list_end(v0 int32) int32 {
 				}
 			}
 		l1:
-			t4 := m._fail(v1, i32(35642), i32(0))
+			t4 := m._fail(v1, i32(36152), i32(0))
 			mem = m.memory
 			v3 = t4
 			goto l2
@@ -105905,7 +105905,7 @@ func (m *Module) _rlk_node_list_end(v0 int32) int32 {
 			if t5 == 0 {
 				goto l4
 			}
-			t6 := m._fail(v1, i32(74293), i32(0))
+			t6 := m._fail(v1, i32(74803), i32(0))
 			mem = m.memory
 			v3 = t6
 			goto l2
@@ -105913,11 +105913,11 @@ func (m *Module) _rlk_node_list_end(v0 int32) int32 {
 	l4:
 		v3 = i32(0)
 		t7 := int32(load32(mem, uint32(v4<<2+v0+i32(-4))))
-		t8 := m._strcmp(t7, i32(34644))
+		t8 := m._strcmp(t7, i32(35154))
 		if t8 != 0 {
 			goto l2
 		}
-		t9 := m._fail(v1, i32(85912), i32(0))
+		t9 := m._fail(v1, i32(86422), i32(0))
 		v3 = t9
 	}
 l2:
@@ -105943,7 +105943,7 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 	store32(mem, uint64(uint32(v4))+68, uint32(v4+i32(72)))
 	{
 		{
-			t1 := m._sscanf(v1, i32(51064), v4+i32(64))
+			t1 := m._sscanf(v1, i32(51574), v4+i32(64))
 			mem = m.memory
 			if t1 != i32(1) {
 				goto l0
@@ -105965,7 +105965,7 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 			l2:
 				{
 					t5 := int32(load32(mem, uint32(v8)))
-					t6 := m._strcmp(t5, i32(34644))
+					t6 := m._strcmp(t5, i32(35154))
 					mem = m.memory
 					if t6 == 0 {
 						goto l1
@@ -106001,7 +106001,7 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 		}
 	l0:
 		store32(mem, uint32(v4), uint32(v1))
-		_ = m._snprintf(v2, v3, i32(46327), v4)
+		_ = m._snprintf(v2, v3, i32(46837), v4)
 		mem = m.memory
 		goto l4
 	l3:
@@ -106014,11 +106014,11 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 				goto l5
 			}
 			store32(mem, uint64(uint32(v4))+48, uint32(v7))
-			_ = m._snprintf(v4+i32(80), i32(32), i32(87168), v4+i32(48))
+			_ = m._snprintf(v4+i32(80), i32(32), i32(87678), v4+i32(48))
 			mem = m.memory
 		}
 	l5:
-		p16 := i32(87862)
+		p16 := i32(88372)
 		if v6 != 0 {
 			p16 = v6
 		}
@@ -106053,13 +106053,13 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 		store32(mem, uint64(uint32(v4))+28, uint32(t23))
 		store32(mem, uint32(v4+i32(32)), uint32(v4+i32(112)))
 		t25 := v4
-		p24 := i32(87862)
+		p24 := i32(88372)
 		if v8 != 0 {
-			p24 = i32(87368)
+			p24 = i32(87878)
 		}
 		store32(mem, uint64(uint32(t25))+20, uint32(p24))
 		store32(mem, uint64(uint32(v4))+24, uint32(v4+i32(80)))
-		_ = m._snprintf(v2, v3, i32(45225), v4+i32(16))
+		_ = m._snprintf(v2, v3, i32(45735), v4+i32(16))
 	}
 l4:
 	m.___stack_pointer = v4 + i32(272)
@@ -106198,7 +106198,7 @@ l1:
 func (m *Module) _rlk_skip_export(v0 int32) int32 {
 	var v1, v2 int32
 	{
-		t0 := m._strncmp(v0, i32(36925), i32(6))
+		t0 := m._strncmp(v0, i32(37435), i32(6))
 		if t0 != 0 {
 			goto l0
 		}
@@ -106233,7 +106233,7 @@ l0:
 func (m *Module) _rlk_starts_url(v0 int32) int32 {
 	var v1, v2 int32
 	v1 = i32(1)
-	t0 := m._strspn(v0, i32(62810))
+	t0 := m._strspn(v0, i32(63279))
 	v2 = t0
 	{
 		t1 := m._rlk_group_scheme(v0)
@@ -106246,11 +106246,11 @@ func (m *Module) _rlk_starts_url(v0 int32) int32 {
 		return i32(0)
 	l1:
 		v0 = v0 + v2
-		t2 := m._strncmp(v0, i32(74697), i32(3))
+		t2 := m._strncmp(v0, i32(75207), i32(3))
 		if t2 == 0 {
 			goto l0
 		}
-		t3 := m._strncmp(v0, i32(73891), i32(5))
+		t3 := m._strncmp(v0, i32(74401), i32(5))
 		var p4 int32
 		if t3 == 0 {
 			p4 = 1
@@ -106341,7 +106341,7 @@ l1:
 						if t10&p11 != 0 {
 							goto l10
 						}
-						t12 := m._strspn(v3, i32(86630))
+						t12 := m._strspn(v3, i32(87140))
 						mem = m.memory
 						v2 = t12
 						if v2 < i32(1) {
@@ -106357,7 +106357,7 @@ l1:
 						if t14 != 0 {
 							goto l9
 						}
-						t15 := m._strspn(v0, i32(62810))
+						t15 := m._strspn(v0, i32(63279))
 						mem = m.memory
 						v2 = t15
 						t16 := m._rlk_group_scheme(v0)
@@ -106369,12 +106369,12 @@ l1:
 							goto l11
 						}
 						v2 = v0 + v2
-						t17 := m._strncmp(v2, i32(74697), i32(3))
+						t17 := m._strncmp(v2, i32(75207), i32(3))
 						mem = m.memory
 						if t17 == 0 {
 							goto l9
 						}
-						t18 := m._strncmp(v2, i32(73891), i32(5))
+						t18 := m._strncmp(v2, i32(74401), i32(5))
 						mem = m.memory
 						if t18 != 0 {
 							goto l11
@@ -106432,11 +106432,11 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 	store64(mem, uint32(v5), uint64(i64(0)))
 	t1 := v1
 	v6 = v0 * i32(60)
-	t2 := int32(load32(mem, uint32(v6+i32(96412))))
+	t2 := int32(load32(mem, uint32(v6+i32(96924))))
 	v7 = t1 + t2
 	{
 		{
-			t3 := int32(load32(mem, uint32(v6+i32(96408))))
+			t3 := int32(load32(mem, uint32(v6+i32(96920))))
 			v1 = t3
 			if uint32(v1+i32(-5)) > uint32(i32(2)) {
 				goto l0
@@ -106450,96 +106450,96 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 			case 3:
 				{
 					{
-						t9 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(50015), v2)
+						t9 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(50525), v2)
 						mem = m.memory
 						if t9 != 0 {
 							goto l11
 						}
-						v1 = i32(98192)
+						v1 = i32(98704)
 						v8 = i64(0)
 						goto l12
 					}
 				l11:
 					v8 = i64(1)
 					{
-						t10 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(41752), v2)
+						t10 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(42262), v2)
 						mem = m.memory
 						if t10 != 0 {
 							goto l13
 						}
-						v1 = i32(98196)
+						v1 = i32(98708)
 						goto l12
 					}
 				l13:
 					{
-						t11 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(53951), v2)
+						t11 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(54461), v2)
 						mem = m.memory
 						if t11 != 0 {
 							goto l14
 						}
-						v1 = i32(98200)
+						v1 = i32(98712)
 						v8 = i64(0)
 						goto l12
 					}
 				l14:
 					{
-						t12 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(53195), v2)
+						t12 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(53705), v2)
 						mem = m.memory
 						if t12 != 0 {
 							goto l15
 						}
-						v1 = i32(98204)
+						v1 = i32(98716)
 						goto l12
 					}
 				l15:
 					{
-						t13 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(53110), v2)
+						t13 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(53620), v2)
 						mem = m.memory
 						if t13 != 0 {
 							goto l16
 						}
-						v1 = i32(98208)
+						v1 = i32(98720)
 						v8 = i64(0)
 						goto l12
 					}
 				l16:
 					{
-						t14 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(50767), v2)
+						t14 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(51277), v2)
 						mem = m.memory
 						if t14 != 0 {
 							goto l17
 						}
-						v1 = i32(98212)
+						v1 = i32(98724)
 						goto l12
 					}
 				l17:
 					{
-						t15 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(73885), v2)
+						t15 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(74395), v2)
 						mem = m.memory
 						if t15 != 0 {
 							goto l18
 						}
-						v1 = i32(98216)
+						v1 = i32(98728)
 						v8 = i64(0)
 						goto l12
 					}
 				l18:
 					{
-						t16 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(71639), v2)
+						t16 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(72149), v2)
 						mem = m.memory
 						if t16 == 0 {
 							goto l19
 						}
-						v1 = i32(49999)
+						v1 = i32(50509)
 						v8 = i64(0)
 						goto l20
 					}
 				l19:
-					v1 = i32(98220)
+					v1 = i32(98732)
 				l12:
 					t17 := int32(load32(mem, uint32(v1)))
 					v6 = t17
-					p18 := i32(49999)
+					p18 := i32(50509)
 					if v6 != 0 {
 						p18 = i32(0)
 					}
@@ -106564,9 +106564,9 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 					if v1 != v2 {
 						t22 := int32(mem[uint32(v1)])
 						v2 = t22
-						p23 := i32(57202)
+						p23 := i32(57712)
 						if v2 != 0 {
-							p23 = i32(49382)
+							p23 = i32(49892)
 						}
 						v1 = p23
 						if v2 != 0 {
@@ -106578,12 +106578,12 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 						t24 := int64(load64(mem, uint32(v5)))
 						p25 := i32(0)
 						if uint64(t24) > uint64(i64(0xffffffff)) {
-							p25 = i32(57202)
+							p25 = i32(57712)
 						}
 						v1 = p25
 						goto l7
 					}
-					v1 = i32(49382)
+					v1 = i32(49892)
 					goto l7
 				}
 			default:
@@ -106598,17 +106598,17 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 				if !(t27 == 0) {
 					goto l7
 				}
-				v1 = i32(73628)
+				v1 = i32(74138)
 				goto l22
 			}
 		}
 		{
 			v1 = v0 * i32(60)
-			t4 := int32(load32(mem, uint32(v1+i32(96436))))
+			t4 := int32(load32(mem, uint32(v1+i32(96948))))
 			t5 := m.t0[uint(v4)].(func(int32, int32) int32)(t4, v2)
 			mem = m.memory
 			if t5 != 0 {
-				v1 = v1 + i32(96440)
+				v1 = v1 + i32(96952)
 				v8 = i64(0)
 			l6:
 				{
@@ -106616,7 +106616,7 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 					v6 = t6
 					if v6 == 0 {
 						store64(mem, uint32(v5), uint64(i64(-1)))
-						t8 := int32(load32(mem, uint32(v0*i32(60)+i32(96452))))
+						t8 := int32(load32(mem, uint32(v0*i32(60)+i32(96964))))
 						v1 = t8
 						goto l7
 					}
@@ -106677,19 +106677,19 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 		if i32_shr_u(i32(16032671), v0)&i32(1) != 0 {
 			goto l0
 		}
-		p1 := i32(87862)
+		p1 := i32(88372)
 		if v0&i32(-2) == i32(6) {
-			p1 = i32(41517)
+			p1 = i32(42027)
 		}
 		p2 := p1
 		if i32_shr_u(i32(127008), v0)&i32(1) != 0 {
-			p2 = i32(41517)
+			p2 = i32(42027)
 		}
 		v6 = p2
 		v7 = v0 * i32(60)
-		v8 = v7 + i32(96420)
+		v8 = v7 + i32(96932)
 		v5 = i32(1)
-		t3 := int32(load32(mem, uint32(v7+i32(96412))))
+		t3 := int32(load32(mem, uint32(v7+i32(96924))))
 		t4 := int32(load32(mem, uint32(v1+t3)))
 		v7 = t4
 		{
@@ -106699,11 +106699,11 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 				}
 				t5 := v1
 				v9 = v0 * i32(60)
-				t6 := int32(load32(mem, uint32(v9+i32(96432))))
+				t6 := int32(load32(mem, uint32(v9+i32(96944))))
 				t7 := int32(load32(mem, uint32(t5+t6)))
 				v0 = t7
 				{
-					t8 := int32(load32(mem, uint32(v9+i32(96424))))
+					t8 := int32(load32(mem, uint32(v9+i32(96936))))
 					if uint32(v7) < uint32(t8) {
 						goto l2
 					}
@@ -106718,7 +106718,7 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 				store32(mem, uint64(uint32(v4))+4, uint32(v0))
 				t9 := int32(load32(mem, uint32(v8)))
 				store32(mem, uint32(v4), uint32(t9))
-				_ = m._snprintf(v2, v3, i32(44351), v4)
+				_ = m._snprintf(v2, v3, i32(44861), v4)
 				mem = m.memory
 				goto l3
 			}
@@ -106726,11 +106726,11 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 			{
 				t11 := v7
 				v0 = v0 * i32(60)
-				t12 := int32(load32(mem, uint32(v0+i32(96424))))
+				t12 := int32(load32(mem, uint32(v0+i32(96936))))
 				if uint32(t11) < uint32(t12) {
 					goto l4
 				}
-				t13 := int32(load32(mem, uint32(v0+i32(96428))))
+				t13 := int32(load32(mem, uint32(v0+i32(96940))))
 				if uint32(v7) <= uint32(t13) {
 					goto l0
 				}
@@ -106739,7 +106739,7 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 			store32(mem, uint64(uint32(v4))+36, uint32(v6))
 			t14 := int32(load32(mem, uint32(v8)))
 			store32(mem, uint64(uint32(v4))+32, uint32(t14))
-			_ = m._snprintf(v2, v3, i32(44885), v4+i32(32))
+			_ = m._snprintf(v2, v3, i32(45395), v4+i32(32))
 		}
 	l3:
 		v5 = i32(0)
@@ -106767,11 +106767,11 @@ func (m *Module) _rlk_option_text(v0, v1 int32) int32 {
 	mem := m.memory
 	{
 		v0 = v0 * i32(60)
-		t0 := int32(load32(mem, uint32(v0+i32(96408))))
+		t0 := int32(load32(mem, uint32(v0+i32(96920))))
 		if uint32(t0+i32(-5)) > uint32(i32(2)) {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint32(v0+i32(96412))))
+		t1 := int32(load32(mem, uint32(v0+i32(96924))))
 		t2 := int32(load32(mem, uint32(v1+t1)))
 		v2 = t2
 	}
@@ -106783,9 +106783,9 @@ func (m *Module) _rlk_option_equals(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		v3 = v0 * i32(60)
-		t0 := int32(load32(mem, uint32(v3+i32(96408))))
+		t0 := int32(load32(mem, uint32(v3+i32(96920))))
 		if uint32(t0+i32(-5)) < uint32(i32(3)) {
-			t2 := int32(load32(mem, uint32(v3+i32(96412))))
+			t2 := int32(load32(mem, uint32(v3+i32(96924))))
 			t3 := v1
 			v3 = t2
 			t4 := int32(load32(mem, uint32(t3+v3)))
@@ -106806,12 +106806,12 @@ func (m *Module) _rlk_option_equals(v0, v1, v2 int32) int32 {
 			}
 			return p7
 		}
-		t1 := int32(load32(mem, uint32(v3+i32(96412))))
+		t1 := int32(load32(mem, uint32(v3+i32(96924))))
 		v3 = t1
 		goto l1
 	}
 l1:
-	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(96416))))
+	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(96928))))
 	t9 := m._memcmp(v1+v3, v2+v3, t8)
 	var p10 int32
 	if t9 == 0 {
@@ -106822,7 +106822,7 @@ l1:
 func (m *Module) _rlk_options_unset(v0 int32) {
 	var v1, v2, v3 int32
 	v1 = i32(0)
-	v2 = i32(96412)
+	v2 = i32(96924)
 	mem := m.memory
 l2:
 	{
@@ -106837,7 +106837,7 @@ l2:
 		t1 := v0
 		v3 = t0
 		t2 := int32(load32(mem, uint32(v2+i32(4))))
-		memory_copy(mem, uint32(t1+v3), uint32(v3+i32(98040)), uint32(t2))
+		memory_copy(mem, uint32(t1+v3), uint32(v3+i32(98552)), uint32(t2))
 	}
 l1:
 	v2 = v2 + i32(60)
@@ -106861,9 +106861,9 @@ func (m *Module) _rlk_option_is_set(v0, v1 int32) int32 {
 		{
 			{
 				v2 = v0 * i32(60)
-				t0 := int32(load32(mem, uint32(v2+i32(96408))))
+				t0 := int32(load32(mem, uint32(v2+i32(96920))))
 				if uint32(t0+i32(-5)) < uint32(i32(3)) {
-					t2 := int32(load32(mem, uint32(v2+i32(96412))))
+					t2 := int32(load32(mem, uint32(v2+i32(96924))))
 					t3 := v1
 					v2 = t2
 					t4 := int32(load32(mem, uint32(t3+v2)))
@@ -106871,7 +106871,7 @@ func (m *Module) _rlk_option_is_set(v0, v1 int32) int32 {
 					if v3 == 0 {
 						goto l3
 					}
-					t5 := int32(load32(mem, uint32(v2+i32(98040))))
+					t5 := int32(load32(mem, uint32(v2+i32(98552))))
 					v4 = t5
 					if v4 == 0 {
 						goto l3
@@ -106881,13 +106881,13 @@ func (m *Module) _rlk_option_is_set(v0, v1 int32) int32 {
 					v0 = t6
 					goto l4
 				}
-				t1 := int32(load32(mem, uint32(v2+i32(96412))))
+				t1 := int32(load32(mem, uint32(v2+i32(96924))))
 				v2 = t1
 				goto l3
 			}
 		l3:
-			t7 := int32(load32(mem, uint32(v0*i32(60)+i32(96416))))
-			t8 := m._memcmp(v1+v2, v2+i32(98040), t7)
+			t7 := int32(load32(mem, uint32(v0*i32(60)+i32(96928))))
+			t8 := m._memcmp(v1+v2, v2+i32(98552), t7)
 			v0 = t8
 		}
 	l4:
@@ -106912,7 +106912,7 @@ func (m *Module) _rlk_options_fill(v0, v1 int32) {
 	}
 	v3 = p1
 	v4 = i32(0)
-	v5 = i32(96408)
+	v5 = i32(96920)
 l4:
 	{
 		if v4 == i32(23) {
@@ -106935,7 +106935,7 @@ l4:
 				if v7 == 0 {
 					goto l2
 				}
-				t5 := int32(load32(mem, uint32(v6+i32(98040))))
+				t5 := int32(load32(mem, uint32(v6+i32(98552))))
 				v8 = t5
 				if v8 == 0 {
 					goto l2
@@ -106947,7 +106947,7 @@ l4:
 			}
 		l2:
 			t7 := int32(load32(mem, uint32(v5+i32(8))))
-			t8 := m._memcmp(v0+v6, v6+i32(98040), t7)
+			t8 := m._memcmp(v0+v6, v6+i32(98552), t7)
 			mem = m.memory
 			v7 = t8
 		}
@@ -106990,7 +106990,7 @@ func (m *Module) _rlk_reason_about(v0, v1 int32) int32 {
 			goto l0
 		}
 		v1 = v0 + v3
-		t4 := m._strncmp(v1, i32(87368), i32(2))
+		t4 := m._strncmp(v1, i32(87878), i32(2))
 		p5 := v1 + i32(2)
 		if t4 != 0 {
 			p5 = i32(0)
@@ -107002,7 +107002,7 @@ l0:
 }
 func (m *Module) _rlk_option_of_message(v0, v1 int32) int32 {
 	var v2, v3, v4, v5 int32
-	v2 = i32(96400)
+	v2 = i32(96912)
 	v3 = i32(0)
 l1:
 	{
@@ -107018,7 +107018,7 @@ l1:
 				goto l0
 			}
 			v4 = v0 + v5
-			t5 := m._strncmp(v4, i32(87368), i32(2))
+			t5 := m._strncmp(v4, i32(87878), i32(2))
 			if t5 != 0 {
 				goto l0
 			}
@@ -107073,7 +107073,7 @@ func (m *Module) _rlk_percent_write(v0, v1, v2, v3 int32) int32 {
 				goto l3
 			l2:
 				store32(mem, uint32(v4), uint32(v5&i32(255)))
-				t3 := m._sprintf(v0, i32(62912), v4)
+				t3 := m._sprintf(v0, i32(63381), v4)
 				mem = m.memory
 				v0 = v0 + t3
 			}
@@ -107126,13 +107126,13 @@ l3:
 		if v6 == 0 {
 			goto l1
 		}
-		t2 := m._memchr(i32(98240), v6, i32(17))
+		t2 := m._memchr(i32(98752), v6, i32(17))
 		mem = m.memory
 		v7 = t2
 		if v7 == 0 {
 			goto l1
 		}
-		if v7-i32(98240) < i32(0) {
+		if v7-i32(98752) < i32(0) {
 			goto l1
 		}
 		t3 := int32(int8(mem[uint64(uint32(v0))+2]))
@@ -107140,23 +107140,23 @@ l3:
 		if v7 == 0 {
 			goto l1
 		}
-		t4 := m._memchr(i32(98240), v7, i32(17))
+		t4 := m._memchr(i32(98752), v7, i32(17))
 		mem = m.memory
 		v7 = t4
 		if v7 == 0 {
 			goto l1
 		}
-		v7 = v7 - i32(98240)
+		v7 = v7 - i32(98752)
 		if v7 < i32(0) {
 			goto l1
 		}
-		t5 := m._memchr(i32(98240), v6, i32(17))
+		t5 := m._memchr(i32(98752), v6, i32(17))
 		mem = m.memory
 		t6 := v2 + v5
 		v4 = t5
 		p7 := i32(240)
 		if v4 != 0 {
-			p7 = (v4 - i32(98240)) << 4
+			p7 = (v4 - i32(98752)) << 4
 		}
 		mem[uint32(t6)] = byte(p7 + v7)
 		v0 = v0 + i32(3)
@@ -107180,13 +107180,13 @@ l0:
 }
 func (m *Module) _redlock_strerror(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(39152)
+	v1 = i32(39662)
 	{
 		v0 = v0 + i32(16)
 		if uint32(v0) > uint32(i32(16)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(98372))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(98884))))
 		v1 = t0
 	}
 l0:
@@ -107194,13 +107194,13 @@ l0:
 }
 func (m *Module) _redlock_status_name(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(50096)
+	v1 = i32(50606)
 	{
 		v0 = v0 + i32(16)
 		if uint32(v0) > uint32(i32(16)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(98304))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(98816))))
 		v1 = t0
 	}
 l0:
@@ -107208,12 +107208,12 @@ l0:
 }
 func (m *Module) _redlock_vote_name(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(50096)
+	v1 = i32(50606)
 	{
 		if uint32(v0) > uint32(i32(7)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(98272))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(98784))))
 		v1 = t0
 	}
 l0:
@@ -107241,19 +107241,19 @@ func (m *Module) _rlk_error_of_status(v0, v1 int32) int32 {
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(16)
 	m.___stack_pointer = v2
-	v3 = i32(39152)
+	v3 = i32(39662)
 	mem := m.memory
 	{
 		v4 = v1 + i32(16)
 		if uint32(v4) > uint32(i32(16)) {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint32(v4<<2+i32(98372))))
+		t1 := int32(load32(mem, uint32(v4<<2+i32(98884))))
 		v3 = t1
 	}
 l0:
 	store32(mem, uint32(v2), uint32(v3))
-	t2 := m._rlk_error(v0, v1, i32(46327), v2)
+	t2 := m._rlk_error(v0, v1, i32(46837), v2)
 	v1 = t2
 	m.___stack_pointer = v2 + i32(16)
 	return v1
@@ -107266,14 +107266,14 @@ func (m *Module) Xrelease(v0 int32) {
 	m._free(v0)
 }
 func (m *Module) XerrorText() int32 {
-	return i32(102136)
+	return i32(102648)
 }
 func (m *Module) XstatusName(v0 int32) int32 {
 	t0 := m._redlock_status_name(v0)
 	return t0
 }
 func (m *Module) XerrorStatus() int32 {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+102132))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+102644))
 	return t0
 }
 func (m *Module) Xopen(v0, v1 int32) int32 {
@@ -107282,24 +107282,24 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 	v2 = t0 - i32(272)
 	m.___stack_pointer = v2
 	mem := m.memory
-	t1 := int32(mem[uint64(uint32(i32(104224)))+141])
+	t1 := int32(mem[uint64(uint32(i32(104736)))+141])
 	p2 := i32(0)
 	if t1 != 0 {
 		p2 = i32(191)
 	}
-	store32(mem, uint64(uint32(i32(104224)))+64, uint32(p2))
-	t3 := int32(mem[uint64(uint32(i32(104224)))+142])
+	store32(mem, uint64(uint32(i32(104736)))+64, uint32(p2))
+	t3 := int32(mem[uint64(uint32(i32(104736)))+142])
 	p4 := i32(0)
 	if t3 != 0 {
 		p4 = i32(192)
 	}
-	store32(mem, uint64(uint32(i32(104224)))+116, uint32(p4))
-	t5 := int32(mem[uint64(uint32(i32(104224)))+140])
+	store32(mem, uint64(uint32(i32(104736)))+116, uint32(p4))
+	t5 := int32(mem[uint64(uint32(i32(104736)))+140])
 	p6 := i32(0)
 	if t5 != 0 {
 		p6 = i32(193)
 	}
-	store32(mem, uint64(uint32(i32(104224)))+96, uint32(p6))
+	store32(mem, uint64(uint32(i32(104736)))+96, uint32(p6))
 	memory_zero(mem, uint32(v2), uint32(i32(264)))
 	{
 		{
@@ -107308,15 +107308,15 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			t7 := _rlk_loop()
 			mem = m.memory
-			t8 := int32(mem[uint64(uint32(i32(104224)))+143])
-			t9 := m._rlk_client_new(i32(103160), t7, i32(0), i32(0), i32(104224), t8, i32(102132))
+			t8 := int32(mem[uint64(uint32(i32(104736)))+143])
+			t9 := m._rlk_client_new(i32(103672), t7, i32(0), i32(0), i32(104736), t8, i32(102644))
 			mem = m.memory
 			v0 = t9
 			if v0 != 0 {
 				goto l1
 			}
 			v0 = i32(0)
-			t10 := int32(load32(mem, uint64(uint32(i32(0)))+103160))
+			t10 := int32(load32(mem, uint64(uint32(i32(0)))+103672))
 			store32(mem, uint32(t10+i32(79376)), uint32(i32(194)))
 			goto l1
 		}
@@ -107347,20 +107347,20 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			t13 := _rlk_loop()
 			mem = m.memory
-			t14 := int32(mem[uint64(uint32(i32(104224)))+143])
-			t15 := m._rlk_client_new(i32(103160), t13, v2, v3+i32(1), i32(104224), t14, i32(102132))
+			t14 := int32(mem[uint64(uint32(i32(104736)))+143])
+			t15 := m._rlk_client_new(i32(103672), t13, v2, v3+i32(1), i32(104736), t14, i32(102644))
 			mem = m.memory
 			v0 = t15
 			if v0 != 0 {
 				goto l1
 			}
 			v0 = i32(0)
-			t16 := int32(load32(mem, uint64(uint32(i32(0)))+103160))
+			t16 := int32(load32(mem, uint64(uint32(i32(0)))+103672))
 			store32(mem, uint32(t16+i32(79376)), uint32(i32(194)))
 			goto l1
 		}
 	l2:
-		t17 := m._redlock_nodes_parse(v2+i32(268), v0, i32(102132))
+		t17 := m._redlock_nodes_parse(v2+i32(268), v0, i32(102644))
 		mem = m.memory
 		v0 = t17
 		if v0 != 0 {
@@ -107375,14 +107375,14 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 		{
 			t21 := _rlk_loop()
 			mem = m.memory
-			t22 := int32(mem[uint64(uint32(i32(104224)))+143])
-			t23 := m._rlk_client_new(i32(103160), t21, v0, v1, i32(104224), t22, i32(102132))
+			t22 := int32(mem[uint64(uint32(i32(104736)))+143])
+			t23 := m._rlk_client_new(i32(103672), t21, v0, v1, i32(104736), t22, i32(102644))
 			mem = m.memory
 			v0 = t23
 			if v0 != 0 {
 				goto l4
 			}
-			t24 := int32(load32(mem, uint64(uint32(i32(0)))+103160))
+			t24 := int32(load32(mem, uint64(uint32(i32(0)))+103672))
 			store32(mem, uint32(t24+i32(79376)), uint32(i32(194)))
 		}
 	l4:
@@ -107433,26 +107433,26 @@ func (m *Module) _on_warning(v0, v1 int32) {
 }
 func (m *Module) Xwarning() int32 {
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+103160))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+103672))
 	t1 := int32(mem[uint32(t0+i32(79388))])
 	p2 := i32(0)
 	if t1 != 0 {
-		p2 = i32(102136)
+		p2 = i32(102648)
 	}
 	return p2
 }
 func (m *Module) Xclose() {
 	m._rlk_leases_revoke_adoptions()
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+103160))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+103672))
 	_ = m._redlock_client_close(t0, i32(195), i32(0))
 }
 func (m *Module) fn1126(v0, v1, v2, v3 int32) {
 	m._host_notify(i32(0), i32(6), v1, i32(0), i32(0))
 }
 func (m *Module) Xdrain(v0 int32) int32 {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+103160))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+103672))
 	t1 := m._redlock_client_drain(t0, i32(196), v0)
-	t2 := m._rlk_error_of_status(i32(102132), t1)
+	t2 := m._rlk_error_of_status(i32(102644), t1)
 	return t2
 }
 func (m *Module) fn1128(v0, v1, v2, v3 int32) {
@@ -107471,8 +107471,8 @@ func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
 			if v0 != 0 {
 				goto l0
 			}
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+103160))
-			t2 := m._redlock_client_set_nodes(t1, i32(0), i32(0), i32(197), v2, i32(102132))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+103672))
+			t2 := m._redlock_client_set_nodes(t1, i32(0), i32(0), i32(197), v2, i32(102644))
 			mem = m.memory
 			v0 = t2
 			goto l1
@@ -107502,25 +107502,25 @@ func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
 					goto l3
 				}
 			}
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+103160))
-			t6 := m._redlock_client_set_nodes(t5, v3, v4+i32(1), i32(197), v2, i32(102132))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+103672))
+			t6 := m._redlock_client_set_nodes(t5, v3, v4+i32(1), i32(197), v2, i32(102644))
 			mem = m.memory
 			v0 = t6
 			goto l1
 		}
 	l2:
-		t7 := m._redlock_nodes_parse(v3+i32(268), v0, i32(102132))
+		t7 := m._redlock_nodes_parse(v3+i32(268), v0, i32(102644))
 		mem = m.memory
 		v0 = t7
 		if v0 != 0 {
 			goto l1
 		}
-		t8 := int32(load32(mem, uint64(uint32(i32(0)))+103160))
+		t8 := int32(load32(mem, uint64(uint32(i32(0)))+103672))
 		t9 := int32(load32(mem, uint64(uint32(v3))+268))
 		v0 = t9
 		t10 := int32(load32(mem, uint64(uint32(v0))+4))
 		t11 := int32(load32(mem, uint32(v0)))
-		t12 := m._redlock_client_set_nodes(t8, t10, t11, i32(197), v2, i32(102132))
+		t12 := m._redlock_client_set_nodes(t8, t10, t11, i32(197), v2, i32(102644))
 		mem = m.memory
 		v0 = t12
 		t13 := int32(load32(mem, uint64(uint32(v3))+268))
@@ -107534,7 +107534,7 @@ func (m *Module) _on_changed(v0, v1, v2, v3 int32) {
 	if v1 != i32(-9) {
 		goto l0
 	}
-	m._host_notify(v3, i32(9), i32(-9), i32(38772), i32(0))
+	m._host_notify(v3, i32(9), i32(-9), i32(39282), i32(0))
 	return
 l0:
 	m._rlk_notify(v3, i32(9), v1, i32(0))
@@ -107545,7 +107545,7 @@ func (m *Module) XleaveNodes(v0 int32) {
 	v1 = t0 - i32(1040)
 	m.___stack_pointer = v1
 	{
-		t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+103160))
+		t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+103672))
 		t2 := m._rlk_set_nodes_leave(t1, v0, v1+i32(8))
 		if t2 == 0 {
 			goto l0
@@ -107559,7 +107559,7 @@ l0:
 func (m *Module) Xmetrics(v0 int32) int32 {
 	var v1, v2 int32
 	{
-		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+103160))
+		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+103672))
 		t1 := m._redlock_client_stats_text(t0, v0, i32(0), i32(0))
 		v1 = t1 + i32(1)
 		t2 := m._malloc(v1)
@@ -107567,7 +107567,7 @@ func (m *Module) Xmetrics(v0 int32) int32 {
 		if v2 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(m.memory, uint64(uint32(i32(0)))+103160))
+		t3 := int32(load32(m.memory, uint64(uint32(i32(0)))+103672))
 		_ = m._redlock_client_stats_text(t3, v0, v2, v1)
 	}
 l0:
@@ -107581,7 +107581,7 @@ func (m *Module) Xpeek(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+103160))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+103672))
 			t2 := m._redlock_peek_ex(t1, v0, v1, i32(198), v2)
 			mem = m.memory
 			v0 = t2
@@ -107590,12 +107590,12 @@ func (m *Module) Xpeek(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(v3))+4, uint32(v1))
 			store32(mem, uint32(v3), uint32(i32(65536)))
-			t3 := m._rlk_error(i32(102132), i32(-1), i32(36103), v3)
+			t3 := m._rlk_error(i32(102644), i32(-1), i32(36613), v3)
 			v1 = t3
 			goto l1
 		}
 	l0:
-		t4 := m._rlk_error_of_status(i32(102132), v0)
+		t4 := m._rlk_error_of_status(i32(102644), v0)
 		v1 = t4
 	}
 l1:
@@ -107627,7 +107627,7 @@ func (m *Module) _on_peeked(v0, v1, v2, v3, v4 int32) {
 			goto l1
 		}
 	l0:
-		t6 := m._strcmp(v2+i32(16), i32(60503))
+		t6 := m._strcmp(v2+i32(16), i32(60972))
 		v6 = t6
 		t8 := v5 + i32(8)
 		t9 := v0
@@ -107671,7 +107671,7 @@ func (m *Module) Xending(v0 int32) int32 {
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+103160))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+103672))
 		_ = m._rlk_cluster_deliver(t3 + i32(288))
 		mem = m.memory
 		t5 := int32(load32(mem, uint64(uint32(v0))+44))
@@ -107774,7 +107774,7 @@ func (m *Module) _rlk_notify(v0, v1, v2, v3 int32) {
 			}
 		}
 	l2:
-		t15 := int32(load32(mem, uint64(uint32(i32(0)))+103160))
+		t15 := int32(load32(mem, uint64(uint32(i32(0)))+103672))
 		_ = m._rlk_explain(v4+i32(1032), t15, i32(0), i32(0), v2, v3)
 		mem = m.memory
 		if v2 != i32(-9) {
@@ -107800,7 +107800,7 @@ func (m *Module) _rlk_leases_revoke_adoptions() {
 	m.___stack_pointer = v0
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+103164))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+103676))
 		v1 = t1
 		if v1 == 0 {
 			goto l0
@@ -107835,7 +107835,7 @@ func (m *Module) _rlk_leases_revoke_adoptions() {
 					if t6 != 0 {
 						goto l3
 					}
-					t7 := int32(load32(mem, uint64(uint32(i32(0)))+103160))
+					t7 := int32(load32(mem, uint64(uint32(i32(0)))+103672))
 					_ = m._rlk_explain(v0+i32(8), t7, i32(0), i32(0), i32(-10), i32(0))
 					mem = m.memory
 					t9 := m._strdup(v2)
@@ -107845,7 +107845,7 @@ func (m *Module) _rlk_leases_revoke_adoptions() {
 			l3:
 				t10 := int32(load32(mem, uint64(uint32(v1))+4))
 				v3 = t10
-				t11 := int32(load32(mem, uint64(uint32(i32(0)))+103160))
+				t11 := int32(load32(mem, uint64(uint32(i32(0)))+103672))
 				_ = m._rlk_explain(v0+i32(8), t11, i32(0), i32(0), i32(-10), i32(0))
 				mem = m.memory
 				m._host_notify(v3, i32(4), i32(-10), v2, i32(0))
@@ -107875,7 +107875,7 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 				mem = m.memory
 				v5 = t1
 				if v5 == 0 {
-					_ = m._rlk_error_of_status(i32(102132), i32(-2))
+					_ = m._rlk_error_of_status(i32(102644), i32(-2))
 					mem = m.memory
 					v5 = i32(0)
 					goto l4
@@ -107937,37 +107937,37 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 	l1:
 		store32(mem, uint64(uint32(v5))+44, uint32(i32(-7)))
 		store32(mem, uint64(uint32(v5))+4, uint32(v0))
-		t11 := int64(load64(mem, uint32(i32(104224)+i32(224))))
+		t11 := int64(load64(mem, uint32(i32(104736)+i32(224))))
 		store64(mem, uint64(uint32(v5))+8, uint64(t11))
 		{
 			{
-				t12 := int32(mem[uint32(i32(104224)+i32(196))])
+				t12 := int32(mem[uint32(i32(104736)+i32(196))])
 				if t12 == 0 {
 					goto l6
 				}
-				t13 := int32(load32(mem, uint32(i32(104224)+i32(176))))
+				t13 := int32(load32(mem, uint32(i32(104736)+i32(176))))
 				if t13 == 0 {
 					goto l6
 				}
-				t14 := m._rlk_error(i32(102132), i32(-1), i32(76282), i32(0))
+				t14 := m._rlk_error(i32(102644), i32(-1), i32(76792), i32(0))
 				mem = m.memory
 				v6 = t14
 				goto l7
 			}
 		l6:
-			store32(mem, uint32(i32(104224)+i32(188)), uint32(i32(199)))
-			store32(mem, uint32(i32(104224)+i32(184)), uint32(i32(200)))
-			store32(mem, uint32(i32(104224)+i32(204)), uint32(i32(102132)))
-			store32(mem, uint32(i32(104224)+i32(192)), uint32(v5))
-			t15 := int32(mem[uint32(i32(104224)+i32(232))])
-			t17 := i32(104224) + i32(200)
+			store32(mem, uint32(i32(104736)+i32(188)), uint32(i32(199)))
+			store32(mem, uint32(i32(104736)+i32(184)), uint32(i32(200)))
+			store32(mem, uint32(i32(104736)+i32(204)), uint32(i32(102644)))
+			store32(mem, uint32(i32(104736)+i32(192)), uint32(v5))
+			t15 := int32(mem[uint32(i32(104736)+i32(232))])
+			t17 := i32(104736) + i32(200)
 			p16 := i32(0)
 			if t15 != 0 {
 				p16 = i32(201)
 			}
 			store32(mem, uint32(t17), uint32(p16))
-			t18 := int32(load32(mem, uint64(uint32(i32(0)))+103160))
-			t19 := m._redlock_lock_new_all(v5, t18, v4, v3, i32(104224)+i32(144))
+			t18 := int32(load32(mem, uint64(uint32(i32(0)))+103672))
+			t19 := m._redlock_lock_new_all(v5, t18, v4, v3, i32(104736)+i32(144))
 			mem = m.memory
 			v6 = t19
 		}
@@ -107985,7 +107985,7 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 		store32(mem, uint32(v5+i32(36)), uint32(v0))
 		t20 := int32(load32(mem, uint32(v5)))
 		store32(mem, uint32(v5+i32(32)), uint32(t20))
-		t21 := int32(mem[uint32(i32(104224)+i32(232))])
+		t21 := int32(mem[uint32(i32(104736)+i32(232))])
 		mem[uint64(uint32(v5))+22] = byte(t21)
 	}
 l4:
@@ -108019,7 +108019,7 @@ func (m *Module) fn1141(v0, v1, v2, v3 int32) {
 			if t3 != 0 {
 				goto l2
 			}
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+103160))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+103672))
 			_ = m._rlk_explain(v4+i32(8), t4, i32(0), i32(0), v1, v2)
 			mem = m.memory
 			t6 := m._strdup(v4 + i32(8) | i32(4))
@@ -108100,7 +108100,7 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 				if t3 != 0 {
 					goto l0
 				}
-				t4 := int32(load32(mem, uint64(uint32(i32(0)))+103160))
+				t4 := int32(load32(mem, uint64(uint32(i32(0)))+103672))
 				_ = m._rlk_cluster_deliver(t4 + i32(288))
 				mem = m.memory
 				t6 := int32(load32(mem, uint64(uint32(v0))+44))
@@ -108148,7 +108148,7 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 				}
 				m._rlk_lock_check_expiry(v1 + i32(80))
 				mem = m.memory
-				t16 := int32(load32(mem, uint64(uint32(i32(0)))+103160))
+				t16 := int32(load32(mem, uint64(uint32(i32(0)))+103672))
 				_ = m._rlk_cluster_deliver(t16 + i32(288))
 				mem = m.memory
 			}
@@ -108166,14 +108166,14 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 					}
 				}
 			l8:
-				t20 := int32(load32(mem, uint64(uint32(i32(0)))+103160))
+				t20 := int32(load32(mem, uint64(uint32(i32(0)))+103672))
 				t21 := m._rlk_drain_strerror(t20, v3)
 				mem = m.memory
 				v0 = t21
 			}
 		l9:
 			store32(mem, uint32(v2), uint32(v0))
-			t22 := m._rlk_error(i32(102132), v3, i32(46327), v2)
+			t22 := m._rlk_error(i32(102644), v3, i32(46837), v2)
 			mem = m.memory
 			v3 = t22
 			goto l10
@@ -108267,8 +108267,8 @@ func (m *Module) fn1146(v0, v1, v2, v3 int32) {
 				goto l2
 			}
 			mem[uint64(uint32(v3))+20] = byte(i32(1))
-			store32(mem, uint64(uint32(v3))+56, uint32(i32(103164)))
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+103164))
+			store32(mem, uint64(uint32(v3))+56, uint32(i32(103676)))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+103676))
 			t5 := v3
 			v4 = t4
 			store32(mem, uint64(uint32(t5))+52, uint32(v4))
@@ -108277,7 +108277,7 @@ func (m *Module) fn1146(v0, v1, v2, v3 int32) {
 			}
 			store32(mem, uint64(uint32(v4))+56, uint32(v3+i32(52)))
 		l3:
-			store32(mem, uint64(uint32(i32(0)))+103164, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+103676, uint32(v3))
 		}
 	l2:
 		t6 := int32(load32(mem, uint64(uint32(v3))+4))
@@ -108337,7 +108337,7 @@ func (m *Module) Xleave(v0 int32) int32 {
 				if t3 != 0 {
 					goto l0
 				}
-				t4 := int32(load32(mem, uint64(uint32(i32(0)))+103160))
+				t4 := int32(load32(mem, uint64(uint32(i32(0)))+103672))
 				_ = m._rlk_cluster_deliver(t4 + i32(288))
 				mem = m.memory
 				t6 := int32(load32(mem, uint64(uint32(v0))+44))
@@ -108371,7 +108371,7 @@ func (m *Module) Xleave(v0 int32) int32 {
 			}
 			m._rlk_lock_check_expiry(v3 + i32(80))
 			mem = m.memory
-			t11 := int32(load32(mem, uint64(uint32(i32(0)))+103160))
+			t11 := int32(load32(mem, uint64(uint32(i32(0)))+103672))
 			_ = m._rlk_cluster_deliver(t11 + i32(288))
 			mem = m.memory
 		}
@@ -108389,14 +108389,14 @@ func (m *Module) Xleave(v0 int32) int32 {
 				}
 			}
 		l4:
-			t15 := int32(load32(mem, uint64(uint32(i32(0)))+103160))
+			t15 := int32(load32(mem, uint64(uint32(i32(0)))+103672))
 			t16 := m._rlk_drain_strerror(t15, v2)
 			mem = m.memory
 			v0 = t16
 		}
 	l5:
 		store32(mem, uint32(v1), uint32(v0))
-		t17 := m._rlk_error(i32(102132), v2, i32(46327), v1)
+		t17 := m._rlk_error(i32(102644), v2, i32(46837), v1)
 		v0 = t17
 	}
 l2:
@@ -108491,7 +108491,7 @@ func (m *Module) Xtoken(v0 int32) int32 {
 	return t1
 }
 func _rlk_loop() int32 {
-	return i32(103168)
+	return i32(103680)
 }
 func (m *Module) _uv_prepare_init(v0, v1 int32) int32 {
 	store32(m.memory, uint64(uint32(v1))+4, uint32(v0))
@@ -108561,7 +108561,7 @@ func (m *Module) _uv_poll_init_socket(v0, v1, v2 int32) int32 {
 	v3 = i32(0)
 	store32(mem, uint64(uint32(v1))+24, uint32(i32(0)))
 	store32(mem, uint64(uint32(v1))+20, uint32(v2))
-	store32(mem, uint32(v2<<2+i32(103200)), uint32(v1))
+	store32(mem, uint32(v2<<2+i32(103712)), uint32(v1))
 l0:
 	return v3
 }
@@ -108620,7 +108620,7 @@ l1:
 	v3 = i32(-1024)
 l8:
 	{
-		v4 = v3 + i32(104224)
+		v4 = v3 + i32(104736)
 		t5 := int32(load32(mem, uint32(v4)))
 		if t5 != v0 {
 			goto l4
@@ -108629,7 +108629,7 @@ l8:
 	}
 l4:
 	{
-		v4 = v3 + i32(104228)
+		v4 = v3 + i32(104740)
 		t6 := int32(load32(mem, uint32(v4)))
 		if t6 != v0 {
 			goto l5
@@ -108638,7 +108638,7 @@ l4:
 	}
 l5:
 	{
-		v4 = v3 + i32(104232)
+		v4 = v3 + i32(104744)
 		t7 := int32(load32(mem, uint32(v4)))
 		if t7 != v0 {
 			goto l6
@@ -108647,7 +108647,7 @@ l5:
 	}
 l6:
 	{
-		v4 = v3 + i32(104236)
+		v4 = v3 + i32(104748)
 		t8 := int32(load32(mem, uint32(v4)))
 		if t8 != v0 {
 			goto l7
@@ -108676,7 +108676,7 @@ func (m *Module) Xready(v0, v1 int32) int32 {
 			goto l0
 		}
 		{
-			t0 := int32(load32(mem, uint32(v0<<2+i32(103200))))
+			t0 := int32(load32(mem, uint32(v0<<2+i32(103712))))
 			v3 = t0
 			if v3 != 0 {
 				goto l1
@@ -108706,7 +108706,7 @@ func (m *Module) Xflush() float64 {
 	var v0, v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+103168))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+103680))
 		v0 = t0
 		if v0 == 0 {
 			goto l0
@@ -108717,14 +108717,14 @@ func (m *Module) Xflush() float64 {
 	}
 l0:
 	{
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+103184))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+103696))
 		v0 = t2
 		if v0 == 0 {
 			goto l1
 		}
 	l4:
 		{
-			store32(mem, uint64(uint32(i32(0)))+103184, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+103696, uint32(i32(0)))
 		l3:
 			{
 				t3 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -108744,7 +108744,7 @@ l0:
 					goto l3
 				}
 			}
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+103184))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+103696))
 			v0 = t5
 			if v0 != 0 {
 				goto l4
@@ -108753,9 +108753,9 @@ l0:
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+103180))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+103692))
 		if t6 == 0 {
-			t8 := int32(load32(mem, uint64(uint32(i32(0)))+103176))
+			t8 := int32(load32(mem, uint64(uint32(i32(0)))+103688))
 			v0 = t8
 			if v0 != 0 {
 				t9 := math.Float64frombits(load64(mem, uint64(uint32(v0))+24))
@@ -108774,7 +108774,7 @@ func (m *Module) Xturn() float64 {
 	var v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+103176))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+103688))
 		v0 = t0
 		if v0 == 0 {
 			goto l0
@@ -108796,7 +108796,7 @@ func (m *Module) Xturn() float64 {
 	}
 l0:
 	{
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+103172))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+103684))
 		v0 = t4
 		if v0 == 0 {
 			goto l1
@@ -108807,7 +108807,7 @@ l0:
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+103168))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+103680))
 		v0 = t6
 		if v0 == 0 {
 			goto l2
@@ -108818,14 +108818,14 @@ l1:
 	}
 l2:
 	{
-		t8 := int32(load32(mem, uint64(uint32(i32(0)))+103184))
+		t8 := int32(load32(mem, uint64(uint32(i32(0)))+103696))
 		v0 = t8
 		if v0 == 0 {
 			goto l3
 		}
 	l6:
 		{
-			store32(mem, uint64(uint32(i32(0)))+103184, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+103696, uint32(i32(0)))
 		l5:
 			{
 				t9 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -108845,7 +108845,7 @@ l2:
 					goto l5
 				}
 			}
-			t11 := int32(load32(mem, uint64(uint32(i32(0)))+103184))
+			t11 := int32(load32(mem, uint64(uint32(i32(0)))+103696))
 			v0 = t11
 			if v0 != 0 {
 				goto l6
@@ -108854,9 +108854,9 @@ l2:
 	}
 l3:
 	{
-		t12 := int32(load32(mem, uint64(uint32(i32(0)))+103180))
+		t12 := int32(load32(mem, uint64(uint32(i32(0)))+103692))
 		if t12 == 0 {
-			t14 := int32(load32(mem, uint64(uint32(i32(0)))+103176))
+			t14 := int32(load32(mem, uint64(uint32(i32(0)))+103688))
 			v0 = t14
 			if v0 != 0 {
 				t15 := math.Float64frombits(load64(mem, uint64(uint32(v0))+24))
@@ -108874,7 +108874,7 @@ func (m *Module) XawaitsReply(v0 int32) int32 {
 	v1 = i32(0)
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+103172))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+103684))
 		if t0 == 0 {
 			goto l0
 		}
@@ -108882,12 +108882,12 @@ func (m *Module) XawaitsReply(v0 int32) int32 {
 		if v0 > i32(255) {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+103160))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+103672))
 		t2 := int32(load32(mem, uint32(t1+i32(70436))))
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint32(v0<<2+i32(103200))))
+		t3 := int32(load32(mem, uint32(v0<<2+i32(103712))))
 		v0 = t3
 		if v0 == 0 {
 			goto l0
@@ -108903,7 +108903,7 @@ func (m *Module) Xrenew() float64 {
 	var v0, v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+103168))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+103680))
 		v0 = t0
 		if v0 == 0 {
 			goto l0
@@ -108914,14 +108914,14 @@ func (m *Module) Xrenew() float64 {
 	}
 l0:
 	{
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+103184))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+103696))
 		v0 = t2
 		if v0 == 0 {
 			goto l1
 		}
 	l4:
 		{
-			store32(mem, uint64(uint32(i32(0)))+103184, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+103696, uint32(i32(0)))
 		l3:
 			{
 				t3 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -108941,7 +108941,7 @@ l0:
 					goto l3
 				}
 			}
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+103184))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+103696))
 			v0 = t5
 			if v0 != 0 {
 				goto l4
@@ -108950,7 +108950,7 @@ l0:
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+103180))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+103692))
 		if t6 == 0 {
 			goto l5
 		}
@@ -108959,11 +108959,11 @@ l1:
 	}
 l5:
 	{
-		t8 := int32(load32(mem, uint64(uint32(i32(0)))+103172))
+		t8 := int32(load32(mem, uint64(uint32(i32(0)))+103684))
 		if t8 == 0 {
 			goto l6
 		}
-		t9 := int32(load32(mem, uint64(uint32(i32(0)))+103160))
+		t9 := int32(load32(mem, uint64(uint32(i32(0)))+103672))
 		v0 = t9
 		t10 := int32(load32(mem, uint32(v0+i32(70436))))
 		if t10 != 0 {
@@ -108974,7 +108974,7 @@ l5:
 	}
 l6:
 	{
-		t11 := int32(load32(mem, uint64(uint32(i32(0)))+103168))
+		t11 := int32(load32(mem, uint64(uint32(i32(0)))+103680))
 		v0 = t11
 		if v0 == 0 {
 			goto l7
@@ -108985,14 +108985,14 @@ l6:
 	}
 l7:
 	{
-		t13 := int32(load32(mem, uint64(uint32(i32(0)))+103184))
+		t13 := int32(load32(mem, uint64(uint32(i32(0)))+103696))
 		v0 = t13
 		if v0 == 0 {
 			goto l8
 		}
 	l11:
 		{
-			store32(mem, uint64(uint32(i32(0)))+103184, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+103696, uint32(i32(0)))
 		l10:
 			{
 				t14 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -109012,7 +109012,7 @@ l7:
 					goto l10
 				}
 			}
-			t16 := int32(load32(mem, uint64(uint32(i32(0)))+103184))
+			t16 := int32(load32(mem, uint64(uint32(i32(0)))+103696))
 			v0 = t16
 			if v0 != 0 {
 				goto l11
@@ -109021,9 +109021,9 @@ l7:
 	}
 l8:
 	{
-		t17 := int32(load32(mem, uint64(uint32(i32(0)))+103180))
+		t17 := int32(load32(mem, uint64(uint32(i32(0)))+103692))
 		if t17 == 0 {
-			t19 := int32(load32(mem, uint64(uint32(i32(0)))+103176))
+			t19 := int32(load32(mem, uint64(uint32(i32(0)))+103688))
 			v0 = t19
 			if v0 != 0 {
 				t20 := math.Float64frombits(load64(mem, uint64(uint32(v0))+24))
@@ -109056,7 +109056,7 @@ func (m *Module) _rlk_socket_send(v0, v1, v2 int32) int32 {
 			goto l0
 		}
 		t1 := m._host_fault(v0, i32(0), i32(0))
-		t2 := m.___tls_base + i32(104968)
+		t2 := m.___tls_base + i32(105480)
 		v2 = t1
 		p3 := i32(64)
 		if v2 != 0 {
@@ -109112,7 +109112,7 @@ l5:
 		t8 := int32(load32(mem, uint64(uint32(v0))+136))
 		t9 := m._host_fault(t8, v0+i32(8), i32(128))
 		mem = m.memory
-		t10 := m.___tls_base + i32(104968)
+		t10 := m.___tls_base + i32(105480)
 		v0 = t9
 		p11 := i32(64)
 		if v0 != 0 {
@@ -109138,13 +109138,13 @@ func (m *Module) _redisNetRead(v0, v1, v2 int32) int32 {
 			goto l0
 		case 6:
 			store32(mem, uint64(uint32(v0))+4, uint32(i32(3)))
-			t2 := int64(load64(mem, uint64(uint32(i32(0)))+50671))
+			t2 := int64(load64(mem, uint64(uint32(i32(0)))+51181))
 			store64(mem, uint64(uint32(v0))+8, uint64(t2))
-			t3 := int64(load64(mem, uint64(uint32(i32(0)))+50679))
+			t3 := int64(load64(mem, uint64(uint32(i32(0)))+51189))
 			store64(mem, uint32(v0+i32(16)), uint64(t3))
-			t4 := int64(load64(mem, uint64(uint32(i32(0)))+50687))
+			t4 := int64(load64(mem, uint64(uint32(i32(0)))+51197))
 			store64(mem, uint32(v0+i32(24)), uint64(t4))
-			t5 := int64(load64(mem, uint64(uint32(i32(0)))+50692))
+			t5 := int64(load64(mem, uint64(uint32(i32(0)))+51202))
 			store64(mem, uint32(v0+i32(29)), uint64(t5))
 			goto l3
 		default:
@@ -109156,7 +109156,7 @@ func (m *Module) _redisNetRead(v0, v1, v2 int32) int32 {
 			t6 := int32(load32(mem, uint64(uint32(v0))+136))
 			t7 := m._host_fault(t6, v0+i32(8), i32(128))
 			mem = m.memory
-			t8 := m.___tls_base + i32(104968)
+			t8 := m.___tls_base + i32(105480)
 			v0 = t7
 			p9 := i32(64)
 			if v0 != 0 {
@@ -109205,7 +109205,7 @@ func (m *Module) _redisCheckSocketError(v0 int32) int32 {
 		t2 := int32(load32(mem, uint64(uint32(v0))+136))
 		t3 := m._host_fault(t2, v0+i32(8), i32(128))
 		mem = m.memory
-		t4 := m.___tls_base + i32(104968)
+		t4 := m.___tls_base + i32(105480)
 		v0 = t3
 		p5 := i32(64)
 		if v0 != 0 {
@@ -109262,12 +109262,12 @@ func _redisSetTcpNoDelay(v0 int32) int32 {
 }
 func (m *Module) XoptionName(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(87862)
+	v1 = i32(88372)
 	{
 		if uint32(v0) > uint32(i32(40)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<4+i32(98448))))
+		t0 := int32(load32(m.memory, uint32(v0<<4+i32(98960))))
 		v1 = t0
 	}
 l0:
@@ -109281,29 +109281,29 @@ func (m *Module) XoptionOfLock(v0 int32) int32 {
 	return p0
 }
 func (m *Module) Xbegin() {
-	memory_zero(m.memory, uint32(i32(104224)), uint32(i32(240)))
-	m._redlock_options_init_sized(i32(104224), i32(140))
-	m._redlock_lock_options_init_sized(i32(104368), i32(80))
-	store64(m.memory, uint64(uint32(i32(0)))+104448, uint64(i64(-1)))
+	memory_zero(m.memory, uint32(i32(104736)), uint32(i32(240)))
+	m._redlock_options_init_sized(i32(104736), i32(140))
+	m._redlock_lock_options_init_sized(i32(104880), i32(80))
+	store64(m.memory, uint64(uint32(i32(0)))+104960, uint64(i64(-1)))
 }
 func (m *Module) Xexpected(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(55856)
+	v1 = i32(56366)
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint32(v0<<4+i32(98452))))
+		t0 := int32(load32(mem, uint32(v0<<4+i32(98964))))
 		switch t0 {
 		case 1:
-			return i32(73648)
+			return i32(74158)
 		case 4:
-			t1 := int32(load32(mem, uint64(uint32(i32(96400)+v0*i32(60)))+56))
+			t1 := int32(load32(mem, uint64(uint32(i32(96912)+v0*i32(60)))+56))
 			return t1
 		case 2:
-			return i32(53943)
+			return i32(54453)
 		case 5:
-			return i32(50358)
+			return i32(50868)
 		default:
-			v1 = i32(52906)
+			v1 = i32(53416)
 			fallthrough
 		case 0:
 			return v1
@@ -109316,7 +109316,7 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 	switch v0 + i32(-19) {
 	case 0, 5:
 		v3 = i32(0)
-		t0 := m._rlk_option_parse(v0, i32(104224), v1, i32(0), i32(205))
+		t0 := m._rlk_option_parse(v0, i32(104736), v1, i32(0), i32(205))
 		mem = m.memory
 		if t0 == 0 {
 			goto l2
@@ -109326,23 +109326,23 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 		if int32(i64_shr_u(i64(0x80000031f), int64(uint32(v0))))&i32(1) != 0 {
 			goto l3
 		}
-		v3 = i32(55856)
+		v3 = i32(56366)
 		{
-			t1 := int32(load32(mem, uint32(v0<<4+i32(98452))))
+			t1 := int32(load32(mem, uint32(v0<<4+i32(98964))))
 			switch t1 {
 			case 0:
 				goto l2
 			case 1:
-				return i32(73648)
+				return i32(74158)
 			case 4:
-				t2 := int32(load32(mem, uint64(uint32(i32(96400)+v0*i32(60)))+56))
+				t2 := int32(load32(mem, uint64(uint32(i32(96912)+v0*i32(60)))+56))
 				return t2
 			case 2:
-				return i32(53943)
+				return i32(54453)
 			case 5:
-				return i32(50358)
+				return i32(50868)
 			default:
-				return i32(52906)
+				return i32(53416)
 			}
 		}
 	l3:
@@ -109350,10 +109350,10 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 			if v0 != i32(35) {
 				goto l9
 			}
-			store32(mem, uint64(uint32(i32(0)))+104404, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+104916, uint32(v2))
 			goto l10
 		l9:
-			v3 = i32(48874)
+			v3 = i32(49384)
 			t3 := m._strlen(v1)
 			mem = m.memory
 			if t3 != v2 {
@@ -109361,8 +109361,8 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 			}
 		}
 	l10:
-		t4 := int32(load32(mem, uint32(v0<<4+i32(98456))))
-		store32(mem, uint32(t4+i32(104224)), uint32(v1))
+		t4 := int32(load32(mem, uint32(v0<<4+i32(98968))))
+		store32(mem, uint32(t4+i32(104736)), uint32(v1))
 		v3 = i32(0)
 	}
 l2:
@@ -109403,27 +109403,27 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 		if int32(i64_shr_u(i64(0xc1c00000c0), v3))&i32(1) != 0 {
 			goto l0
 		}
-		v6 = i32(55856)
+		v6 = i32(56366)
 		{
-			t6 := int32(load32(mem, uint32(v0<<4+i32(98452))))
+			t6 := int32(load32(mem, uint32(v0<<4+i32(98964))))
 			switch t6 {
 			case 0:
 				goto l1
 			case 1:
-				v6 = i32(73648)
+				v6 = i32(74158)
 				goto l1
 			case 4:
-				t7 := int32(load32(mem, uint64(uint32(i32(96400)+v0*i32(60)))+56))
+				t7 := int32(load32(mem, uint64(uint32(i32(96912)+v0*i32(60)))+56))
 				v6 = t7
 				goto l1
 			case 2:
-				v6 = i32(53943)
+				v6 = i32(54453)
 				goto l1
 			case 5:
-				v6 = i32(50358)
+				v6 = i32(50868)
 				goto l1
 			default:
-				v6 = i32(52906)
+				v6 = i32(53416)
 				goto l1
 			}
 		}
@@ -109433,7 +109433,7 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 		}
 		v6 = i32(0)
 		{
-			t8 := int32(load32(mem, uint32(v0<<4+i32(98456))))
+			t8 := int32(load32(mem, uint32(v0<<4+i32(98968))))
 			v7 = t8
 			switch v7 + i32(-216) {
 			case 0, 8:
@@ -109457,44 +109457,44 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 			goto l10
 		}
 	l9:
-		v6 = i32(49365)
+		v6 = i32(49875)
 		if v4 < v1 {
 			goto l1
 		}
-		v6 = i32(55856)
+		v6 = i32(56366)
 		{
-			t9 := int32(load32(mem, uint32(v0<<4+i32(98452))))
+			t9 := int32(load32(mem, uint32(v0<<4+i32(98964))))
 			switch t9 {
 			case 0:
 				goto l1
 			case 1:
-				v6 = i32(73648)
+				v6 = i32(74158)
 				goto l1
 			case 4:
-				t10 := int32(load32(mem, uint64(uint32(i32(96400)+v0*i32(60)))+56))
+				t10 := int32(load32(mem, uint64(uint32(i32(96912)+v0*i32(60)))+56))
 				v6 = t10
 				goto l1
 			case 2:
-				v6 = i32(53943)
+				v6 = i32(54453)
 				goto l1
 			case 5:
-				v6 = i32(50358)
+				v6 = i32(50868)
 				goto l1
 			default:
-				v6 = i32(52906)
+				v6 = i32(53416)
 				goto l1
 			}
 		}
 	l10:
-		t11 := int32(load32(mem, uint32(v0<<4+i32(98456))))
-		t12 := int32(load32(mem, uint32(v0<<4+i32(98460))))
-		memory_copy(mem, uint32(t11+i32(104224)), uint32(v2+i32(8)), uint32(t12))
+		t11 := int32(load32(mem, uint32(v0<<4+i32(98968))))
+		t12 := int32(load32(mem, uint32(v0<<4+i32(98972))))
+		memory_copy(mem, uint32(t11+i32(104736)), uint32(v2+i32(8)), uint32(t12))
 		v6 = i32(0)
 		if uint32(v0) > uint32(i32(24)) {
 			goto l1
 		}
-		t13 := m._rlk_option_is_set(v0, i32(104224))
-		p14 := i32(49365)
+		t13 := m._rlk_option_is_set(v0, i32(104736))
+		p14 := i32(49875)
 		if t13 != 0 {
 			p14 = i32(0)
 		}
@@ -109508,21 +109508,21 @@ func (m *Module) XsetFlag(v0, v1 int32) int32 {
 	var v2, v3, v4 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(16)
-	v3 = i32(55856)
+	v3 = i32(56366)
 	mem := m.memory
 	{
 		v4 = v0 << 4
-		t1 := int32(load32(mem, uint32(v4+i32(98452))))
+		t1 := int32(load32(mem, uint32(v4+i32(98964))))
 		switch t1 {
 		case 1:
-			return i32(73648)
+			return i32(74158)
 		case 4:
-			t2 := int32(load32(mem, uint64(uint32(i32(96400)+v0*i32(60)))+56))
+			t2 := int32(load32(mem, uint64(uint32(i32(96912)+v0*i32(60)))+56))
 			return t2
 		case 5:
-			return i32(50358)
+			return i32(50868)
 		default:
-			return i32(52906)
+			return i32(53416)
 		case 2:
 			v3 = i32(0)
 			t3 := v2
@@ -109531,9 +109531,9 @@ func (m *Module) XsetFlag(v0, v1 int32) int32 {
 				p4 = 1
 			}
 			store32(mem, uint64(uint32(t3))+12, uint32(p4))
-			t5 := int32(load32(mem, uint32(v4+i32(98456))))
-			t6 := int32(load32(mem, uint32(v4+i32(98460))))
-			memory_copy(mem, uint32(t5+i32(104224)), uint32(v2+i32(12)), uint32(t6))
+			t5 := int32(load32(mem, uint32(v4+i32(98968))))
+			t6 := int32(load32(mem, uint32(v4+i32(98972))))
+			memory_copy(mem, uint32(t5+i32(104736)), uint32(v2+i32(12)), uint32(t6))
 			fallthrough
 		case 0:
 			return v3
@@ -109544,26 +109544,26 @@ func (m *Module) XsetFunction(v0 int32) int32 {
 	var v1, v2, v3 int32
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(16)
-	v2 = i32(55856)
+	v2 = i32(56366)
 	mem := m.memory
 	{
 		v3 = v0 << 4
-		t1 := int32(load32(mem, uint32(v3+i32(98452))))
+		t1 := int32(load32(mem, uint32(v3+i32(98964))))
 		switch t1 {
 		case 1:
-			return i32(73648)
+			return i32(74158)
 		case 4:
-			t2 := int32(load32(mem, uint64(uint32(i32(96400)+v0*i32(60)))+56))
+			t2 := int32(load32(mem, uint64(uint32(i32(96912)+v0*i32(60)))+56))
 			return t2
 		case 2:
-			return i32(53943)
+			return i32(54453)
 		default:
-			return i32(52906)
+			return i32(53416)
 		case 5:
 			store32(mem, uint64(uint32(v1))+12, uint32(i32(1)))
-			t3 := int32(load32(mem, uint32(v3+i32(98456))))
-			t4 := int32(load32(mem, uint32(v3+i32(98460))))
-			memory_copy(mem, uint32(t3+i32(104224)), uint32(v1+i32(12)), uint32(t4))
+			t3 := int32(load32(mem, uint32(v3+i32(98968))))
+			t4 := int32(load32(mem, uint32(v3+i32(98972))))
+			memory_copy(mem, uint32(t3+i32(104736)), uint32(v1+i32(12)), uint32(t4))
 			v2 = i32(0)
 			fallthrough
 		case 0:
@@ -109582,7 +109582,7 @@ func (m *Module) XmessageOption(v0 int32) int32 {
 		if v2 != i32(25) {
 			goto l0
 		}
-		t2 := m._rlk_reason_about(v0, i32(41521))
+		t2 := m._rlk_reason_about(v0, i32(42031))
 		p3 := i32(-1)
 		if t2 != 0 {
 			p3 = i32(25)
@@ -109609,7 +109609,7 @@ func (m *Module) XmessageReason(v0 int32) int32 {
 			goto l1
 		}
 	l0:
-		t3 := m._rlk_reason_about(v0, i32(41521))
+		t3 := m._rlk_reason_about(v0, i32(42031))
 		v0 = t3
 	}
 l1:
@@ -109729,7 +109729,7 @@ func (m *Module) Xresolved(v0, v1, v2 int32) {
 				goto l2
 			}
 			store32(mem, uint32(v3), uint32(v1))
-			_ = m._snprintf(v0+i32(1036), i32(128), i32(46327), v3)
+			_ = m._snprintf(v0+i32(1036), i32(128), i32(46837), v3)
 			mem = m.memory
 			t5 := v0 + i32(1164)
 			var p6 int32
@@ -109775,7 +109775,7 @@ func (m *Module) _clock_gettime(v0, v1 int32) int32 {
 	var v3 int64
 	{
 		{
-			if v0 != i32(99108) {
+			if v0 != i32(99620) {
 				goto l0
 			}
 			t0 := m._host_wall()
@@ -109838,7 +109838,7 @@ func (m *Module) _rlk_environment_forget() {
 	m._free(v0)
 }
 func (m *Module) _rlk_process_note(v0 int32) {
-	store32(m.memory, uint32(v0), uint32(i32(99104)))
+	store32(m.memory, uint32(v0), uint32(i32(99616)))
 	t0 := m._host_process()
 	store32(m.memory, uint64(uint32(v0))+4, uint32(t0))
 }
@@ -109870,7 +109870,7 @@ func (m *Module) ___assert_fail(v0, v1, v2, v3 int32) {
 	store32(mem, uint64(uint32(v4))+4, uint32(v1))
 	store32(mem, uint64(uint32(v4))+8, uint32(v2))
 	store32(mem, uint64(uint32(v4))+12, uint32(v3))
-	_ = m._snprintf(v4+i32(16), i32(256), i32(83825), v4)
+	_ = m._snprintf(v4+i32(16), i32(256), i32(84335), v4)
 	m._host_fail(v4 + i32(16))
 	panic("unreachable")
 }
@@ -109968,7 +109968,7 @@ func (m *Module) _rlk_tls_end(v0 int32) {
 		}
 	l1:
 		store32(m.memory, uint32(v1), uint32(v1+i32(16)))
-		_ = m._snprintf(v0+i32(158), i32(65), i32(46327), v1)
+		_ = m._snprintf(v0+i32(158), i32(65), i32(46837), v1)
 		t8 := m._strlen(v1 + i32(16))
 		v3 = v1 + i32(16) + t8
 		t9 := int32(m.memory[uint64(uint32(v3))+1])
@@ -110011,27 +110011,27 @@ func (m *Module) _rlk_tls_waits(v0 int32) int32 {
 func (m *Module) _rlk_waiter_add(v0 int32) {
 	var v1 int32
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+104464))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+104976))
 	store32(mem, uint64(uint32(v0))+16, uint32(t0))
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+104468))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+104980))
 		v1 = t1
 		if v1 != 0 {
 			goto l0
 		}
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+103160))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+103672))
 		t3 := m._rlk_clock_us()
 		mem = m.memory
-		m._rlk_timer_set(t2+i32(384), i32(101952), t3+i64(1000000))
+		m._rlk_timer_set(t2+i32(384), i32(102464), t3+i64(1000000))
 		mem = m.memory
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+104468))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+104980))
 		v1 = t4
 	}
 l0:
 	store32(mem, uint32(v0), uint32(v1))
-	store32(mem, uint64(uint32(v0))+4, uint32(i32(104468)))
+	store32(mem, uint64(uint32(v0))+4, uint32(i32(104980)))
 	{
-		t5 := int32(load32(mem, uint64(uint32(i32(0)))+104468))
+		t5 := int32(load32(mem, uint64(uint32(i32(0)))+104980))
 		v1 = t5
 		if v1 == 0 {
 			goto l1
@@ -110039,7 +110039,7 @@ l0:
 		store32(mem, uint64(uint32(v1))+4, uint32(v0))
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+104468, uint32(v0))
+	store32(mem, uint64(uint32(i32(0)))+104980, uint32(v0))
 }
 func (m *Module) _rlk_waiter_remove(v0 int32) {
 	var v1 int32
@@ -110063,12 +110063,12 @@ func (m *Module) _rlk_waiter_remove(v0 int32) {
 		}
 	l1:
 		store32(mem, uint64(uint32(v0))+4, uint32(i32(0)))
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+104468))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+104980))
 		if t4 != 0 {
 			return
 		}
-		t5 := int32(load32(mem, uint64(uint32(i32(0)))+103160))
-		m._rlk_timer_stop(t5+i32(384), i32(101952))
+		t5 := int32(load32(mem, uint64(uint32(i32(0)))+103672))
+		m._rlk_timer_stop(t5+i32(384), i32(102464))
 	}
 }
 func (m *Module) fn1239(v0 int32, v1 int64) {
@@ -110077,18 +110077,18 @@ func (m *Module) fn1239(v0 int32, v1 int64) {
 	v2 = t0 - i32(112)
 	m.___stack_pointer = v2
 	mem := m.memory
-	t1 := int32(load32(mem, uint64(uint32(i32(0)))+104464))
-	store32(mem, uint64(uint32(i32(0)))+104464, uint32(t1+i32(1)))
-	t2 := int32(load32(mem, uint64(uint32(i32(0)))+103160))
+	t1 := int32(load32(mem, uint64(uint32(i32(0)))+104976))
+	store32(mem, uint64(uint32(i32(0)))+104976, uint32(t1+i32(1)))
+	t2 := int32(load32(mem, uint64(uint32(i32(0)))+103672))
 	m._rlk_timer_set(t2+i32(384), v0, v1+i64(1000000))
 	mem = m.memory
 	{
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+104468))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+104980))
 		v0 = t3
 		if v0 == 0 {
 			goto l0
 		}
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+104464))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+104976))
 		v3 = t4
 		v4 = i32(0)
 		{
@@ -110104,7 +110104,7 @@ func (m *Module) fn1239(v0 int32, v1 int64) {
 					t7 := m._rlk_lock_why(t6, v2)
 					mem = m.memory
 					v6 = t7
-					t8 := int32(load32(mem, uint64(uint32(i32(0)))+104464))
+					t8 := int32(load32(mem, uint64(uint32(i32(0)))+104976))
 					v3 = t8
 					if v6 == i32(-1) {
 						goto l1
@@ -110168,7 +110168,7 @@ func (m *Module) fn1239(v0 int32, v1 int64) {
 			if v5 == 0 {
 				goto l0
 			}
-			t14 := int32(load32(mem, uint64(uint32(i32(0)))+104464))
+			t14 := int32(load32(mem, uint64(uint32(i32(0)))+104976))
 			t15 := int32(load32(mem, uint64(uint32(v5))+16))
 			v0 = t14 - t15
 			if uint32(v0) < uint32(i32(2)) {
@@ -110248,74 +110248,74 @@ func (m *Module) _dlmalloc(v0 int32) int32 {
 	m.___stack_pointer = v1
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+104496))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+105008))
 		if t1 != 0 {
 			goto l0
 		}
 		t2 := m._sbrk(i32(0))
 		mem = m.memory
-		v2 = t2 - i32(367200)
+		v2 = t2 - i32(367712)
 		if uint32(v2) < uint32(i32(89)) {
 			goto l0
 		}
 		v3 = i32(0)
 		{
-			t3 := int32(load32(mem, uint64(uint32(i32(0)))+104944))
+			t3 := int32(load32(mem, uint64(uint32(i32(0)))+105456))
 			v4 = t3
 			if v4 != 0 {
 				goto l1
 			}
-			store64(mem, uint64(uint32(i32(0)))+104956, uint64(i64(-1)))
-			store64(mem, uint64(uint32(i32(0)))+104948, uint64(i64(0x1000000010000)))
+			store64(mem, uint64(uint32(i32(0)))+105468, uint64(i64(-1)))
+			store64(mem, uint64(uint32(i32(0)))+105460, uint64(i64(0x1000000010000)))
 			v4 = (v1+i32(8))&i32(-16) ^ i32(0x55555558)
-			store32(mem, uint64(uint32(i32(0)))+104944, uint32(v4))
-			store32(mem, uint64(uint32(i32(0)))+104964, uint32(i32(0)))
-			store32(mem, uint64(uint32(i32(0)))+104916, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+105456, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+105476, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+105428, uint32(i32(0)))
 		}
 	l1:
-		store32(mem, uint64(uint32(i32(0)))+104924, uint32(v2))
-		store32(mem, uint64(uint32(i32(0)))+104920, uint32(i32(367200)))
-		store32(mem, uint64(uint32(i32(0)))+104488, uint32(i32(367200)))
-		store32(mem, uint64(uint32(i32(0)))+104508, uint32(v4))
-		store32(mem, uint64(uint32(i32(0)))+104504, uint32(i32(-1)))
+		store32(mem, uint64(uint32(i32(0)))+105436, uint32(v2))
+		store32(mem, uint64(uint32(i32(0)))+105432, uint32(i32(367712)))
+		store32(mem, uint64(uint32(i32(0)))+105000, uint32(i32(367712)))
+		store32(mem, uint64(uint32(i32(0)))+105020, uint32(v4))
+		store32(mem, uint64(uint32(i32(0)))+105016, uint32(i32(-1)))
 	l2:
 		{
-			t4 := v3 + i32(104532)
-			v4 = v3 + i32(104520)
+			t4 := v3 + i32(105044)
+			v4 = v3 + i32(105032)
 			store32(mem, uint32(t4), uint32(v4))
 			t5 := v4
-			v5 = v3 + i32(104512)
+			v5 = v3 + i32(105024)
 			store32(mem, uint32(t5), uint32(v5))
-			store32(mem, uint32(v3+i32(104524)), uint32(v5))
-			t6 := v3 + i32(104540)
-			v5 = v3 + i32(104528)
+			store32(mem, uint32(v3+i32(105036)), uint32(v5))
+			t6 := v3 + i32(105052)
+			v5 = v3 + i32(105040)
 			store32(mem, uint32(t6), uint32(v5))
 			store32(mem, uint32(v5), uint32(v4))
-			t7 := v3 + i32(104548)
-			v4 = v3 + i32(104536)
+			t7 := v3 + i32(105060)
+			v4 = v3 + i32(105048)
 			store32(mem, uint32(t7), uint32(v4))
 			store32(mem, uint32(v4), uint32(v5))
-			store32(mem, uint32(v3+i32(104544)), uint32(v4))
+			store32(mem, uint32(v3+i32(105056)), uint32(v4))
 			v3 = v3 + i32(32)
 			if v3 != i32(256) {
 				goto l2
 			}
 		}
 		p8 := i32(0)
-		if (i32(367200)+i32(8))&i32(15) != 0 {
-			p8 = (i32(-8) - i32(367200)) & i32(15)
+		if (i32(367712)+i32(8))&i32(15) != 0 {
+			p8 = (i32(-8) - i32(367712)) & i32(15)
 		}
 		v3 = p8
-		v4 = i32(367200) + v3
+		v4 = i32(367712) + v3
 		t9 := v4 + i32(4)
 		v5 = v2 + i32(-56)
 		v3 = v5 - v3
 		store32(mem, uint32(t9), uint32(v3|i32(1)))
-		t10 := int32(load32(mem, uint64(uint32(i32(0)))+104960))
-		store32(mem, uint64(uint32(i32(0)))+104500, uint32(t10))
-		store32(mem, uint64(uint32(i32(0)))+104484, uint32(v3))
-		store32(mem, uint64(uint32(i32(0)))+104496, uint32(v4))
-		store32(mem, uint64(uint32(i32(367200)+v5))+4, uint32(i32(56)))
+		t10 := int32(load32(mem, uint64(uint32(i32(0)))+105472))
+		store32(mem, uint64(uint32(i32(0)))+105012, uint32(t10))
+		store32(mem, uint64(uint32(i32(0)))+104996, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+105008, uint32(v4))
+		store32(mem, uint64(uint32(i32(367712)+v5))+4, uint32(i32(56)))
 	}
 l0:
 	{
@@ -110328,7 +110328,7 @@ l0:
 					}
 					v3 = v0 + i32(19)
 					v2 = v3 & i32(-16)
-					t58 := int32(load32(mem, uint64(uint32(i32(0)))+104476))
+					t58 := int32(load32(mem, uint64(uint32(i32(0)))+104988))
 					v7 = t58
 					if v7 == 0 {
 						goto l8
@@ -110358,7 +110358,7 @@ l0:
 					v4 = i32(0) - v2
 					{
 						{
-							t62 := int32(load32(mem, uint32(v11<<2+i32(104776))))
+							t62 := int32(load32(mem, uint32(v11<<2+i32(105288))))
 							v5 = t62
 							if v5 != 0 {
 								goto l24
@@ -110442,7 +110442,7 @@ l0:
 						t76 := t75 | v5
 						v3 = i32_shr_u(v3, v5)
 						v5 = int32(uint32(v3)>>1) & i32(1)
-						t77 := int32(load32(mem, uint32((t76|v5+i32_shr_u(v3, v5))<<2+i32(104776))))
+						t77 := int32(load32(mem, uint32((t76|v5+i32_shr_u(v3, v5))<<2+i32(105288))))
 						v3 = t77
 					}
 				l29:
@@ -110487,7 +110487,7 @@ l0:
 					if v8 == 0 {
 						goto l8
 					}
-					t84 := int32(load32(mem, uint64(uint32(i32(0)))+104480))
+					t84 := int32(load32(mem, uint64(uint32(i32(0)))+104992))
 					if uint32(v4) >= uint32(t84-v2) {
 						goto l8
 					}
@@ -110532,7 +110532,7 @@ l0:
 							store32(mem, uint32(v6), uint32(i32(0)))
 							goto l34
 						}
-						t87 := int32(load32(mem, uint64(uint32(i32(0)))+104488))
+						t87 := int32(load32(mem, uint64(uint32(i32(0)))+105000))
 						t88 := int32(load32(mem, uint64(uint32(v8))+8))
 						v3 = t88
 						var p89 int32
@@ -110546,7 +110546,7 @@ l0:
 					}
 				}
 				{
-					t11 := int32(load32(mem, uint64(uint32(i32(0)))+104472))
+					t11 := int32(load32(mem, uint64(uint32(i32(0)))+104984))
 					v6 = t11
 					t13 := v6
 					p12 := (v0 + i32(19)) & i32(-16)
@@ -110557,7 +110557,7 @@ l0:
 					v4 = int32(uint32(v2) >> 3)
 					v3 = i32_shr_u(t13, v4)
 					if v3&i32(3) == 0 {
-						t19 := int32(load32(mem, uint64(uint32(i32(0)))+104480))
+						t19 := int32(load32(mem, uint64(uint32(i32(0)))+104992))
 						t20 := v2
 						v7 = t19
 						if uint32(t20) <= uint32(v7) {
@@ -110565,7 +110565,7 @@ l0:
 						}
 						{
 							if v3 == 0 {
-								t34 := int32(load32(mem, uint64(uint32(i32(0)))+104476))
+								t34 := int32(load32(mem, uint64(uint32(i32(0)))+104988))
 								v9 = t34
 								if v9 == 0 {
 									goto l8
@@ -110584,7 +110584,7 @@ l0:
 								t38 := t37 | v4
 								v3 = i32_shr_u(v3, v4)
 								v4 = int32(uint32(v3)>>1) & i32(1)
-								t39 := int32(load32(mem, uint32((t38|v4+i32_shr_u(v3, v4))<<2+i32(104776))))
+								t39 := int32(load32(mem, uint32((t38|v4+i32_shr_u(v3, v4))<<2+i32(105288))))
 								v0 = t39
 								t40 := int32(load32(mem, uint64(uint32(v0))+4))
 								v4 = t40&i32(-8) - v2
@@ -110641,7 +110641,7 @@ l0:
 													store32(mem, uint32(v11), uint32(i32(0)))
 													goto l19
 												}
-												t51 := int32(load32(mem, uint64(uint32(i32(0)))+104488))
+												t51 := int32(load32(mem, uint64(uint32(i32(0)))+105000))
 												t52 := int32(load32(mem, uint64(uint32(v0))+8))
 												v3 = t52
 												var p53 int32
@@ -110699,17 +110699,17 @@ l0:
 								v4 = int32(uint32(v3)>>1) & i32(1)
 								v5 = t25 | v4 + i32_shr_u(v3, v4)
 								v0 = v5 << 3
-								t26 := int32(load32(mem, uint32(v0+i32(104520))))
+								t26 := int32(load32(mem, uint32(v0+i32(105032))))
 								v4 = t26
 								t27 := int32(load32(mem, uint64(uint32(v4))+8))
 								v3 = t27
 								t28 := v3
-								v0 = v0 + i32(104512)
+								v0 = v0 + i32(105024)
 								if t28 != v0 {
 									goto l10
 								}
 								v6 = v6 & i32_rotl(i32(-2), v5)
-								store32(mem, uint64(uint32(i32(0)))+104472, uint32(v6))
+								store32(mem, uint64(uint32(i32(0)))+104984, uint32(v6))
 								goto l11
 							}
 						l10:
@@ -110730,8 +110730,8 @@ l0:
 									goto l12
 								}
 								v8 = int32(uint32(v7) >> 3)
-								v2 = v8<<3 + i32(104512)
-								t31 := int32(load32(mem, uint64(uint32(i32(0)))+104492))
+								v2 = v8<<3 + i32(105024)
+								t31 := int32(load32(mem, uint64(uint32(i32(0)))+105004))
 								v4 = t31
 								{
 									{
@@ -110740,7 +110740,7 @@ l0:
 										if t32&v8 != 0 {
 											goto l13
 										}
-										store32(mem, uint64(uint32(i32(0)))+104472, uint32(v6|v8))
+										store32(mem, uint64(uint32(i32(0)))+104984, uint32(v6|v8))
 										v8 = v2
 										goto l14
 									}
@@ -110755,25 +110755,25 @@ l0:
 								store32(mem, uint64(uint32(v4))+8, uint32(v8))
 							}
 						l12:
-							store32(mem, uint64(uint32(i32(0)))+104492, uint32(v0))
-							store32(mem, uint64(uint32(i32(0)))+104480, uint32(v5))
+							store32(mem, uint64(uint32(i32(0)))+105004, uint32(v0))
+							store32(mem, uint64(uint32(i32(0)))+104992, uint32(v5))
 							goto l7
 						}
 					}
 					v5 = v3&i32(1) | v4 ^ i32(1)
 					v0 = v5 << 3
-					t14 := int32(load32(mem, uint32(v0+i32(104520))))
+					t14 := int32(load32(mem, uint32(v0+i32(105032))))
 					v4 = t14
 					v3 = v4 + i32(8)
 					{
 						t15 := int32(load32(mem, uint64(uint32(v4))+8))
 						v2 = t15
 						t16 := v2
-						v0 = v0 + i32(104512)
+						v0 = v0 + i32(105024)
 						if t16 != v0 {
 							goto l5
 						}
-						store32(mem, uint64(uint32(i32(0)))+104472, uint32(v6&i32_rotl(i32(-2), v5)))
+						store32(mem, uint64(uint32(i32(0)))+104984, uint32(v6&i32_rotl(i32(-2), v5)))
 						goto l6
 					}
 				l5:
@@ -110790,27 +110790,27 @@ l0:
 				}
 			l8:
 				{
-					t94 := int32(load32(mem, uint64(uint32(i32(0)))+104480))
+					t94 := int32(load32(mem, uint64(uint32(i32(0)))+104992))
 					v3 = t94
 					if uint32(v3) < uint32(v2) {
-						t97 := int32(load32(mem, uint64(uint32(i32(0)))+104484))
+						t97 := int32(load32(mem, uint64(uint32(i32(0)))+104996))
 						v0 = t97
 						if uint32(v0) <= uint32(v2) {
 							{
-								t100 := int32(load32(mem, uint64(uint32(i32(0)))+104944))
+								t100 := int32(load32(mem, uint64(uint32(i32(0)))+105456))
 								if t100 == 0 {
 									goto l42
 								}
-								t101 := int32(load32(mem, uint64(uint32(i32(0)))+104952))
+								t101 := int32(load32(mem, uint64(uint32(i32(0)))+105464))
 								v4 = t101
 								goto l43
 							}
 						l42:
-							store64(mem, uint64(uint32(i32(0)))+104956, uint64(i64(-1)))
-							store64(mem, uint64(uint32(i32(0)))+104948, uint64(i64(0x1000000010000)))
-							store32(mem, uint64(uint32(i32(0)))+104944, uint32((v1+i32(12))&i32(-16)^i32(0x55555558)))
-							store32(mem, uint64(uint32(i32(0)))+104964, uint32(i32(0)))
-							store32(mem, uint64(uint32(i32(0)))+104916, uint32(i32(0)))
+							store64(mem, uint64(uint32(i32(0)))+105468, uint64(i64(-1)))
+							store64(mem, uint64(uint32(i32(0)))+105460, uint64(i64(0x1000000010000)))
+							store32(mem, uint64(uint32(i32(0)))+105456, uint32((v1+i32(12))&i32(-16)^i32(0x55555558)))
+							store32(mem, uint64(uint32(i32(0)))+105476, uint32(i32(0)))
+							store32(mem, uint64(uint32(i32(0)))+105428, uint32(i32(0)))
 							v4 = i32(65536)
 						l43:
 							v3 = i32(0)
@@ -110823,13 +110823,13 @@ l0:
 								v8 = t103 & v11
 								if uint32(v8) > uint32(v2) {
 									{
-										t104 := int32(load32(mem, uint64(uint32(i32(0)))+104912))
+										t104 := int32(load32(mem, uint64(uint32(i32(0)))+105424))
 										v3 = t104
 										if v3 == 0 {
 											goto l45
 										}
 										{
-											t105 := int32(load32(mem, uint64(uint32(i32(0)))+104904))
+											t105 := int32(load32(mem, uint64(uint32(i32(0)))+105416))
 											v4 = t105
 											v5 = v4 + v8
 											if uint32(v5) <= uint32(v4) {
@@ -110841,23 +110841,23 @@ l0:
 										}
 									l46:
 										v3 = i32(0)
-										store32(mem, uint64(uint32(i32(0)))+104968, uint32(i32(48)))
+										store32(mem, uint64(uint32(i32(0)))+105480, uint32(i32(48)))
 										goto l7
 									}
 								l45:
-									t106 := int32(mem[uint64(uint32(i32(0)))+104916])
+									t106 := int32(mem[uint64(uint32(i32(0)))+105428])
 									if t106&i32(4) != 0 {
 										goto l47
 									}
 									{
 										{
 											{
-												t107 := int32(load32(mem, uint64(uint32(i32(0)))+104496))
+												t107 := int32(load32(mem, uint64(uint32(i32(0)))+105008))
 												v4 = t107
 												if v4 == 0 {
 													goto l48
 												}
-												v3 = i32(104920)
+												v3 = i32(105432)
 											l51:
 												{
 													{
@@ -110888,7 +110888,7 @@ l0:
 											}
 											v6 = v8
 											{
-												t112 := int32(load32(mem, uint64(uint32(i32(0)))+104948))
+												t112 := int32(load32(mem, uint64(uint32(i32(0)))+105460))
 												v3 = t112
 												v4 = v3 + i32(-1)
 												if v4&v0 == 0 {
@@ -110904,12 +110904,12 @@ l0:
 												goto l52
 											}
 											{
-												t113 := int32(load32(mem, uint64(uint32(i32(0)))+104912))
+												t113 := int32(load32(mem, uint64(uint32(i32(0)))+105424))
 												v3 = t113
 												if v3 == 0 {
 													goto l54
 												}
-												t114 := int32(load32(mem, uint64(uint32(i32(0)))+104904))
+												t114 := int32(load32(mem, uint64(uint32(i32(0)))+105416))
 												v4 = t114
 												v5 = v4 + v6
 												if uint32(v5) <= uint32(v4) {
@@ -110951,7 +110951,7 @@ l0:
 										goto l58
 									}
 									{
-										t119 := int32(load32(mem, uint64(uint32(i32(0)))+104952))
+										t119 := int32(load32(mem, uint64(uint32(i32(0)))+105464))
 										t120 := v7 - v6
 										v4 = t119
 										v4 = (t120 + v4) & (i32(0) - v4)
@@ -110977,23 +110977,23 @@ l0:
 									}
 									goto l52
 								}
-								store32(mem, uint64(uint32(i32(0)))+104968, uint32(i32(48)))
+								store32(mem, uint64(uint32(i32(0)))+105480, uint32(i32(48)))
 								goto l7
 							}
 						}
-						t98 := int32(load32(mem, uint64(uint32(i32(0)))+104496))
+						t98 := int32(load32(mem, uint64(uint32(i32(0)))+105008))
 						v3 = t98
 						v4 = v3 + v2
 						t99 := v4
 						v5 = v0 - v2
 						store32(mem, uint64(uint32(t99))+4, uint32(v5|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+104484, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+104496, uint32(v4))
+						store32(mem, uint64(uint32(i32(0)))+104996, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+105008, uint32(v4))
 						store32(mem, uint64(uint32(v3))+4, uint32(v2|i32(3)))
 						v3 = v3 + i32(8)
 						goto l7
 					}
-					t95 := int32(load32(mem, uint64(uint32(i32(0)))+104492))
+					t95 := int32(load32(mem, uint64(uint32(i32(0)))+105004))
 					v4 = t95
 					{
 						v5 = v3 - v2
@@ -111002,8 +111002,8 @@ l0:
 						}
 						v0 = v4 + v2
 						store32(mem, uint64(uint32(v0))+4, uint32(v5|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+104480, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+104492, uint32(v0))
+						store32(mem, uint64(uint32(i32(0)))+104992, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+105004, uint32(v0))
 						store32(mem, uint32(v4+v3), uint32(v5))
 						store32(mem, uint64(uint32(v4))+4, uint32(v2|i32(3)))
 						goto l40
@@ -111012,8 +111012,8 @@ l0:
 						v3 = v4 + v3
 						t96 := int32(load32(mem, uint64(uint32(v3))+4))
 						store32(mem, uint64(uint32(v3))+4, uint32(t96|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+104492, uint32(i32(0)))
-						store32(mem, uint64(uint32(i32(0)))+104480, uint32(i32(0)))
+						store32(mem, uint64(uint32(i32(0)))+105004, uint32(i32(0)))
+						store32(mem, uint64(uint32(i32(0)))+104992, uint32(i32(0)))
 					}
 				l40:
 					v3 = v4 + i32(8)
@@ -111024,8 +111024,8 @@ l0:
 					goto l56
 				}
 			l52:
-				t123 := int32(load32(mem, uint64(uint32(i32(0)))+104916))
-				store32(mem, uint64(uint32(i32(0)))+104916, uint32(t123|i32(4)))
+				t123 := int32(load32(mem, uint64(uint32(i32(0)))+105428))
+				store32(mem, uint64(uint32(i32(0)))+105428, uint32(t123|i32(4)))
 			}
 		l47:
 			if uint32(v8) > uint32(i32(0x7ffffffe)) {
@@ -111052,24 +111052,24 @@ l0:
 			}
 		}
 	l56:
-		t126 := int32(load32(mem, uint64(uint32(i32(0)))+104904))
+		t126 := int32(load32(mem, uint64(uint32(i32(0)))+105416))
 		v3 = t126 + v6
-		store32(mem, uint64(uint32(i32(0)))+104904, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+105416, uint32(v3))
 		{
-			t127 := int32(load32(mem, uint64(uint32(i32(0)))+0x199cc))
+			t127 := int32(load32(mem, uint64(uint32(i32(0)))+105420))
 			if uint32(v3) <= uint32(t127) {
 				goto l62
 			}
-			store32(mem, uint64(uint32(i32(0)))+0x199cc, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+105420, uint32(v3))
 		}
 	l62:
 		{
 			{
-				t128 := int32(load32(mem, uint64(uint32(i32(0)))+104496))
+				t128 := int32(load32(mem, uint64(uint32(i32(0)))+105008))
 				v4 = t128
 				if v4 == 0 {
 					{
-						t134 := int32(load32(mem, uint64(uint32(i32(0)))+104488))
+						t134 := int32(load32(mem, uint64(uint32(i32(0)))+105000))
 						v3 = t134
 						if v3 == 0 {
 							goto l67
@@ -111079,33 +111079,33 @@ l0:
 						}
 					}
 				l67:
-					store32(mem, uint64(uint32(i32(0)))+104488, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+105000, uint32(v0))
 				l68:
 					v3 = i32(0)
-					store32(mem, uint64(uint32(i32(0)))+104924, uint32(v6))
-					store32(mem, uint64(uint32(i32(0)))+104920, uint32(v0))
-					store32(mem, uint64(uint32(i32(0)))+104504, uint32(i32(-1)))
-					t135 := int32(load32(mem, uint64(uint32(i32(0)))+104944))
-					store32(mem, uint64(uint32(i32(0)))+104508, uint32(t135))
-					store32(mem, uint64(uint32(i32(0)))+104932, uint32(i32(0)))
+					store32(mem, uint64(uint32(i32(0)))+105436, uint32(v6))
+					store32(mem, uint64(uint32(i32(0)))+105432, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+105016, uint32(i32(-1)))
+					t135 := int32(load32(mem, uint64(uint32(i32(0)))+105456))
+					store32(mem, uint64(uint32(i32(0)))+105020, uint32(t135))
+					store32(mem, uint64(uint32(i32(0)))+105444, uint32(i32(0)))
 				l69:
 					{
-						t136 := v3 + i32(104532)
-						v4 = v3 + i32(104520)
+						t136 := v3 + i32(105044)
+						v4 = v3 + i32(105032)
 						store32(mem, uint32(t136), uint32(v4))
 						t137 := v4
-						v5 = v3 + i32(104512)
+						v5 = v3 + i32(105024)
 						store32(mem, uint32(t137), uint32(v5))
-						store32(mem, uint32(v3+i32(104524)), uint32(v5))
-						t138 := v3 + i32(104540)
-						v5 = v3 + i32(104528)
+						store32(mem, uint32(v3+i32(105036)), uint32(v5))
+						t138 := v3 + i32(105052)
+						v5 = v3 + i32(105040)
 						store32(mem, uint32(t138), uint32(v5))
 						store32(mem, uint32(v5), uint32(v4))
-						t139 := v3 + i32(104548)
-						v4 = v3 + i32(104536)
+						t139 := v3 + i32(105060)
+						v4 = v3 + i32(105048)
 						store32(mem, uint32(t139), uint32(v4))
 						store32(mem, uint32(v4), uint32(v5))
-						store32(mem, uint32(v3+i32(104544)), uint32(v4))
+						store32(mem, uint32(v3+i32(105056)), uint32(v4))
 						v3 = v3 + i32(32)
 						if v3 != i32(256) {
 							goto l69
@@ -111122,14 +111122,14 @@ l0:
 					v5 = v6 + i32(-56)
 					v3 = v5 - v3
 					store32(mem, uint64(uint32(t142))+4, uint32(v3|i32(1)))
-					t143 := int32(load32(mem, uint64(uint32(i32(0)))+104960))
-					store32(mem, uint64(uint32(i32(0)))+104500, uint32(t143))
-					store32(mem, uint64(uint32(i32(0)))+104484, uint32(v3))
-					store32(mem, uint64(uint32(i32(0)))+104496, uint32(v4))
+					t143 := int32(load32(mem, uint64(uint32(i32(0)))+105472))
+					store32(mem, uint64(uint32(i32(0)))+105012, uint32(t143))
+					store32(mem, uint64(uint32(i32(0)))+104996, uint32(v3))
+					store32(mem, uint64(uint32(i32(0)))+105008, uint32(v4))
 					store32(mem, uint64(uint32(v0+v5))+4, uint32(i32(56)))
 					goto l70
 				}
-				v3 = i32(104920)
+				v3 = i32(105432)
 			l65:
 				{
 					t129 := int32(load32(mem, uint32(v3)))
@@ -111156,16 +111156,16 @@ l0:
 						}
 						v5 = p145
 						v0 = t146 + v5
-						t147 := int32(load32(mem, uint64(uint32(i32(0)))+104484))
+						t147 := int32(load32(mem, uint64(uint32(i32(0)))+104996))
 						t148 := v0
 						v11 = t147 + v6
 						v5 = v11 - v5
 						store32(mem, uint64(uint32(t148))+4, uint32(v5|i32(1)))
 						store32(mem, uint64(uint32(v3))+4, uint32(v8+v6))
-						t149 := int32(load32(mem, uint64(uint32(i32(0)))+104960))
-						store32(mem, uint64(uint32(i32(0)))+104500, uint32(t149))
-						store32(mem, uint64(uint32(i32(0)))+104484, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+104496, uint32(v0))
+						t149 := int32(load32(mem, uint64(uint32(i32(0)))+105472))
+						store32(mem, uint64(uint32(i32(0)))+105012, uint32(t149))
+						store32(mem, uint64(uint32(i32(0)))+104996, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+105008, uint32(v0))
 						store32(mem, uint64(uint32(v4+v11))+4, uint32(i32(56)))
 						goto l70
 					}
@@ -111179,18 +111179,18 @@ l0:
 			}
 		l66:
 			{
-				t150 := int32(load32(mem, uint64(uint32(i32(0)))+104488))
+				t150 := int32(load32(mem, uint64(uint32(i32(0)))+105000))
 				t151 := v0
 				v8 = t150
 				if uint32(t151) >= uint32(v8) {
 					goto l71
 				}
-				store32(mem, uint64(uint32(i32(0)))+104488, uint32(v0))
+				store32(mem, uint64(uint32(i32(0)))+105000, uint32(v0))
 				v8 = v0
 			}
 		l71:
 			v5 = v0 + v6
-			v3 = i32(104920)
+			v3 = i32(105432)
 			{
 				{
 				l73:
@@ -111230,7 +111230,7 @@ l0:
 						v5 = t163 - v2
 						{
 							if v4 != v6 {
-								t165 := int32(load32(mem, uint64(uint32(i32(0)))+104492))
+								t165 := int32(load32(mem, uint64(uint32(i32(0)))+105004))
 								if t165 != v6 {
 									{
 										t167 := int32(load32(mem, uint64(uint32(v6))+4))
@@ -111248,7 +111248,7 @@ l0:
 												v4 = t168
 												t169 := v4
 												v8 = int32(uint32(v3) >> 3)
-												v0 = v8<<3 + i32(104512)
+												v0 = v8<<3 + i32(105024)
 												var p170 int32
 												if t169 == v0 {
 													p170 = 1
@@ -111267,8 +111267,8 @@ l0:
 														store32(mem, uint64(uint32(v4))+12, uint32(v3))
 														goto l85
 													}
-													t172 := int32(load32(mem, uint64(uint32(i32(0)))+104472))
-													store32(mem, uint64(uint32(i32(0)))+104472, uint32(t172&i32_rotl(i32(-2), v8)))
+													t172 := int32(load32(mem, uint64(uint32(i32(0)))+104984))
+													store32(mem, uint64(uint32(i32(0)))+104984, uint32(t172&i32_rotl(i32(-2), v8)))
 													goto l85
 												}
 											}
@@ -111336,7 +111336,7 @@ l0:
 												{
 													t183 := int32(load32(mem, uint64(uint32(v6))+28))
 													v4 = t183
-													v3 = v4<<2 + i32(104776)
+													v3 = v4<<2 + i32(105288)
 													t184 := int32(load32(mem, uint32(v3)))
 													if t184 != v6 {
 														goto l90
@@ -111345,8 +111345,8 @@ l0:
 													if v0 != 0 {
 														goto l91
 													}
-													t185 := int32(load32(mem, uint64(uint32(i32(0)))+104476))
-													store32(mem, uint64(uint32(i32(0)))+104476, uint32(t185&i32_rotl(i32(-2), v4)))
+													t185 := int32(load32(mem, uint64(uint32(i32(0)))+104988))
+													store32(mem, uint64(uint32(i32(0)))+104988, uint32(t185&i32_rotl(i32(-2), v4)))
 													goto l85
 												}
 											l90:
@@ -111411,9 +111411,9 @@ l0:
 									l96:
 										store32(mem, uint64(uint32(v2))+28, uint32(v3))
 										store64(mem, uint64(uint32(v2))+16, uint64(i64(0)))
-										v4 = v3<<2 + i32(104776)
+										v4 = v3<<2 + i32(105288)
 										{
-											t198 := int32(load32(mem, uint64(uint32(i32(0)))+104476))
+											t198 := int32(load32(mem, uint64(uint32(i32(0)))+104988))
 											v0 = t198
 											t199 := v0
 											v8 = i32_shl(i32(1), v3)
@@ -111449,7 +111449,7 @@ l0:
 												goto l80
 											}
 											store32(mem, uint32(v4), uint32(v2))
-											store32(mem, uint64(uint32(i32(0)))+104476, uint32(v0|v8))
+											store32(mem, uint64(uint32(i32(0)))+104988, uint32(v0|v8))
 											store32(mem, uint64(uint32(v2))+24, uint32(v4))
 											store32(mem, uint64(uint32(v2))+8, uint32(v2))
 											store32(mem, uint64(uint32(v2))+12, uint32(v2))
@@ -111457,17 +111457,17 @@ l0:
 										}
 									}
 									v4 = int32(uint32(v5) >> 3)
-									v3 = v4<<3 + i32(104512)
+									v3 = v4<<3 + i32(105024)
 									{
 										{
-											t192 := int32(load32(mem, uint64(uint32(i32(0)))+104472))
+											t192 := int32(load32(mem, uint64(uint32(i32(0)))+104984))
 											v5 = t192
 											t193 := v5
 											v4 = i32_shl(i32(1), v4)
 											if t193&v4 != 0 {
 												goto l94
 											}
-											store32(mem, uint64(uint32(i32(0)))+104472, uint32(v5|v4))
+											store32(mem, uint64(uint32(i32(0)))+104984, uint32(v5|v4))
 											v4 = v3
 											goto l95
 										}
@@ -111482,25 +111482,25 @@ l0:
 									store32(mem, uint64(uint32(v2))+8, uint32(v4))
 									goto l80
 								}
-								store32(mem, uint64(uint32(i32(0)))+104492, uint32(v2))
-								t166 := int32(load32(mem, uint64(uint32(i32(0)))+104480))
+								store32(mem, uint64(uint32(i32(0)))+105004, uint32(v2))
+								t166 := int32(load32(mem, uint64(uint32(i32(0)))+104992))
 								v3 = t166 + v5
-								store32(mem, uint64(uint32(i32(0)))+104480, uint32(v3))
+								store32(mem, uint64(uint32(i32(0)))+104992, uint32(v3))
 								store32(mem, uint64(uint32(v2))+4, uint32(v3|i32(1)))
 								store32(mem, uint32(v2+v3), uint32(v3))
 								goto l80
 							}
-							store32(mem, uint64(uint32(i32(0)))+104496, uint32(v2))
-							t164 := int32(load32(mem, uint64(uint32(i32(0)))+104484))
+							store32(mem, uint64(uint32(i32(0)))+105008, uint32(v2))
+							t164 := int32(load32(mem, uint64(uint32(i32(0)))+104996))
 							v3 = t164 + v5
-							store32(mem, uint64(uint32(i32(0)))+104484, uint32(v3))
+							store32(mem, uint64(uint32(i32(0)))+104996, uint32(v3))
 							store32(mem, uint64(uint32(v2))+4, uint32(v3|i32(1)))
 							goto l80
 						}
 					}
 				}
 			l74:
-				v3 = i32(104920)
+				v3 = i32(105432)
 			l78:
 				{
 					{
@@ -111537,18 +111537,18 @@ l0:
 							}
 							v8 = p211
 							store32(mem, uint64(uint32(v8))+4, uint32(i32(35)))
-							t212 := int32(load32(mem, uint64(uint32(i32(0)))+104960))
-							store32(mem, uint64(uint32(i32(0)))+104500, uint32(t212))
-							store32(mem, uint64(uint32(i32(0)))+104484, uint32(v3))
-							store32(mem, uint64(uint32(i32(0)))+104496, uint32(v11))
-							t213 := int64(load64(mem, uint64(uint32(i32(0)))+104928))
+							t212 := int32(load32(mem, uint64(uint32(i32(0)))+105472))
+							store32(mem, uint64(uint32(i32(0)))+105012, uint32(t212))
+							store32(mem, uint64(uint32(i32(0)))+104996, uint32(v3))
+							store32(mem, uint64(uint32(i32(0)))+105008, uint32(v11))
+							t213 := int64(load64(mem, uint64(uint32(i32(0)))+105440))
 							store64(mem, uint32(v8+i32(16)), uint64(t213))
-							t214 := int64(load64(mem, uint64(uint32(i32(0)))+104920))
+							t214 := int64(load64(mem, uint64(uint32(i32(0)))+105432))
 							store64(mem, uint64(uint32(v8))+8, uint64(t214))
-							store32(mem, uint64(uint32(i32(0)))+104928, uint32(v8+i32(8)))
-							store32(mem, uint64(uint32(i32(0)))+104924, uint32(v6))
-							store32(mem, uint64(uint32(i32(0)))+104920, uint32(v0))
-							store32(mem, uint64(uint32(i32(0)))+104932, uint32(i32(0)))
+							store32(mem, uint64(uint32(i32(0)))+105440, uint32(v8+i32(8)))
+							store32(mem, uint64(uint32(i32(0)))+105436, uint32(v6))
+							store32(mem, uint64(uint32(i32(0)))+105432, uint32(v0))
+							store32(mem, uint64(uint32(i32(0)))+105444, uint32(i32(0)))
 							v3 = v8 + i32(36)
 						l100:
 							{
@@ -111589,9 +111589,9 @@ l0:
 							l104:
 								store64(mem, uint64(uint32(v4))+16, uint64(i64(0)))
 								store32(mem, uint32(v4+i32(28)), uint32(v3))
-								v5 = v3<<2 + i32(104776)
+								v5 = v3<<2 + i32(105288)
 								{
-									t224 := int32(load32(mem, uint64(uint32(i32(0)))+104476))
+									t224 := int32(load32(mem, uint64(uint32(i32(0)))+104988))
 									v0 = t224
 									t225 := v0
 									v8 = i32_shl(i32(1), v3)
@@ -111627,7 +111627,7 @@ l0:
 										goto l70
 									}
 									store32(mem, uint32(v5), uint32(v4))
-									store32(mem, uint64(uint32(i32(0)))+104476, uint32(v0|v8))
+									store32(mem, uint64(uint32(i32(0)))+104988, uint32(v0|v8))
 									store32(mem, uint32(v4+i32(24)), uint32(v5))
 									store32(mem, uint64(uint32(v4))+8, uint32(v4))
 									store32(mem, uint64(uint32(v4))+12, uint32(v4))
@@ -111635,17 +111635,17 @@ l0:
 								}
 							}
 							v5 = int32(uint32(v6) >> 3)
-							v3 = v5<<3 + i32(104512)
+							v3 = v5<<3 + i32(105024)
 							{
 								{
-									t218 := int32(load32(mem, uint64(uint32(i32(0)))+104472))
+									t218 := int32(load32(mem, uint64(uint32(i32(0)))+104984))
 									v0 = t218
 									t219 := v0
 									v5 = i32_shl(i32(1), v5)
 									if t219&v5 != 0 {
 										goto l102
 									}
-									store32(mem, uint64(uint32(i32(0)))+104472, uint32(v0|v5))
+									store32(mem, uint64(uint32(i32(0)))+104984, uint32(v0|v5))
 									v5 = v3
 									goto l103
 								}
@@ -111688,26 +111688,26 @@ l0:
 			store32(mem, uint64(uint32(v4))+8, uint32(v3))
 		}
 	l70:
-		t233 := int32(load32(mem, uint64(uint32(i32(0)))+104484))
+		t233 := int32(load32(mem, uint64(uint32(i32(0)))+104996))
 		v3 = t233
 		if uint32(v3) <= uint32(v2) {
 			goto l61
 		}
-		t234 := int32(load32(mem, uint64(uint32(i32(0)))+104496))
+		t234 := int32(load32(mem, uint64(uint32(i32(0)))+105008))
 		v4 = t234
 		v5 = v4 + v2
 		t235 := v5
 		v3 = v3 - v2
 		store32(mem, uint64(uint32(t235))+4, uint32(v3|i32(1)))
-		store32(mem, uint64(uint32(i32(0)))+104484, uint32(v3))
-		store32(mem, uint64(uint32(i32(0)))+104496, uint32(v5))
+		store32(mem, uint64(uint32(i32(0)))+104996, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+105008, uint32(v5))
 		store32(mem, uint64(uint32(v4))+4, uint32(v2|i32(3)))
 		v3 = v4 + i32(8)
 		goto l7
 	}
 l61:
 	v3 = i32(0)
-	store32(mem, uint64(uint32(i32(0)))+104968, uint32(i32(48)))
+	store32(mem, uint64(uint32(i32(0)))+105480, uint32(i32(48)))
 	goto l7
 l34:
 	{
@@ -111719,7 +111719,7 @@ l34:
 				t236 := int32(load32(mem, uint64(uint32(v8))+28))
 				t237 := v8
 				v5 = t236
-				v3 = v5<<2 + i32(104776)
+				v3 = v5<<2 + i32(105288)
 				t238 := int32(load32(mem, uint32(v3)))
 				if t237 != t238 {
 					goto l109
@@ -111729,7 +111729,7 @@ l34:
 					goto l110
 				}
 				v7 = v7 & i32_rotl(i32(-2), v5)
-				store32(mem, uint64(uint32(i32(0)))+104476, uint32(v7))
+				store32(mem, uint64(uint32(i32(0)))+104988, uint32(v7))
 				goto l108
 			}
 		l109:
@@ -111787,17 +111787,17 @@ l108:
 			goto l114
 		}
 		v4 = int32(uint32(v4) >> 3)
-		v3 = v4<<3 + i32(104512)
+		v3 = v4<<3 + i32(105024)
 		{
 			{
-				t246 := int32(load32(mem, uint64(uint32(i32(0)))+104472))
+				t246 := int32(load32(mem, uint64(uint32(i32(0)))+104984))
 				v5 = t246
 				t247 := v5
 				v4 = i32_shl(i32(1), v4)
 				if t247&v4 != 0 {
 					goto l115
 				}
-				store32(mem, uint64(uint32(i32(0)))+104472, uint32(v5|v4))
+				store32(mem, uint64(uint32(i32(0)))+104984, uint32(v5|v4))
 				v4 = v3
 				goto l116
 			}
@@ -111832,7 +111832,7 @@ l108:
 	l117:
 		store32(mem, uint64(uint32(v0))+28, uint32(v3))
 		store64(mem, uint64(uint32(v0))+16, uint64(i64(0)))
-		v5 = v3<<2 + i32(104776)
+		v5 = v3<<2 + i32(105288)
 		{
 			t252 := v7
 			v2 = i32_shl(i32(1), v3)
@@ -111840,7 +111840,7 @@ l108:
 				goto l118
 			}
 			store32(mem, uint32(v5), uint32(v0))
-			store32(mem, uint64(uint32(i32(0)))+104476, uint32(v7|v2))
+			store32(mem, uint64(uint32(i32(0)))+104988, uint32(v7|v2))
 			store32(mem, uint64(uint32(v0))+24, uint32(v5))
 			store32(mem, uint64(uint32(v0))+8, uint32(v0))
 			store32(mem, uint64(uint32(v0))+12, uint32(v0))
@@ -111898,7 +111898,7 @@ l19:
 				t259 := int32(load32(mem, uint64(uint32(v0))+28))
 				t260 := v0
 				v5 = t259
-				v3 = v5<<2 + i32(104776)
+				v3 = v5<<2 + i32(105288)
 				t261 := int32(load32(mem, uint32(v3)))
 				if t260 != t261 {
 					goto l122
@@ -111907,7 +111907,7 @@ l19:
 				if v8 != 0 {
 					goto l123
 				}
-				store32(mem, uint64(uint32(i32(0)))+104476, uint32(v9&i32_rotl(i32(-2), v5)))
+				store32(mem, uint64(uint32(i32(0)))+104988, uint32(v9&i32_rotl(i32(-2), v5)))
 				goto l121
 			}
 		l122:
@@ -111965,15 +111965,15 @@ l125:
 			goto l127
 		}
 		v8 = int32(uint32(v7) >> 3)
-		v2 = v8<<3 + i32(104512)
-		t269 := int32(load32(mem, uint64(uint32(i32(0)))+104492))
+		v2 = v8<<3 + i32(105024)
+		t269 := int32(load32(mem, uint64(uint32(i32(0)))+105004))
 		v3 = t269
 		{
 			v8 = i32_shl(i32(1), v8)
 			if v8&v6 != 0 {
 				goto l128
 			}
-			store32(mem, uint64(uint32(i32(0)))+104472, uint32(v8|v6))
+			store32(mem, uint64(uint32(i32(0)))+104984, uint32(v8|v6))
 			v8 = v2
 			goto l129
 		l128:
@@ -111987,8 +111987,8 @@ l125:
 		store32(mem, uint64(uint32(v3))+8, uint32(v8))
 	}
 l127:
-	store32(mem, uint64(uint32(i32(0)))+104492, uint32(v5))
-	store32(mem, uint64(uint32(i32(0)))+104480, uint32(v4))
+	store32(mem, uint64(uint32(i32(0)))+105004, uint32(v5))
+	store32(mem, uint64(uint32(i32(0)))+104992, uint32(v4))
 l126:
 	v3 = v0 + i32(8)
 l7:
@@ -112022,7 +112022,7 @@ func (m *Module) _dlfree(v0 int32) {
 			t3 := v1
 			v2 = t2
 			v1 = t3 - v2
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+104488))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+105000))
 			t5 := v1
 			v4 = t4
 			if uint32(t5) < uint32(v4) {
@@ -112030,7 +112030,7 @@ func (m *Module) _dlfree(v0 int32) {
 			}
 			v0 = v2 + v0
 			{
-				t6 := int32(load32(mem, uint64(uint32(i32(0)))+104492))
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+105004))
 				if t6 == v1 {
 					t30 := int32(load32(mem, uint64(uint32(v3))+4))
 					v2 = t30
@@ -112038,7 +112038,7 @@ func (m *Module) _dlfree(v0 int32) {
 						goto l1
 					}
 					store32(mem, uint64(uint32(v3))+4, uint32(v2&i32(-2)))
-					store32(mem, uint64(uint32(i32(0)))+104480, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+104992, uint32(v0))
 					store32(mem, uint32(v1+v0), uint32(v0))
 					store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
 					return
@@ -112108,7 +112108,7 @@ func (m *Module) _dlfree(v0 int32) {
 							{
 								t22 := int32(load32(mem, uint64(uint32(v1))+28))
 								v4 = t22
-								v2 = v4<<2 + i32(104776)
+								v2 = v4<<2 + i32(105288)
 								t23 := int32(load32(mem, uint32(v2)))
 								if t23 != v1 {
 									goto l9
@@ -112117,8 +112117,8 @@ func (m *Module) _dlfree(v0 int32) {
 								if v6 != 0 {
 									goto l10
 								}
-								t24 := int32(load32(mem, uint64(uint32(i32(0)))+104476))
-								store32(mem, uint64(uint32(i32(0)))+104476, uint32(t24&i32_rotl(i32(-2), v4)))
+								t24 := int32(load32(mem, uint64(uint32(i32(0)))+104988))
+								store32(mem, uint64(uint32(i32(0)))+104988, uint32(t24&i32_rotl(i32(-2), v4)))
 								goto l1
 							}
 						l9:
@@ -112158,7 +112158,7 @@ func (m *Module) _dlfree(v0 int32) {
 					v4 = t7
 					t8 := v4
 					v5 = int32(uint32(v2) >> 3)
-					v6 = v5<<3 + i32(104512)
+					v6 = v5<<3 + i32(105024)
 					var p9 int32
 					if t8 == v6 {
 						p9 = 1
@@ -112177,8 +112177,8 @@ func (m *Module) _dlfree(v0 int32) {
 							store32(mem, uint64(uint32(v4))+12, uint32(v2))
 							goto l1
 						}
-						t11 := int32(load32(mem, uint64(uint32(i32(0)))+104472))
-						store32(mem, uint64(uint32(i32(0)))+104472, uint32(t11&i32_rotl(i32(-2), v5)))
+						t11 := int32(load32(mem, uint64(uint32(i32(0)))+104984))
+						store32(mem, uint64(uint32(i32(0)))+104984, uint32(t11&i32_rotl(i32(-2), v5)))
 						goto l1
 					}
 				}
@@ -112197,9 +112197,9 @@ func (m *Module) _dlfree(v0 int32) {
 			goto l12
 		}
 		{
-			t32 := int32(load32(mem, uint64(uint32(i32(0)))+104496))
+			t32 := int32(load32(mem, uint64(uint32(i32(0)))+105008))
 			if t32 != v3 {
-				t35 := int32(load32(mem, uint64(uint32(i32(0)))+104492))
+				t35 := int32(load32(mem, uint64(uint32(i32(0)))+105004))
 				if t35 != v3 {
 					v0 = v2&i32(-8) + v0
 					{
@@ -112211,7 +112211,7 @@ func (m *Module) _dlfree(v0 int32) {
 							v4 = t37
 							t38 := v4
 							v5 = int32(uint32(v2) >> 3)
-							v6 = v5<<3 + i32(104512)
+							v6 = v5<<3 + i32(105024)
 							var p39 int32
 							if t38 == v6 {
 								p39 = 1
@@ -112230,8 +112230,8 @@ func (m *Module) _dlfree(v0 int32) {
 									store32(mem, uint64(uint32(v4))+12, uint32(v2))
 									goto l17
 								}
-								t41 := int32(load32(mem, uint64(uint32(i32(0)))+104472))
-								store32(mem, uint64(uint32(i32(0)))+104472, uint32(t41&i32_rotl(i32(-2), v5)))
+								t41 := int32(load32(mem, uint64(uint32(i32(0)))+104984))
+								store32(mem, uint64(uint32(i32(0)))+104984, uint32(t41&i32_rotl(i32(-2), v5)))
 								goto l17
 							}
 						}
@@ -112244,7 +112244,7 @@ func (m *Module) _dlfree(v0 int32) {
 							if v6 == v3 {
 								goto l18
 							}
-							t45 := int32(load32(mem, uint64(uint32(i32(0)))+104488))
+							t45 := int32(load32(mem, uint64(uint32(i32(0)))+105000))
 							t46 := int32(load32(mem, uint64(uint32(v3))+8))
 							v2 = t46
 							var p47 int32
@@ -112299,7 +112299,7 @@ func (m *Module) _dlfree(v0 int32) {
 							{
 								t52 := int32(load32(mem, uint64(uint32(v3))+28))
 								v4 = t52
-								v2 = v4<<2 + i32(104776)
+								v2 = v4<<2 + i32(105288)
 								t53 := int32(load32(mem, uint32(v2)))
 								if t53 != v3 {
 									goto l22
@@ -112308,8 +112308,8 @@ func (m *Module) _dlfree(v0 int32) {
 								if v6 != 0 {
 									goto l23
 								}
-								t54 := int32(load32(mem, uint64(uint32(i32(0)))+104476))
-								store32(mem, uint64(uint32(i32(0)))+104476, uint32(t54&i32_rotl(i32(-2), v4)))
+								t54 := int32(load32(mem, uint64(uint32(i32(0)))+104988))
+								store32(mem, uint64(uint32(i32(0)))+104988, uint32(t54&i32_rotl(i32(-2), v4)))
 								goto l17
 							}
 						l22:
@@ -112347,32 +112347,32 @@ func (m *Module) _dlfree(v0 int32) {
 				l17:
 					store32(mem, uint32(v1+v0), uint32(v0))
 					store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
-					t60 := int32(load32(mem, uint64(uint32(i32(0)))+104492))
+					t60 := int32(load32(mem, uint64(uint32(i32(0)))+105004))
 					if v1 != t60 {
 						goto l25
 					}
-					store32(mem, uint64(uint32(i32(0)))+104480, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+104992, uint32(v0))
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+104492, uint32(v1))
-				t36 := int32(load32(mem, uint64(uint32(i32(0)))+104480))
+				store32(mem, uint64(uint32(i32(0)))+105004, uint32(v1))
+				t36 := int32(load32(mem, uint64(uint32(i32(0)))+104992))
 				v0 = t36 + v0
-				store32(mem, uint64(uint32(i32(0)))+104480, uint32(v0))
+				store32(mem, uint64(uint32(i32(0)))+104992, uint32(v0))
 				store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
 				store32(mem, uint32(v1+v0), uint32(v0))
 				return
 			}
-			store32(mem, uint64(uint32(i32(0)))+104496, uint32(v1))
-			t33 := int32(load32(mem, uint64(uint32(i32(0)))+104484))
+			store32(mem, uint64(uint32(i32(0)))+105008, uint32(v1))
+			t33 := int32(load32(mem, uint64(uint32(i32(0)))+104996))
 			v0 = t33 + v0
-			store32(mem, uint64(uint32(i32(0)))+104484, uint32(v0))
+			store32(mem, uint64(uint32(i32(0)))+104996, uint32(v0))
 			store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
-			t34 := int32(load32(mem, uint64(uint32(i32(0)))+104492))
+			t34 := int32(load32(mem, uint64(uint32(i32(0)))+105004))
 			if v1 != t34 {
 				return
 			}
-			store32(mem, uint64(uint32(i32(0)))+104480, uint32(i32(0)))
-			store32(mem, uint64(uint32(i32(0)))+104492, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+104992, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+105004, uint32(i32(0)))
 			return
 		}
 	l12:
@@ -112384,17 +112384,17 @@ func (m *Module) _dlfree(v0 int32) {
 			goto l26
 		}
 		v2 = int32(uint32(v0) >> 3)
-		v0 = v2<<3 + i32(104512)
+		v0 = v2<<3 + i32(105024)
 		{
 			{
-				t61 := int32(load32(mem, uint64(uint32(i32(0)))+104472))
+				t61 := int32(load32(mem, uint64(uint32(i32(0)))+104984))
 				v4 = t61
 				t62 := v4
 				v2 = i32_shl(i32(1), v2)
 				if t62&v2 != 0 {
 					goto l27
 				}
-				store32(mem, uint64(uint32(i32(0)))+104472, uint32(v4|v2))
+				store32(mem, uint64(uint32(i32(0)))+104984, uint32(v4|v2))
 				v2 = v0
 				goto l28
 			}
@@ -112429,10 +112429,10 @@ func (m *Module) _dlfree(v0 int32) {
 	l29:
 		store64(mem, uint64(uint32(v1))+16, uint64(i64(0)))
 		store32(mem, uint32(v1+i32(28)), uint32(v2))
-		v4 = v2<<2 + i32(104776)
+		v4 = v2<<2 + i32(105288)
 		{
 			{
-				t67 := int32(load32(mem, uint64(uint32(i32(0)))+104476))
+				t67 := int32(load32(mem, uint64(uint32(i32(0)))+104988))
 				v6 = t67
 				t68 := v6
 				v3 = i32_shl(i32(1), v2)
@@ -112440,7 +112440,7 @@ func (m *Module) _dlfree(v0 int32) {
 					goto l30
 				}
 				store32(mem, uint32(v4), uint32(v1))
-				store32(mem, uint64(uint32(i32(0)))+104476, uint32(v6|v3))
+				store32(mem, uint64(uint32(i32(0)))+104988, uint32(v6|v3))
 				store32(mem, uint32(v1+i32(24)), uint32(v4))
 				store32(mem, uint64(uint32(v1))+8, uint32(v1))
 				store32(mem, uint64(uint32(v1))+12, uint32(v1))
@@ -112486,13 +112486,13 @@ func (m *Module) _dlfree(v0 int32) {
 			store32(mem, uint64(uint32(v1))+8, uint32(v0))
 		}
 	l31:
-		t75 := int32(load32(mem, uint64(uint32(i32(0)))+104504))
+		t75 := int32(load32(mem, uint64(uint32(i32(0)))+105016))
 		v1 = t75 + i32(-1)
 		p76 := i32(-1)
 		if v1 != 0 {
 			p76 = v1
 		}
-		store32(mem, uint64(uint32(i32(0)))+104504, uint32(p76))
+		store32(mem, uint64(uint32(i32(0)))+105016, uint32(p76))
 	}
 }
 func (m *Module) _calloc(v0, v1 int32) int32 {
@@ -112554,9 +112554,9 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 							v7 = v6 + v5
 							{
 								if uint32(v5) < uint32(v2) {
-									t5 := int32(load32(mem, uint64(uint32(i32(0)))+104496))
+									t5 := int32(load32(mem, uint64(uint32(i32(0)))+105008))
 									if t5 != v7 {
-										t7 := int32(load32(mem, uint64(uint32(i32(0)))+104492))
+										t7 := int32(load32(mem, uint64(uint32(i32(0)))+105004))
 										if t7 != v7 {
 											t11 := int32(load32(mem, uint64(uint32(v7))+4))
 											v8 = t11
@@ -112577,7 +112577,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													v1 = t12
 													t13 := v1
 													v11 = int32(uint32(v8) >> 3)
-													v8 = v11<<3 + i32(104512)
+													v8 = v11<<3 + i32(105024)
 													var p14 int32
 													if t13 == v8 {
 														p14 = 1
@@ -112596,8 +112596,8 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 															store32(mem, uint64(uint32(v1))+12, uint32(v5))
 															goto l12
 														}
-														t16 := int32(load32(mem, uint64(uint32(i32(0)))+104472))
-														store32(mem, uint64(uint32(i32(0)))+104472, uint32(t16&i32_rotl(i32(-2), v11)))
+														t16 := int32(load32(mem, uint64(uint32(i32(0)))+104984))
+														store32(mem, uint64(uint32(i32(0)))+104984, uint32(t16&i32_rotl(i32(-2), v11)))
 														goto l12
 													}
 												}
@@ -112610,7 +112610,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													if v8 == v7 {
 														goto l13
 													}
-													t20 := int32(load32(mem, uint64(uint32(i32(0)))+104488))
+													t20 := int32(load32(mem, uint64(uint32(i32(0)))+105000))
 													t21 := int32(load32(mem, uint64(uint32(v7))+8))
 													v1 = t21
 													var p22 int32
@@ -112665,7 +112665,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													{
 														t27 := int32(load32(mem, uint64(uint32(v7))+28))
 														v5 = t27
-														v1 = v5<<2 + i32(104776)
+														v1 = v5<<2 + i32(105288)
 														t28 := int32(load32(mem, uint32(v1)))
 														if t28 != v7 {
 															goto l17
@@ -112674,8 +112674,8 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 														if v8 != 0 {
 															goto l18
 														}
-														t29 := int32(load32(mem, uint64(uint32(i32(0)))+104476))
-														store32(mem, uint64(uint32(i32(0)))+104476, uint32(t29&i32_rotl(i32(-2), v5)))
+														t29 := int32(load32(mem, uint64(uint32(i32(0)))+104988))
+														store32(mem, uint64(uint32(i32(0)))+104988, uint32(t29&i32_rotl(i32(-2), v5)))
 														goto l12
 													}
 												l17:
@@ -112730,7 +112730,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 												return v0
 											}
 										}
-										t8 := int32(load32(mem, uint64(uint32(i32(0)))+104480))
+										t8 := int32(load32(mem, uint64(uint32(i32(0)))+104992))
 										v5 = t8 + v5
 										if uint32(v5) < uint32(v2) {
 											goto l3
@@ -112759,20 +112759,20 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 											v2 = i32(0)
 										}
 									l9:
-										store32(mem, uint64(uint32(i32(0)))+104492, uint32(v2))
-										store32(mem, uint64(uint32(i32(0)))+104480, uint32(v1))
+										store32(mem, uint64(uint32(i32(0)))+105004, uint32(v2))
+										store32(mem, uint64(uint32(i32(0)))+104992, uint32(v1))
 										return v0
 									}
-									t6 := int32(load32(mem, uint64(uint32(i32(0)))+104484))
+									t6 := int32(load32(mem, uint64(uint32(i32(0)))+104996))
 									v5 = t6 + v5
 									if uint32(v5) <= uint32(v2) {
 										goto l3
 									}
 									store32(mem, uint32(v3), uint32(v2|v4&i32(1)|i32(2)))
 									v1 = v6 + v2
-									store32(mem, uint64(uint32(i32(0)))+104496, uint32(v1))
+									store32(mem, uint64(uint32(i32(0)))+105008, uint32(v1))
 									v2 = v5 - v2
-									store32(mem, uint64(uint32(i32(0)))+104484, uint32(v2))
+									store32(mem, uint64(uint32(i32(0)))+104996, uint32(v2))
 									store32(mem, uint64(uint32(v1))+4, uint32(v2|i32(1)))
 									return v0
 								}
@@ -112796,7 +112796,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 						if uint32(v5) < uint32(v2|i32(4)) {
 							goto l3
 						}
-						t3 := int32(load32(mem, uint64(uint32(i32(0)))+104952))
+						t3 := int32(load32(mem, uint64(uint32(i32(0)))+105464))
 						if uint32(v5-v2) <= uint32(t3<<1) {
 							goto l4
 						}
@@ -112834,7 +112834,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 			l4:
 				return v0
 			}
-			store32(mem, uint64(uint32(i32(0)))+104968, uint32(i32(48)))
+			store32(mem, uint64(uint32(i32(0)))+105480, uint32(i32(48)))
 			return i32(0)
 		}
 		t0 := m._dlmalloc(v1)
@@ -112859,7 +112859,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 			v3 = t1
 			v1 = v3 + v1
 			{
-				t2 := int32(load32(mem, uint64(uint32(i32(0)))+104492))
+				t2 := int32(load32(mem, uint64(uint32(i32(0)))+105004))
 				v0 = v0 - v3
 				if t2 == v0 {
 					t25 := int32(load32(mem, uint64(uint32(v2))+4))
@@ -112868,7 +112868,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 						goto l0
 					}
 					store32(mem, uint64(uint32(v2))+4, uint32(v3&i32(-2)))
-					store32(mem, uint64(uint32(i32(0)))+104480, uint32(v1))
+					store32(mem, uint64(uint32(i32(0)))+104992, uint32(v1))
 					store32(mem, uint32(v2), uint32(v1))
 					store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
 					return
@@ -112883,7 +112883,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 							if v6 == v0 {
 								goto l5
 							}
-							t10 := int32(load32(mem, uint64(uint32(i32(0)))+104488))
+							t10 := int32(load32(mem, uint64(uint32(i32(0)))+105000))
 							t11 := int32(load32(mem, uint64(uint32(v0))+8))
 							v3 = t11
 							var p12 int32
@@ -112938,7 +112938,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 							{
 								t17 := int32(load32(mem, uint64(uint32(v0))+28))
 								v4 = t17
-								v3 = v4<<2 + i32(104776)
+								v3 = v4<<2 + i32(105288)
 								t18 := int32(load32(mem, uint32(v3)))
 								if t18 != v0 {
 									goto l9
@@ -112947,8 +112947,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								if v6 != 0 {
 									goto l10
 								}
-								t19 := int32(load32(mem, uint64(uint32(i32(0)))+104476))
-								store32(mem, uint64(uint32(i32(0)))+104476, uint32(t19&i32_rotl(i32(-2), v4)))
+								t19 := int32(load32(mem, uint64(uint32(i32(0)))+104988))
+								store32(mem, uint64(uint32(i32(0)))+104988, uint32(t19&i32_rotl(i32(-2), v4)))
 								goto l0
 							}
 						l9:
@@ -112988,7 +112988,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					v4 = t3
 					t4 := v4
 					v5 = int32(uint32(v3) >> 3)
-					v6 = v5<<3 + i32(104512)
+					v6 = v5<<3 + i32(105024)
 					var p5 int32
 					if t4 == v6 {
 						p5 = 1
@@ -112999,8 +112999,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					if v3 != v4 {
 						goto l4
 					}
-					t7 := int32(load32(mem, uint64(uint32(i32(0)))+104472))
-					store32(mem, uint64(uint32(i32(0)))+104472, uint32(t7&i32_rotl(i32(-2), v5)))
+					t7 := int32(load32(mem, uint64(uint32(i32(0)))+104984))
+					store32(mem, uint64(uint32(i32(0)))+104984, uint32(t7&i32_rotl(i32(-2), v5)))
 					goto l0
 				}
 			}
@@ -113022,9 +113022,9 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 				goto l12
 			}
 			{
-				t28 := int32(load32(mem, uint64(uint32(i32(0)))+104496))
+				t28 := int32(load32(mem, uint64(uint32(i32(0)))+105008))
 				if t28 != v2 {
-					t31 := int32(load32(mem, uint64(uint32(i32(0)))+104492))
+					t31 := int32(load32(mem, uint64(uint32(i32(0)))+105004))
 					if t31 != v2 {
 						v1 = v3&i32(-8) + v1
 						{
@@ -113036,7 +113036,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								v4 = t33
 								t34 := v4
 								v5 = int32(uint32(v3) >> 3)
-								v6 = v5<<3 + i32(104512)
+								v6 = v5<<3 + i32(105024)
 								var p35 int32
 								if t34 == v6 {
 									p35 = 1
@@ -113055,8 +113055,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 										store32(mem, uint64(uint32(v4))+12, uint32(v3))
 										goto l17
 									}
-									t37 := int32(load32(mem, uint64(uint32(i32(0)))+104472))
-									store32(mem, uint64(uint32(i32(0)))+104472, uint32(t37&i32_rotl(i32(-2), v5)))
+									t37 := int32(load32(mem, uint64(uint32(i32(0)))+104984))
+									store32(mem, uint64(uint32(i32(0)))+104984, uint32(t37&i32_rotl(i32(-2), v5)))
 									goto l17
 								}
 							}
@@ -113069,7 +113069,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								if v6 == v2 {
 									goto l18
 								}
-								t41 := int32(load32(mem, uint64(uint32(i32(0)))+104488))
+								t41 := int32(load32(mem, uint64(uint32(i32(0)))+105000))
 								t42 := int32(load32(mem, uint64(uint32(v2))+8))
 								v3 = t42
 								var p43 int32
@@ -113124,7 +113124,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								{
 									t48 := int32(load32(mem, uint64(uint32(v2))+28))
 									v4 = t48
-									v3 = v4<<2 + i32(104776)
+									v3 = v4<<2 + i32(105288)
 									t49 := int32(load32(mem, uint32(v3)))
 									if t49 != v2 {
 										goto l22
@@ -113133,8 +113133,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 									if v6 != 0 {
 										goto l23
 									}
-									t50 := int32(load32(mem, uint64(uint32(i32(0)))+104476))
-									store32(mem, uint64(uint32(i32(0)))+104476, uint32(t50&i32_rotl(i32(-2), v4)))
+									t50 := int32(load32(mem, uint64(uint32(i32(0)))+104988))
+									store32(mem, uint64(uint32(i32(0)))+104988, uint32(t50&i32_rotl(i32(-2), v4)))
 									goto l17
 								}
 							l22:
@@ -113172,32 +113172,32 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					l17:
 						store32(mem, uint32(v0+v1), uint32(v1))
 						store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
-						t56 := int32(load32(mem, uint64(uint32(i32(0)))+104492))
+						t56 := int32(load32(mem, uint64(uint32(i32(0)))+105004))
 						if v0 != t56 {
 							goto l25
 						}
-						store32(mem, uint64(uint32(i32(0)))+104480, uint32(v1))
+						store32(mem, uint64(uint32(i32(0)))+104992, uint32(v1))
 						return
 					}
-					store32(mem, uint64(uint32(i32(0)))+104492, uint32(v0))
-					t32 := int32(load32(mem, uint64(uint32(i32(0)))+104480))
+					store32(mem, uint64(uint32(i32(0)))+105004, uint32(v0))
+					t32 := int32(load32(mem, uint64(uint32(i32(0)))+104992))
 					v1 = t32 + v1
-					store32(mem, uint64(uint32(i32(0)))+104480, uint32(v1))
+					store32(mem, uint64(uint32(i32(0)))+104992, uint32(v1))
 					store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
 					store32(mem, uint32(v0+v1), uint32(v1))
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+104496, uint32(v0))
-				t29 := int32(load32(mem, uint64(uint32(i32(0)))+104484))
+				store32(mem, uint64(uint32(i32(0)))+105008, uint32(v0))
+				t29 := int32(load32(mem, uint64(uint32(i32(0)))+104996))
 				v1 = t29 + v1
-				store32(mem, uint64(uint32(i32(0)))+104484, uint32(v1))
+				store32(mem, uint64(uint32(i32(0)))+104996, uint32(v1))
 				store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
-				t30 := int32(load32(mem, uint64(uint32(i32(0)))+104492))
+				t30 := int32(load32(mem, uint64(uint32(i32(0)))+105004))
 				if v0 != t30 {
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+104480, uint32(i32(0)))
-				store32(mem, uint64(uint32(i32(0)))+104492, uint32(i32(0)))
+				store32(mem, uint64(uint32(i32(0)))+104992, uint32(i32(0)))
+				store32(mem, uint64(uint32(i32(0)))+105004, uint32(i32(0)))
 				return
 			}
 		}
@@ -113210,17 +113210,17 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 			goto l26
 		}
 		v3 = int32(uint32(v1) >> 3)
-		v1 = v3<<3 + i32(104512)
+		v1 = v3<<3 + i32(105024)
 		{
 			{
-				t57 := int32(load32(mem, uint64(uint32(i32(0)))+104472))
+				t57 := int32(load32(mem, uint64(uint32(i32(0)))+104984))
 				v4 = t57
 				t58 := v4
 				v3 = i32_shl(i32(1), v3)
 				if t58&v3 != 0 {
 					goto l27
 				}
-				store32(mem, uint64(uint32(i32(0)))+104472, uint32(v4|v3))
+				store32(mem, uint64(uint32(i32(0)))+104984, uint32(v4|v3))
 				v3 = v1
 				goto l28
 			}
@@ -113255,9 +113255,9 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 	l29:
 		store64(mem, uint64(uint32(v0))+16, uint64(i64(0)))
 		store32(mem, uint32(v0+i32(28)), uint32(v3))
-		v4 = v3<<2 + i32(104776)
+		v4 = v3<<2 + i32(105288)
 		{
-			t63 := int32(load32(mem, uint64(uint32(i32(0)))+104476))
+			t63 := int32(load32(mem, uint64(uint32(i32(0)))+104988))
 			v6 = t63
 			t64 := v6
 			v2 = i32_shl(i32(1), v3)
@@ -113265,7 +113265,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 				goto l30
 			}
 			store32(mem, uint32(v4), uint32(v0))
-			store32(mem, uint64(uint32(i32(0)))+104476, uint32(v6|v2))
+			store32(mem, uint64(uint32(i32(0)))+104988, uint32(v6|v2))
 			store32(mem, uint32(v0+i32(24)), uint32(v4))
 			store32(mem, uint64(uint32(v0))+8, uint32(v0))
 			store32(mem, uint64(uint32(v0))+12, uint32(v0))
@@ -113331,7 +113331,7 @@ func (m *Module) _read(v0, v1, v2 int32) int32 {
 			if v0 == i32(76) {
 				p2 = i32(8)
 			}
-			store32(mem, uint64(uint32(i32(0)))+104968, uint32(p2))
+			store32(mem, uint64(uint32(i32(0)))+105480, uint32(p2))
 			v0 = i32(-1)
 			goto l1
 		}
@@ -113347,7 +113347,7 @@ func (m *Module) _close(v0 int32) int32 {
 	t0 := m.___wasi_fd_close(v0)
 	v0 = t0
 	if v0 != 0 {
-		store32(m.memory, uint64(uint32(i32(0)))+104968, uint32(v0))
+		store32(m.memory, uint64(uint32(i32(0)))+105480, uint32(v0))
 		return i32(-1)
 	}
 	return i32(0)
@@ -113368,7 +113368,7 @@ func (m *Module) _fstat(v0, v1 int32) int32 {
 			if v0 == 0 {
 				goto l0
 			}
-			store32(mem, uint64(uint32(i32(0)))+104968, uint32(v0))
+			store32(mem, uint64(uint32(i32(0)))+105480, uint32(v0))
 			v0 = i32(-1)
 			goto l1
 		}
@@ -113424,7 +113424,7 @@ func (m *Module) _fstat(v0, v1 int32) int32 {
 		if uint32(v9&i32(255)) > uint32(i32(6)) {
 			goto l1
 		}
-		t20 := int32(load32(mem, uint32(v9<<24>>24<<2+i32(99116))))
+		t20 := int32(load32(mem, uint32(v9<<24>>24<<2+i32(99628))))
 		store32(mem, uint32(v1+i32(24)), uint32(t20))
 	}
 l1:
@@ -113445,7 +113445,7 @@ func (m *Module) _sbrk(v0 int32) int32 {
 			if v0 != i32(-1) {
 				return v0 << 16
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+104968, uint32(i32(48)))
+			store32(m.memory, uint64(uint32(i32(0)))+105480, uint32(i32(48)))
 			return i32(-1)
 		}
 	l1:
@@ -113471,13 +113471,13 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			goto l0
 		}
 		{
-			t0 := int32(load32(mem, uint64(uint32(i32(0)))+104972))
+			t0 := int32(load32(mem, uint64(uint32(i32(0)))+105484))
 			v2 = t0
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+104980))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+105492))
 			if v2 != t1 {
 				goto l7
 			}
-			t2 := int32(load32(mem, uint64(uint32(i32(0)))+104976))
+			t2 := int32(load32(mem, uint64(uint32(i32(0)))+105488))
 			v3 = t2
 			{
 				p3 := i32(4)
@@ -113497,8 +113497,8 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			t5 := m._memcpy(v5, v3, v2<<3)
 			mem = m.memory
 			v2 = t5
-			store32(mem, uint64(uint32(i32(0)))+104980, uint32(v4))
-			store32(mem, uint64(uint32(i32(0)))+104976, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+105492, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+105488, uint32(v2))
 			m._free(v3)
 			mem = m.memory
 			m._assert_invariants()
@@ -113534,10 +113534,10 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			mem = m.memory
 			v2 = t8
 			if v2 != 0 {
-				t9 := int32(load32(mem, uint64(uint32(i32(0)))+104972))
+				t9 := int32(load32(mem, uint64(uint32(i32(0)))+105484))
 				v1 = t9
-				store32(mem, uint64(uint32(i32(0)))+104972, uint32(v1+i32(1)))
-				t10 := int32(load32(mem, uint64(uint32(i32(0)))+104976))
+				store32(mem, uint64(uint32(i32(0)))+105484, uint32(v1+i32(1)))
+				t10 := int32(load32(mem, uint64(uint32(i32(0)))+105488))
 				v1 = t10 + v1<<3
 				store32(mem, uint64(uint32(v1))+4, uint32(v0))
 				store32(mem, uint32(v1), uint32(v2))
@@ -113555,15 +113555,15 @@ func (m *Module) _assert_invariants() {
 	var v0, v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+104972))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+105484))
 		v0 = t0
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+104980))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+105492))
 		t2 := v0
 		v1 = t1
 		if uint32(t2) > uint32(v1) {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+104976))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+105488))
 		v2 = t3
 		if v1 == 0 {
 			goto l1
@@ -113646,12 +113646,12 @@ l0:
 	}
 	v4 = i32(0)
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+104972))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+105484))
 		v5 = t1
 		if v5 == 0 {
 			goto l1
 		}
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+104976))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+105488))
 		v6 = t2
 		v7 = i32(-1)
 	l8:
@@ -113735,7 +113735,7 @@ l0:
 				}
 			}
 			t13 := v2
-			p12 := i32(75681)
+			p12 := i32(76191)
 			if v3 != 0 {
 				p12 = v0
 			}
@@ -113744,7 +113744,7 @@ l0:
 		}
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+104968, uint32(i32(44)))
+	store32(mem, uint64(uint32(i32(0)))+105480, uint32(i32(44)))
 	return i32(-1)
 }
 func (m *Module) ___wasilibc_populate_preopens() {
@@ -113821,7 +113821,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 				goto l2
 			}
 		l0:
-			store32(mem, uint64(uint32(i32(0)))+104968, uint32(i32(28)))
+			store32(mem, uint64(uint32(i32(0)))+105480, uint32(i32(28)))
 			v4 = i32(-1)
 			goto l3
 		l1:
@@ -113844,7 +113844,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 			if v4 == 0 {
 				goto l4
 			}
-			store32(mem, uint64(uint32(i32(0)))+104968, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+105480, uint32(v4))
 			v4 = i32(-1)
 			goto l3
 		}
@@ -113863,7 +113863,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l5
 			}
-			store32(mem, uint64(uint32(i32(0)))+104968, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+105480, uint32(v2))
 			goto l3
 		}
 	l5:
@@ -113884,13 +113884,13 @@ func (m *Module) _open(v0, v1, v2 int32) int32 {
 			if i32(0) == 0 {
 				goto l0
 			}
-			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v3+i32(12), i32(104984), i32(104988), i32(1))
+			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v3+i32(12), i32(105496), i32(105500), i32(1))
 			v4 = t1
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+104988))
-		t3 := m.___wasilibc_find_relpath(v0, v3+i32(12), i32(104984), t2)
+		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+105500))
+		t3 := m.___wasilibc_find_relpath(v0, v3+i32(12), i32(105496), t2)
 		v4 = t3
 	}
 l1:
@@ -113899,10 +113899,10 @@ l1:
 		if v4 != i32(-1) {
 			goto l2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+104968, uint32(i32(76)))
+		store32(m.memory, uint64(uint32(i32(0)))+105480, uint32(i32(76)))
 		goto l3
 	l2:
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+104984))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+105496))
 		t5 := m.___wasilibc_nocwd_openat_nomode(v4, t4, v1)
 		v0 = t5
 	}
@@ -113920,13 +113920,13 @@ func (m *Module) ___wasilibc_open_nomode(v0, v1 int32) int32 {
 			if i32(0) == 0 {
 				goto l0
 			}
-			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v2+i32(12), i32(104984), i32(104988), i32(1))
+			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v2+i32(12), i32(105496), i32(105500), i32(1))
 			v3 = t1
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+104988))
-		t3 := m.___wasilibc_find_relpath(v0, v2+i32(12), i32(104984), t2)
+		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+105500))
+		t3 := m.___wasilibc_find_relpath(v0, v2+i32(12), i32(105496), t2)
 		v3 = t3
 	}
 l1:
@@ -113935,10 +113935,10 @@ l1:
 		if v3 != i32(-1) {
 			goto l2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+104968, uint32(i32(76)))
+		store32(m.memory, uint64(uint32(i32(0)))+105480, uint32(i32(76)))
 		goto l3
 	l2:
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+104984))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+105496))
 		t5 := m.___wasilibc_nocwd_openat_nomode(v3, t4, v1)
 		v0 = t5
 	}
@@ -114003,7 +114003,7 @@ func (m *Module) ___wasi_proc_exit(v0 int32) {
 	panic("unreachable")
 }
 func (m *Module) ___wasilibc_ensure_environ() {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+101992))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+102504))
 	if t0 != i32(-1) {
 		return
 	}
@@ -114025,7 +114025,7 @@ func (m *Module) ___wasilibc_initialize_environ() {
 			if v1 != 0 {
 				goto l1
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+101992, uint32(i32(104992)))
+			store32(m.memory, uint64(uint32(i32(0)))+102504, uint32(i32(105504)))
 			goto l2
 		}
 	l1:
@@ -114062,43 +114062,43 @@ l0:
 	m.__Exit(i32(71))
 	panic("unreachable")
 l5:
-	store32(m.memory, uint64(uint32(i32(0)))+101992, uint32(v1))
+	store32(m.memory, uint64(uint32(i32(0)))+102504, uint32(v1))
 l2:
 	m.___stack_pointer = v0 + i32(16)
 }
 func (m *Module) ___wasilibc_deinitialize_environ() {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+101992))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+102504))
 	if t0 == i32(-1) {
 		return
 	}
 	_ = m._clearenv()
-	store32(m.memory, uint64(uint32(i32(0)))+101992, uint32(i32(-1)))
+	store32(m.memory, uint64(uint32(i32(0)))+102504, uint32(i32(-1)))
 }
 func (m *Module) ___wasilibc_get_environ() int32 {
 	m.___wasilibc_ensure_environ()
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+101992))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+102504))
 	return t0
 }
 func (m *Module) _strerror(v0 int32) int32 {
 	var v1 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+105020))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+105532))
 		v1 = t0
 		if v1 != 0 {
 			goto l0
 		}
-		v1 = i32(104996)
-		store32(mem, uint64(uint32(i32(0)))+105020, uint32(i32(104996)))
+		v1 = i32(105508)
+		store32(mem, uint64(uint32(i32(0)))+105532, uint32(i32(105508)))
 	}
 l0:
 	p1 := v0
 	if uint32(v0) > uint32(i32(76)) {
 		p1 = i32(0)
 	}
-	t2 := int32(load16(mem, uint32(p1<<1+i32(100704))))
+	t2 := int32(load16(mem, uint32(p1<<1+i32(101216))))
 	t3 := int32(load32(mem, uint64(uint32(v1))+20))
-	t4 := ___lctrans(t2+i32(99144), t3)
+	t4 := ___lctrans(t2+i32(99656), t3)
 	return t4
 }
 func (m *Module) _inet_pton(v0, v1, v2 int32) int32 {
@@ -114309,7 +114309,7 @@ func (m *Module) _inet_pton(v0, v1, v2 int32) int32 {
 		v4 = p41
 		goto l3
 	default:
-		store32(mem, uint64(uint32(i32(0)))+104968, uint32(i32(5)))
+		store32(mem, uint64(uint32(i32(0)))+105480, uint32(i32(5)))
 		goto l3
 	case 1:
 		{
@@ -114735,9 +114735,9 @@ func (m *Module) _clearenv() int32 {
 	var v0, v1 int32
 	m.___wasilibc_ensure_environ()
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+101992))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+102504))
 	v0 = t0
-	store32(mem, uint64(uint32(i32(0)))+101992, uint32(i32(0)))
+	store32(mem, uint64(uint32(i32(0)))+102504, uint32(i32(0)))
 	{
 		if v0 == 0 {
 			goto l0
@@ -114777,7 +114777,7 @@ func (m *Module) _getenv(v0 int32) int32 {
 				if t1 != 0 {
 					goto l1
 				}
-				t2 := int32(load32(mem, uint64(uint32(i32(0)))+101992))
+				t2 := int32(load32(mem, uint64(uint32(i32(0)))+102504))
 				v3 = t2
 				if v3 == 0 {
 					goto l1
@@ -114918,22 +114918,22 @@ func (m *Module) _fflush(v0 int32) int32 {
 	}
 	v1 = i32(0)
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+105024))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+105536))
 		if t0 == 0 {
 			goto l1
 		}
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+105024))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+105536))
 		t2 := m._fflush(t1)
 		mem = m.memory
 		v1 = t2
 	}
 l1:
 	{
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+102112))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+102624))
 		if t3 == 0 {
 			goto l2
 		}
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+102112))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+102624))
 		t5 := m._fflush(t4)
 		mem = m.memory
 		v1 = t5 | v1
@@ -115248,7 +115248,7 @@ func (m *Module) _fcntl(v0, v1, v2 int32) int32 {
 			v1 = v1 | i32(0x14000000)
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+104968, uint32(v1))
+		store32(mem, uint64(uint32(i32(0)))+105480, uint32(v1))
 		goto l6
 	case 3:
 		store32(mem, uint64(uint32(v3))+8, uint32(v2+i32(4)))
@@ -115258,14 +115258,14 @@ func (m *Module) _fcntl(v0, v1, v2 int32) int32 {
 			mem = m.memory
 			v1 = t5
 			if v1 != 0 {
-				store32(mem, uint64(uint32(i32(0)))+104968, uint32(v1))
+				store32(mem, uint64(uint32(i32(0)))+105480, uint32(v1))
 				goto l6
 			}
 			v1 = i32(0)
 			goto l0
 		}
 	default:
-		store32(mem, uint64(uint32(i32(0)))+104968, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+105480, uint32(i32(28)))
 	}
 l6:
 	v1 = i32(-1)
@@ -115300,7 +115300,7 @@ func (m *Module) ___isatty(v0 int32) int32 {
 	}
 l0:
 	v2 = i32(0)
-	store32(mem, uint64(uint32(i32(0)))+104968, uint32(v0))
+	store32(mem, uint64(uint32(i32(0)))+105480, uint32(v0))
 l1:
 	m.___stack_pointer = v1 + i32(32)
 	return v2
@@ -115321,7 +115321,7 @@ func (m *Module) ___lseek(v0 int32, v1 int64, v2 int32) int64 {
 			if v0 == i32(76) {
 				p2 = i32(70)
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+104968, uint32(p2))
+			store32(m.memory, uint64(uint32(i32(0)))+105480, uint32(p2))
 			v1 = i64(-1)
 			goto l1
 		}
@@ -115349,7 +115349,7 @@ func (m *Module) _writev(v0, v1, v2 int32) int32 {
 		if v2 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+104968, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+105480, uint32(i32(28)))
 		goto l1
 	l0:
 		{
@@ -115359,7 +115359,7 @@ func (m *Module) _writev(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l2
 			}
-			store32(mem, uint64(uint32(i32(0)))+104968, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+105480, uint32(v2))
 			v4 = i32(-1)
 			goto l1
 		}
@@ -115489,7 +115489,7 @@ func (m *Module) _readv(v0, v1, v2 int32) int32 {
 		if v2 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+104968, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+105480, uint32(i32(28)))
 		goto l1
 	l0:
 		{
@@ -115499,7 +115499,7 @@ func (m *Module) _readv(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l2
 			}
-			store32(mem, uint64(uint32(i32(0)))+104968, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+105480, uint32(v2))
 			v4 = i32(-1)
 			goto l1
 		}
@@ -115615,13 +115615,13 @@ func (m *Module) ___fdopen(v0, v1 int32) int32 {
 		{
 			t1 := int32(int8(mem[uint32(v1)]))
 			v3 = t1
-			t2 := m._memchr(i32(62050), v3, i32(4))
+			t2 := m._memchr(i32(62519), v3, i32(4))
 			mem = m.memory
 			if t2 != 0 {
 				goto l0
 			}
 			v4 = i32(0)
-			store32(mem, uint64(uint32(i32(0)))+104968, uint32(i32(28)))
+			store32(mem, uint64(uint32(i32(0)))+105480, uint32(i32(28)))
 			goto l1
 		}
 	l0:
@@ -115720,7 +115720,7 @@ func (m *Module) _fopen(v0, v1 int32) int32 {
 	var v2 int32
 	{
 		t0 := int32(int8(m.memory[uint32(v1)]))
-		t1 := m._memchr(i32(62050), t0, i32(4))
+		t1 := m._memchr(i32(62519), t0, i32(4))
 		if t1 != 0 {
 			v2 = i32(0)
 			{
@@ -115741,12 +115741,12 @@ func (m *Module) _fopen(v0, v1 int32) int32 {
 		l1:
 			return v2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+104968, uint32(i32(28)))
+		store32(m.memory, uint64(uint32(i32(0)))+105480, uint32(i32(28)))
 		return i32(0)
 	}
 }
 func ___ofl_lock() int32 {
-	return i32(105028)
+	return i32(105540)
 }
 func ___ofl_unlock() {
 }
@@ -116579,7 +116579,7 @@ l7:
 					goto l14
 				}
 				v1 = v1 + i32(1)
-				t44 := int32(mem[uint32(v20+v25*i32(58)+i32(100799))])
+				t44 := int32(mem[uint32(v20+v25*i32(58)+i32(101311))])
 				v20 = t44
 				if uint32(v20+i32(-1)) < uint32(i32(8)) {
 					goto l43
@@ -116658,7 +116658,7 @@ l7:
 											v35 = -v35
 											v36 = i32(1)
 											v37 = i32(0)
-											v38 = i32(36014)
+											v38 = i32(36524)
 											goto l104
 										l103:
 											if v30&i32(2048) == 0 {
@@ -116666,13 +116666,13 @@ l7:
 											}
 											v36 = i32(1)
 											v37 = i32(0)
-											v38 = i32(36017)
+											v38 = i32(36527)
 											goto l104
 										l105:
 											v36 = v30 & i32(1)
-											p123 := i32(36015)
+											p123 := i32(36525)
 											if v36 != 0 {
-												p123 = i32(36020)
+												p123 = i32(36530)
 											}
 											v38 = p123
 											var p124 int32
@@ -117510,7 +117510,7 @@ l7:
 															if t272&i32(32) != 0 {
 																goto l181
 															}
-															_ = m.___fwritex(i32(75681), i32(1), v0)
+															_ = m.___fwritex(i32(76191), i32(1), v0)
 															mem = m.memory
 														}
 													l181:
@@ -117681,7 +117681,7 @@ l7:
 															if t294&i32(32) != 0 {
 																goto l197
 															}
-															_ = m.___fwritex(i32(75681), i32(1), v0)
+															_ = m.___fwritex(i32(76191), i32(1), v0)
 															mem = m.memory
 														}
 													l197:
@@ -117839,13 +117839,13 @@ l7:
 													goto l112
 												}
 												v20 = v31 & i32(32)
-												p137 := i32(65089)
+												p137 := i32(65558)
 												if v20 != 0 {
-													p137 = i32(50999)
+													p137 = i32(51509)
 												}
-												p138 := i32(66877)
+												p138 := i32(67346)
 												if v20 != 0 {
-													p138 = i32(53021)
+													p138 = i32(53531)
 												}
 												p139 := p138
 												if v35 != v35 {
@@ -117923,13 +117923,13 @@ l7:
 										t83 := int64(load64(mem, uint64(uint32(v5))+56))
 										mem[uint64(uint32(v5))+55] = byte(t83)
 										v23 = i32(0)
-										v32 = i32(36004)
+										v32 = i32(36514)
 										v26 = i32(1)
 										v21 = v7
 										v20 = v17
 										goto l83
 									case 44:
-										t84 := int32(load32(mem, uint64(uint32(i32(0)))+104968))
+										t84 := int32(load32(mem, uint64(uint32(i32(0)))+105480))
 										t85 := m._strerror(t84)
 										mem = m.memory
 										v21 = t85
@@ -117940,7 +117940,7 @@ l7:
 										goto l50
 									case 52:
 										v23 = i32(0)
-										v32 = i32(36004)
+										v32 = i32(36514)
 										t50 := int64(load64(mem, uint64(uint32(v5))+56))
 										v33 = t50
 										goto l62
@@ -117989,7 +117989,7 @@ l7:
 										fallthrough
 									case 23, 55:
 										v23 = i32(0)
-										v32 = i32(36004)
+										v32 = i32(36514)
 										{
 											t59 := int64(load64(mem, uint64(uint32(v5))+56))
 											v33 = t59
@@ -117999,7 +117999,7 @@ l7:
 											l72:
 												{
 													v21 = v21 + i32(-1)
-													t60 := int32(mem[uint32(int32(v33)&i32(15)+i32(101328))])
+													t60 := int32(mem[uint32(int32(v33)&i32(15)+i32(101840))])
 													mem[uint32(v21)] = byte(t60 | v25)
 													var p61 int32
 													if uint64(v33) > uint64(i64(15)) {
@@ -118014,7 +118014,7 @@ l7:
 												if v30&i32(8) == 0 {
 													goto l71
 												}
-												v32 = v31>>4 + i32(36004)
+												v32 = v31>>4 + i32(36514)
 												v23 = i32(2)
 												goto l71
 											}
@@ -118047,7 +118047,7 @@ l7:
 										}
 									l73:
 										v23 = i32(0)
-										v32 = i32(36004)
+										v32 = i32(36514)
 										if v30&i32(8) == 0 {
 											goto l71
 										}
@@ -118070,7 +118070,7 @@ l7:
 											v33 = i64(0) - v33
 											store64(mem, uint64(uint32(t67))+56, uint64(v33))
 											v23 = i32(1)
-											v32 = i32(36004)
+											v32 = i32(36514)
 											goto l62
 										}
 									l75:
@@ -118078,13 +118078,13 @@ l7:
 											goto l76
 										}
 										v23 = i32(1)
-										v32 = i32(36005)
+										v32 = i32(36515)
 										goto l62
 									l76:
 										v23 = v30 & i32(1)
-										p68 := i32(36004)
+										p68 := i32(36514)
 										if v23 != 0 {
-											p68 = i32(36006)
+											p68 = i32(36516)
 										}
 										v32 = p68
 									}
@@ -118185,7 +118185,7 @@ l7:
 						l60:
 							t86 := int32(load32(mem, uint64(uint32(v5))+56))
 							v20 = t86
-							p87 := i32(76275)
+							p87 := i32(76785)
 							if v20 != 0 {
 								p87 = v20
 							}
@@ -118203,7 +118203,7 @@ l7:
 						mem = m.memory
 						v26 = t91
 						v20 = t89 + v26
-						v32 = i32(36004)
+						v32 = i32(36514)
 						if v24 > i32(-1) {
 							goto l83
 						}
@@ -118401,7 +118401,7 @@ l7:
 			}
 		l50:
 			v23 = i32(0)
-			v32 = i32(36004)
+			v32 = i32(36514)
 			v20 = v17
 			v29 = v30
 			v26 = v24
@@ -118628,7 +118628,7 @@ l7:
 			goto l7
 		}
 	l14:
-		store32(mem, uint64(uint32(i32(0)))+104968, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+105480, uint32(i32(28)))
 		goto l90
 	l119:
 		v23 = v38 + v31<<26>>31&i32(9)
@@ -118739,7 +118739,7 @@ l7:
 		l234:
 			v21 = i32(-0x80000000)
 		l235:
-			t364 := int32(mem[uint32(v21+i32(101328))])
+			t364 := int32(mem[uint32(v21+i32(101840))])
 			mem[uint32(v20)] = byte(t364 | v22)
 			v35 = float64(float64(v35-float64(v21)) * float64(16))
 			v21 = v20 + i32(1)
@@ -119004,7 +119004,7 @@ l206:
 		goto l7
 	}
 l0:
-	store32(mem, uint64(uint32(i32(0)))+104968, uint32(i32(61)))
+	store32(mem, uint64(uint32(i32(0)))+105480, uint32(i32(61)))
 l90:
 	v19 = i32(-1)
 l21:
@@ -119211,7 +119211,7 @@ l0:
 	m.___stack_pointer = v5 + i32(256)
 }
 func (m *Module) _long_double_not_supported() {
-	_ = m._fputs(i32(87439), i32(102000))
+	_ = m._fputs(i32(87949), i32(102512))
 	_abort()
 	panic("unreachable")
 }
@@ -119246,7 +119246,7 @@ func (m *Module) _vsnprintf(v0, v1, v2, v3 int32) int32 {
 		if v1 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+104968, uint32(i32(61)))
+		store32(mem, uint64(uint32(i32(0)))+105480, uint32(i32(61)))
 		goto l1
 	l0:
 		mem[uint32(v0)] = byte(i32(0))
@@ -119541,7 +119541,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 						}
 					l13:
 						v1 = i32(16)
-						t18 := int32(mem[uint32(v5+i32(101345))])
+						t18 := int32(mem[uint32(v5+i32(101857))])
 						if uint32(t18) < uint32(i32(16)) {
 							goto l14
 						}
@@ -119577,7 +119577,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 						p22 = v1
 					}
 					v1 = p22
-					t23 := int32(mem[uint32(v5+i32(101345))])
+					t23 := int32(mem[uint32(v5+i32(101857))])
 					if uint32(v1) > uint32(t23) {
 						goto l18
 					}
@@ -119593,7 +119593,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l19:
 					m.___shlim(v0, i64(0))
 					mem = m.memory
-					store32(mem, uint64(uint32(i32(0)))+104968, uint32(i32(28)))
+					store32(mem, uint64(uint32(i32(0)))+105480, uint32(i32(28)))
 					goto l17
 				}
 			l18:
@@ -119682,7 +119682,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				v1 = i32(10)
 				goto l29
 			l0:
-				store32(mem, uint64(uint32(i32(0)))+104968, uint32(i32(28)))
+				store32(mem, uint64(uint32(i32(0)))+105480, uint32(i32(28)))
 				v3 = i64(0)
 				goto l17
 			l25:
@@ -119697,7 +119697,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				}
 				v7 = i64(0)
 				{
-					t35 := int32(mem[uint32(v5+i32(101345))])
+					t35 := int32(mem[uint32(v5+i32(101857))])
 					t36 := v1
 					v10 = t35
 					if uint32(t36) <= uint32(v10) {
@@ -119727,7 +119727,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l34:
 					v2 = v10 + v2
 					{
-						t41 := int32(mem[uint32(v5+i32(101345))])
+						t41 := int32(mem[uint32(v5+i32(101857))])
 						t42 := v1
 						v10 = t41
 						if uint32(t42) <= uint32(v10) {
@@ -119773,7 +119773,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					}
 				l38:
 					v7 = v9 + v11
-					t48 := int32(mem[uint32(v5+i32(101345))])
+					t48 := int32(mem[uint32(v5+i32(101857))])
 					t49 := v1
 					v10 = t48
 					if uint32(t49) <= uint32(v10) {
@@ -119788,11 +119788,11 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					goto l39
 				}
 			l31:
-				t51 := int32(int8(mem[uint32(int32(uint32(v1*i32(23))>>5)&i32(7)+i32(101601))]))
+				t51 := int32(int8(mem[uint32(int32(uint32(v1*i32(23))>>5)&i32(7)+i32(102113))]))
 				v12 = t51
 				v7 = i64(0)
 				{
-					t52 := int32(mem[uint32(v5+i32(101345))])
+					t52 := int32(mem[uint32(v5+i32(101857))])
 					t53 := v1
 					v2 = t52
 					if uint32(t53) <= uint32(v2) {
@@ -119822,7 +119822,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l42:
 					v10 = v2 | v10
 					{
-						t58 := int32(mem[uint32(v5+i32(101345))])
+						t58 := int32(mem[uint32(v5+i32(101857))])
 						t59 := v1
 						v2 = t58
 						if uint32(t59) <= uint32(v2) {
@@ -119868,7 +119868,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					}
 				l46:
 					v7 = v7 | v8
-					t64 := int32(mem[uint32(v5+i32(101345))])
+					t64 := int32(mem[uint32(v5+i32(101857))])
 					t65 := v1
 					v2 = t64
 					if uint32(t65) <= uint32(v2) {
@@ -119880,7 +119880,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				}
 			}
 		l29:
-			t66 := int32(mem[uint32(v5+i32(101345))])
+			t66 := int32(mem[uint32(v5+i32(101857))])
 			if uint32(v1) <= uint32(t66) {
 				goto l30
 			}
@@ -119905,12 +119905,12 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					v5 = t70
 				}
 			l49:
-				t71 := int32(mem[uint32(v5+i32(101345))])
+				t71 := int32(mem[uint32(v5+i32(101857))])
 				if uint32(v1) > uint32(t71) {
 					goto l50
 				}
 			}
-			store32(mem, uint64(uint32(i32(0)))+104968, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+105480, uint32(i32(68)))
 			p72 := i32(0)
 			if v3&i64(1) == 0 {
 				p72 = v6
@@ -119937,14 +119937,14 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 		if v6 != 0 {
 			goto l53
 		}
-		store32(mem, uint64(uint32(i32(0)))+104968, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+105480, uint32(i32(68)))
 		v3 = v3 + i64(-1)
 		goto l17
 	l53:
 		if uint64(v7) <= uint64(v3) {
 			goto l52
 		}
-		store32(mem, uint64(uint32(i32(0)))+104968, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+105480, uint32(i32(68)))
 		goto l17
 	l52:
 		t75 := v7
@@ -120162,7 +120162,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 					}
 				l48:
 					if v2 == 0 {
-						store32(mem, uint64(uint32(i32(0)))+104968, uint32(i32(28)))
+						store32(mem, uint64(uint32(i32(0)))+105480, uint32(i32(28)))
 						m.___shlim(v0, i64(0))
 						mem = m.memory
 						goto l2
@@ -120470,7 +120470,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 			store32(mem, uint32(v8), uint32(t70+i32(-1)))
 		}
 	l58:
-		store32(mem, uint64(uint32(i32(0)))+104968, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+105480, uint32(i32(28)))
 		m.___shlim(v0, i64(0))
 		mem = m.memory
 		goto l2
@@ -120789,7 +120789,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 			goto l89
 		}
 	l88:
-		store32(mem, uint64(uint32(i32(0)))+104968, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+105480, uint32(i32(28)))
 		m.___shlim(v0, i64(0))
 		mem = m.memory
 		v7 = float64(0)
@@ -120827,14 +120827,14 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 		if v12 <= int64(uint32(v4/i32(-2))) {
 			goto l93
 		}
-		store32(mem, uint64(uint32(i32(0)))+104968, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+105480, uint32(i32(68)))
 		v7 = float64(float64(float64(v9)*float64(0x1.fffffffffffffp+1023)) * float64(0x1.fffffffffffffp+1023))
 		goto l2
 	l93:
 		if v12 >= int64(v4+i32(-106)) {
 			goto l94
 		}
-		store32(mem, uint64(uint32(i32(0)))+104968, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+105480, uint32(i32(68)))
 		v7 = float64(float64(float64(v9)*float64(0x1p-1022)) * float64(0x1p-1022))
 		goto l2
 	l94:
@@ -120903,12 +120903,12 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 						goto l102
 					}
 				l105:
-					t119 := int32(load32(mem, uint32(v16<<2+i32(101576))))
+					t119 := int32(load32(mem, uint32(v16<<2+i32(102088))))
 					v7 = float64(float64(float64(v9)*float64(uint32(v0))) * float64(t119))
 					goto l2
 				}
 				t116 := int32(load32(mem, uint32(v3)))
-				t117 := int32(load32(mem, uint32((i32(8)-v16)<<2+i32(101616))))
+				t117 := int32(load32(mem, uint32((i32(8)-v16)<<2+i32(102128))))
 				v7 = float64(float64(float64(v9)*float64(uint32(t116))) / float64(t117))
 				goto l2
 			}
@@ -120956,7 +120956,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 				v1 = i32(0)
 				goto l110
 			l109:
-				t124 := int32(load32(mem, uint32((i32(8)-v21)<<2+i32(101616))))
+				t124 := int32(load32(mem, uint32((i32(8)-v21)<<2+i32(102128))))
 				v6 = t124
 				t125 := i32_div_s(i32(1000000000), v6)
 				v17 = t125
@@ -121356,7 +121356,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 				}
 			}
 		l141:
-			store32(mem, uint64(uint32(i32(0)))+104968, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+105480, uint32(i32(68)))
 		}
 	l140:
 		t187 := _scalbn(v24, v0)
@@ -121647,7 +121647,7 @@ l15:
 			v9 = p35<<2 + v17 + i64(-32)
 			if v9 <= int64(uint32(i32(0)-v2)) {
 				if v9 < int64(v2+i32(-106)) {
-					store32(mem, uint64(uint32(i32(0)))+104968, uint32(i32(68)))
+					store32(mem, uint64(uint32(i32(0)))+105480, uint32(i32(68)))
 					return float64(float64(float64(v3)*float64(0x1p-1022)) * float64(0x1p-1022))
 				}
 				if v12 < i32(0) {
@@ -121727,14 +121727,14 @@ l15:
 					if v11 != float64(0) {
 						goto l44
 					}
-					store32(mem, uint64(uint32(i32(0)))+104968, uint32(i32(68)))
+					store32(mem, uint64(uint32(i32(0)))+105480, uint32(i32(68)))
 				}
 			l44:
 				t51 := _scalbn(v11, int32(v9))
 				mem = m.memory
 				return t51
 			}
-			store32(mem, uint64(uint32(i32(0)))+104968, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+105480, uint32(i32(68)))
 			return float64(float64(float64(v3)*float64(0x1.fffffffffffffp+1023)) * float64(0x1.fffffffffffffp+1023))
 		}
 		return float64(float64(v3) * float64(0))
@@ -123011,7 +123011,7 @@ l3:
 	return v6
 }
 func (m *Module) fn1326() {
-	_ = m._fputs(i32(87439), i32(102000))
+	_ = m._fputs(i32(87949), i32(102512))
 	_abort()
 	panic("unreachable")
 }
@@ -125739,7 +125739,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 	var v4, v5, v6, v7 int32
 	t0 := m.___stack_pointer
 	v4 = t0 - i32(16)
-	p1 := i32(105040)
+	p1 := i32(105552)
 	if v3 != 0 {
 		p1 = v3
 	}
@@ -125788,7 +125788,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 			}
 		l5:
 			{
-				t6 := int32(load32(mem, uint64(uint32(i32(0)))+104996))
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+105508))
 				if t6 != 0 {
 					goto l6
 				}
@@ -125800,7 +125800,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 			if uint32(v3) > uint32(i32(50)) {
 				goto l1
 			}
-			t7 := int32(load32(mem, uint32(v3<<2+i32(101648))))
+			t7 := int32(load32(mem, uint32(v3<<2+i32(102160))))
 			v3 = t7
 			v7 = v2 + i32(-1)
 			if v7 == 0 {
@@ -125840,7 +125840,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 		}
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+104968, uint32(i32(25)))
+	store32(mem, uint64(uint32(i32(0)))+105480, uint32(i32(25)))
 	store32(mem, uint32(v5), uint32(i32(0)))
 	v6 = i32(-1)
 l2:
@@ -125874,7 +125874,7 @@ func (m *Module) _wcrtomb(v0, v1, v2 int32) int32 {
 	return i32(1)
 l1:
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+104996))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+105508))
 		if t0 != 0 {
 			goto l2
 		}
@@ -125882,7 +125882,7 @@ l1:
 			mem[uint32(v0)] = byte(v1)
 			return i32(1)
 		}
-		store32(mem, uint64(uint32(i32(0)))+104968, uint32(i32(25)))
+		store32(mem, uint64(uint32(i32(0)))+105480, uint32(i32(25)))
 		goto l4
 	}
 l2:
@@ -125914,7 +125914,7 @@ l7:
 	mem[uint64(uint32(v0))+1] = byte(int32(uint32(v1)>>12)&i32(63) | i32(128))
 	return i32(4)
 l8:
-	store32(mem, uint64(uint32(i32(0)))+104968, uint32(i32(25)))
+	store32(mem, uint64(uint32(i32(0)))+105480, uint32(i32(25)))
 l4:
 	v3 = i32(-1)
 l0:
@@ -126379,4 +126379,4 @@ func table_init[T1, T2, T3 int | int32 | int64](tab, elems []any, dest T1, src T
 	copy(tab[x:y:len(tab)], elems[z:w:len(elems)])
 }
 
-const data0 = "\ufeff\x00»\x00\u202f\x00\u00ad\x00«\x00\u2029\x00\u2028\x00\u00a0\x00\u2060\x00\xe2\x80\x00\u3000\x00-_.:/{}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal NOTICE = '/notice=([%x_]+):(%a):(%d+):(%d+)'\nlocal function past(time) return time + 0 > now and shown or time end\nlocal function max_ttl_us(settings) return string.match(settings, ' (%d+)') * 1000 end\nlocal function prune(who, id)\n  return (string.gsub(who, NOTICE, function(of, _, ends)\n    if of == id or ends * 1000 <= now then return '' end\n  end))\nend\nlocal function read_records(text, settings, withdrawn)\n  local mine, kept, busy_until = nil, {}, 0\n  for line in string.gmatch(text, '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == settings then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1],\n        notices = string.match(prune(who, withdrawn), '/notice=.*')}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, prune(who, withdrawn)}, ' ')\n    end\n    if used then busy_until = math.max(busy_until, past(seen) + 1.6 * max_ttl_us(used) + 2e6) end\n  end\n  return mine, kept, busy_until\nend\nlocal function post(notices, notice, room)\n  local id, kind, ends = notice.id, '%a', math.ceil(now / 1000) + notice.ms\n  if notice.is_last or #notices > room and not string.find(notices, id, 1, true) then\n    id, kind = '_', notice.kind\n  end\n  local pattern = '/notice=' .. id .. ':(' .. kind .. '):(%d+):(%d+)'\n  local old_kind, old_ends, old_ttl = string.match(notices, pattern)\n  if old_kind ~= notice.kind then old_ends, old_ttl = 0, 0 end\n  if old_ends + 0 >= ends and old_ttl + 0 >= notice.ttl then return notices end\n  ends = math.max(ends + math.min(notice.ms / 4, 5000), old_ends)\n  return string.gsub(notices, pattern, '') .. string.format('/notice=%s:%s:%.0f:%.0f', id,\n    notice.kind, ends, math.max(notice.ttl, old_ttl))\nend\nlocal function write_records(key, line, others, evicts)\n  local lines, oldest = {line, unpack(others)}, 9\n  while oldest > 2 and string.find(lines[oldest] or '', '/notice=') do oldest = oldest - 1 end\n  if lines[9] then table.remove(lines, string.find(lines[oldest], '/notice=') and 9 or oldest) end\n  local text = table.concat(lines, '\\n')\n  if evicts then return not redis.pcall('SET', key, text).err end\n  return not redis.pcall('SET', key, text, 'PX', 86400000).err\nend\nlocal function since(mine, settings)\n  return mine and (mine.last or mine.ago < max_ttl_us(settings)) and mine.came or shown\nend\nlocal function read_text(key)\n  local text = redis.pcall('GET', key)\n  return type(text) == 'string' and text or ''\nend\nlocal function exchange_in(key, client, notice)\n  local text, withdrawn = read_text(key), (notice.kind == 'n' or notice.is_last) and notice.id\n  local mine, kept, busy_until = read_records(text, client.settings, withdrawn)\n  local others = table.concat(kept, '\\n')\n  if client.settings == '' then return shown, others, busy_until end\n  local came, old = since(mine, client.settings), mine and mine.notices or ''\n  local notices = notice.id and notice.kind ~= 'n' and post(old, notice, 3000 - #client.settings)\n    or old\n  local is_current = mine and mine.ago <= max_ttl_us(client.settings) / 8 and notices == old\n    and not (withdrawn and string.find(text, '=' .. withdrawn, 1, true))\n  local line = table.concat({came, shown, client.settings, client.name .. notices}, ' ')\n  if is_current or write_records(key, line, kept, client.evicts) then\n    return came, others, busy_until\n  end\n  return came, others .. '\\n?', now\nend\nlocal function may_use(key)\n  if redis.acl_check_cmd then return redis.acl_check_cmd('SET', key, '') end\n  return not string.find((redis.pcall('GET', key) or {}).err or '', 'access')\nend\nlocal function exchange_settings(settings, name, common_key, evicts, notice)\n  local client = {settings = settings, name = name, evicts = evicts == '1'}\n  local own_key = KEYS[1] .. ':clients'\n  local came, others, busy_until = exchange_in(own_key, client, notice or {})\n  if common_key ~= '' and common_key ~= own_key and may_use(common_key) then\n    local _, more, common_until = exchange_in(common_key, client, {})\n    others = more .. '\\n' .. others\n    busy_until = math.min(busy_until, common_until) > 0 and math.max(busy_until, common_until) or 0\n  end\n  return came, others, busy_until > 0 and busy_until < now\nend\nlocal notice = {id = ARGV[5], kind = string.lower(ARGV[6]), is_last = string.find(ARGV[6], '%u'),\n  ms = tonumber(ARGV[7]), ttl = tonumber(ARGV[8])}\nlocal came, others = exchange_settings(ARGV[1], ARGV[2], ARGV[3], ARGV[4], notice)\nreturn {shown, came, others}\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nlocal due = tonumber(redis.pcall('GET', line .. ':on'))\nlocal owner = redis.pcall('GET', KEYS[1])\nlocal left = redis.call('PTTL', KEYS[1])\nif type(owner) == 'table' then\n  if not string.find(owner.err, 'WRONGTYPE', 1, true) then return owner end\n  if left == -1 then return {0, '-1 0 1'} end\n  return {0, '-2 0 1'}\nend\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nlocal function wait_beside_readers()\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal function is_reader(s) return s and string.sub(s, 57, 57) == 'r' end\nlocal function notify(s, letter, ms)\n  return redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n    letter .. string.sub(s, 49) .. ms)\nend\nlocal function first_ticket(verify)\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s or not verify or is_reader(s) then return s end\n    local n = notify(s, 'n', math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return s end\n    redis.call('ZREM', line, s)\n  end\nend\nlocal function call_readers(own)\n  local longest = 0\n  for _, s in ipairs(redis.pcall('ZRANGE', line, 0, 999)) do\n    if is_reader(s) then\n      local token, ms = string.sub(s, 1, 32), string.sub(s, 45, 48) + 0\n      redis.call('ZADD', set, math.max(redis.call('ZSCORE', set, token) or 0, now + ms), token)\n      redis.pcall('ZREM', line, s)\n      if s ~= own then notify(s, 'y', '') end\n      longest = math.max(longest, ms)\n    end\n  end\n  if longest == 0 then return end\n  for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do notify(s, 'n', i * longest) end\nend\n  local overdue = due and due < now\n  local notified = overdue and due % 1 ~= 0 and first_ticket()\n  local first = first_ticket(overdue)\n  if overdue or not due then due = now + left + 1000 end\n  if first == notified and not is_reader(first) then\n    redis.call('ZREM', line, first)\n    first = first_ticket()\n  elseif overdue then\n    due = due + 0.5\n  end\n  redis.call('PSETEX', line .. ':on', life, string.format('%.15g', due))\n  if is_reader(first) then\n    call_readers(ARGV[1])\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\n  end\n  if tonumber(redis.call('ZSCORE', set, string.sub(ARGV[1], 1, 32)) or 0) > now then\n    redis.call('ZREM', line, ARGV[1])\n    return {1, ''}\n  end\n  return {0, string.format('%.0f %d 1', left, redis.call('ZRANK', line, ARGV[1]) or 0)}\nend\nif owner == 'redlock:shared' then return wait_beside_readers() end\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared'\n  and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0)\n  .. ' ' .. foreign}\x00local line = KEYS[2]\nlocal owner = redis.pcall('GET', KEYS[1])\nlocal left = redis.call('PTTL', KEYS[1])\nif type(owner) == 'table' then\n  if not string.find(owner.err, 'WRONGTYPE', 1, true) then return owner end\n  if left == -1 then return {0, '-1 0 1'} end\n  return {0, '-2 0 1'}\nend\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared'\n  and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0)\n  .. ' ' .. foreign}\x00{redlock}\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal owner, kind = owner_of(KEYS[1])\nif type(owner) == 'table' then owner = redis.call('GET', KEYS[1]) end\nlocal line = redis.pcall('ZRANGE', KEYS[2], 0, 999)\nlocal call = redis.pcall('PUBLISH', 'redlock:wake:', '')\nreturn {owner and string.sub(owner, 1, 256), redis.call('PTTL', KEYS[1]),\n  (line.err or type(call) ~= 'number') and -1 or #line, kind}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal text, old = redis.call('GET', KEYS[1]) or '', {}\nold.run_id, old.born, old.epoch, old.since, old.admitted =\n  string.match(text, '^(%S-):(%d+):(%d+) (%d+) ([01])$')\nlocal is_of_this_data = old.run_id == ARGV[1] and old.born == ARGV[2] and tonumber(old.since) <= now\nlocal function is_stale()\n  return is_of_this_data and tonumber(old.epoch) > tonumber(ARGV[3])\n    and tonumber(old.since) >= tonumber(ARGV[5])\nend\nlocal function judge(admits)\n  if not old.since then return shown, admits end\n  if old.run_id ~= ARGV[1] or old.epoch ~= ARGV[3] or tonumber(old.since) < tonumber(ARGV[6]) then\n    return shown, '0'\n  end\n  if not is_of_this_data then return shown, admits end\n  return old.since, admits == '1' and admits or old.admitted\nend\nif is_stale() then return redis.error_reply('CHANGED the master is already in a later epoch') end\nlocal since, admitted = judge(ARGV[4])\nif is_of_this_data and ARGV[7] ~= '0' and tonumber(ARGV[7]) < tonumber(since) then\n  since, admitted = ARGV[7], ARGV[8]\nend\nlocal new = ARGV[1] .. ':' .. ARGV[2] .. ':' .. ARGV[3] .. ' ' .. since .. ' ' .. admitted\nif new ~= text then redis.call('SET', KEYS[1], new) end\nreturn {since, shown, admitted}\x00redis.call('STRLEN', ARGV[2] .. 'redlock:incarnation' .. ARGV[3])\nlocal found = redis.call('SCAN', ARGV[1], 'COUNT', 1000)\nfor _, key in ipairs(found[2]) do\n  local fenced = string.match(key, '^(.*):fence$')\n  local lock = fenced or key\n  local len = redis.pcall('STRLEN', key)\n  if string.sub(lock, 1, #ARGV[2]) == ARGV[2] and\n     string.sub(lock, #lock - #ARGV[3] + 1) == ARGV[3] and\n     (len == 14 or len == 16 or len == 32) then\n    local v = redis.call('GET', key)\n    if fenced and len == 16 and string.match(v, '^%d+$') or\n       len == 32 and string.match(v, '^[g-v]+$') or v == 'redlock:shared' then\n      return {found[1], lock}\n    end\n  end\nend\nreturn {found[1]}\x00{redlock3}\x00{redlock2}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function is_allowed(...)\n  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true\nend\nlocal function find_run_id()\n  local info = is_allowed('INFO') and redis.pcall('INFO', 'server')\n  return type(info) == 'string' and string.match(info, '\\nrun_id:(%w+)')\nend\nlocal function make_up_run_id(identity, stored)\n  local uptime = tonumber(identity)\n  if not uptime then return string.sub(identity, 2) .. '~' end\n  local start = math.max(math.floor(now / 1e6) - uptime, 0)\n  local stored_start = tonumber(string.match(stored, '^(%x+)~$') or '', 16)\n  if stored_start and math.abs(stored_start - start) <= 2 then return stored end\n  return string.format('%08x~', start)\nend\nlocal function identify(stored)\n  if ARGV[1] ~= '' or ARGV[9] == '' then return ARGV[1] end\n  local is_real = string.find(stored, '[^~]$')\n  return find_run_id() or is_real and '' or make_up_run_id(ARGV[9], stored)\nend\nlocal function read_login(old)\n  local login = {run_id = identify(old.run_id or ''), synced = ARGV[2], loaded = ARGV[3],\n    promotion = ARGV[4], database = ARGV[6], evicted = ARGV[7]}\n  login.was_full = string.find(ARGV[8], 'f')\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  if string.find(ARGV[8], 'a') and old.synced == '1' and old.run_id == login.run_id then\n    login.synced, login.unsynced = '1', true\n  end\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function was_swapped(login, lives)\n  local database = string.match(lives.first or '', '@(%d+)$')\n  return database and database ~= login.database\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id or old.run_id == '' and ARGV[1] == ''\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives) or was_swapped(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then\n    lives.first, lives.recent = login.life .. '@' .. login.database, {}\n  end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    if result.err then login.stale_born = old.born end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function read_info(run_id)\n  if not is_allowed('INFO') then return nil end\n  local info = ''\n  for _, section in ipairs({'server', 'stats', 'cpu', 'commandstats'}) do\n    local text = redis.pcall('INFO', section)\n    if type(text) ~= 'string' then return nil end\n    info = info .. text\n  end\n  for _, field in ipairs({'run_id:' .. run_id, 'hz:', 'evicted_keys:'}) do\n    if not string.find(info, '\\n' .. field, 1, true) then return nil end\n  end\n  return info\nend\nlocal function sum_fields(info, prefix, names, suffix)\n  local total = 0\n  for name in string.gmatch(names, '%S+') do\n    total = total + (string.match(info, '\\n' .. prefix .. name .. suffix .. '(%d+%.?%d*)') or 0)\n  end\n  return total\nend\nlocal function gather_history(login, old, rewound)\n  local info = read_info(login.run_id)\n  if not info then return nil end\n  local function sum(names) return sum_fields(info, '', names, ':') end\n  local function calls(names) return sum_fields(info, 'cmdstat_', names, ':calls=') end\n  local cycles = sum('eventloop_cycles')\n  local idle = math.max(cycles - sum('total_reads_processed total_connections_received'), 0)\n  local numbers = {\n    sum('uptime_in_seconds'),\n    cycles > 0 and idle + 1 or 0,\n    sum('configured_hz'),\n    math.max(sum('hz'), sum('clients_hz')),\n    sum('used_cpu_sys used_cpu_user') * 1e6,\n    sum('used_cpu_sys_main_thread used_cpu_user_main_thread') * 1e6,\n    calls('time'),\n    calls('config|resetstat'),\n    calls('replicaof slaveof') + sum('total_net_repl_input_bytes') + #login.promotion,\n    calls('flushall flushdb swapdb debug trimslots cluster|flushslot'),\n    sum('evicted_keys'),\n    rewound and 1 or 0,\n    old.born or 0,\n  }\n  for i, number in ipairs(numbers) do\n    numbers[i] = string.format('%.0f', math.min(number, 9e15))\n  end\n  return table.concat(numbers, ' ')\nend\nlocal function was_rewound(login, old, lives, verdict, stored)\n  local deleted = not old.born and (old.text ~= '' or lives.text or stored)\n  return deleted or verdict.rolled_back or login.seen.life == login.life\nend\nlocal function parse_history(stored, head)\n  if type(stored) ~= 'string' or #stored >= 400 then return nil end\n  if string.sub(stored, 1, #head) ~= head then return nil end\n  return string.sub(stored, #head + 1)\nend\nlocal function note_other_life(login, history)\n  if not login.seen.life or login.seen.life == login.life then return history end\n  return (string.gsub(history, '%d+$', function(other)\n    return string.format('%.0f', math.max(other, now - login.seen.ago))\n  end))\nend\nlocal function store_history(key, text, login)\n  if (tonumber(login.evicted) or 0) > 0 then return not redis.pcall('SET', key, text).err end\n  return not redis.pcall('SET', key, text, 'PX', 86400000).err\nend\nlocal function update_history(login, old, lives, verdict)\n  local key, head = KEYS[1] .. ':ran', login.run_id .. ':' .. verdict.born .. ' '\n  if not lives.usable or login.run_id == '' then return nil end\n  if not is_allowed('SET', key, '') or not is_allowed('GET', key) then return nil end\n  local stored = redis.pcall('GET', key)\n  local history\n  if verdict.kept then\n    history = parse_history(stored, head)\n  else\n    history = gather_history(login, old, was_rewound(login, old, lives, verdict, stored))\n  end\n  if not history then return nil end\n  history = note_other_life(login, history)\n  if head .. history == stored or store_history(key, head .. history, login) then return history end\nend\nlocal function read_evictions(login)\n  local key = KEYS[1] .. ':ran'\n  local text = is_allowed('GET', key) and redis.pcall('GET', key)\n  if type(text) ~= 'string' then text = '' end\n  local process, count, noticed, harmful = string.match(text, '^evicted (%S*) (%d+) (%d+) (%d+)$')\n  if not process then\n    process, count = string.match(text, '^(%S*):%d+' .. string.rep(' %d+', 10) .. ' (%d+)')\n  end\n  local is_counted = process and string.sub(process, 1, 8) == login.process\n  return {count = is_counted and count or '0', noticed = noticed or '0', harmful = harmful or '0'}\nend\nlocal function store_evictions(login, record)\n  local key = KEYS[1] .. ':ran'\n  local text = table.concat(\n    {'evicted', login.process, login.evicted, record.noticed, record.harmful}, ' ')\n  return is_allowed('GET', key) and is_allowed('SET', key, '')\n    and not redis.pcall('SET', key, text).err\nend\nlocal function forget_evictions(login)\n  local record = read_evictions(login)\n  if login.evicted ~= '' and (login.evicted ~= record.count or record.noticed ~= '0') then\n    store_evictions(login, {noticed = '0', harmful = '0'})\n  end\nend\nlocal NOTICE = '/notice=([%x_]+):(%a):(%d+):(%d+)'\nlocal function past(time) return time + 0 > now and shown or time end\nlocal function max_ttl_us(settings) return string.match(settings, ' (%d+)') * 1000 end\nlocal function prune(who, id)\n  return (string.gsub(who, NOTICE, function(of, _, ends)\n    if of == id or ends * 1000 <= now then return '' end\n  end))\nend\nlocal function read_records(text, settings, withdrawn)\n  local mine, kept, busy_until = nil, {}, 0\n  for line in string.gmatch(text, '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == settings then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1],\n        notices = string.match(prune(who, withdrawn), '/notice=.*')}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, prune(who, withdrawn)}, ' ')\n    end\n    if used then busy_until = math.max(busy_until, past(seen) + 1.6 * max_ttl_us(used) + 2e6) end\n  end\n  return mine, kept, busy_until\nend\nlocal function post(notices, notice, room)\n  local id, kind, ends = notice.id, '%a', math.ceil(now / 1000) + notice.ms\n  if notice.is_last or #notices > room and not string.find(notices, id, 1, true) then\n    id, kind = '_', notice.kind\n  end\n  local pattern = '/notice=' .. id .. ':(' .. kind .. '):(%d+):(%d+)'\n  local old_kind, old_ends, old_ttl = string.match(notices, pattern)\n  if old_kind ~= notice.kind then old_ends, old_ttl = 0, 0 end\n  if old_ends + 0 >= ends and old_ttl + 0 >= notice.ttl then return notices end\n  ends = math.max(ends + math.min(notice.ms / 4, 5000), old_ends)\n  return string.gsub(notices, pattern, '') .. string.format('/notice=%s:%s:%.0f:%.0f', id,\n    notice.kind, ends, math.max(notice.ttl, old_ttl))\nend\nlocal function write_records(key, line, others, evicts)\n  local lines, oldest = {line, unpack(others)}, 9\n  while oldest > 2 and string.find(lines[oldest] or '', '/notice=') do oldest = oldest - 1 end\n  if lines[9] then table.remove(lines, string.find(lines[oldest], '/notice=') and 9 or oldest) end\n  local text = table.concat(lines, '\\n')\n  if evicts then return not redis.pcall('SET', key, text).err end\n  return not redis.pcall('SET', key, text, 'PX', 86400000).err\nend\nlocal function since(mine, settings)\n  return mine and (mine.last or mine.ago < max_ttl_us(settings)) and mine.came or shown\nend\nlocal function read_text(key)\n  local text = redis.pcall('GET', key)\n  return type(text) == 'string' and text or ''\nend\nlocal function exchange_in(key, client, notice)\n  local text, withdrawn = read_text(key), (notice.kind == 'n' or notice.is_last) and notice.id\n  local mine, kept, busy_until = read_records(text, client.settings, withdrawn)\n  local others = table.concat(kept, '\\n')\n  if client.settings == '' then return shown, others, busy_until end\n  local came, old = since(mine, client.settings), mine and mine.notices or ''\n  local notices = notice.id and notice.kind ~= 'n' and post(old, notice, 3000 - #client.settings)\n    or old\n  local is_current = mine and mine.ago <= max_ttl_us(client.settings) / 8 and notices == old\n    and not (withdrawn and string.find(text, '=' .. withdrawn, 1, true))\n  local line = table.concat({came, shown, client.settings, client.name .. notices}, ' ')\n  if is_current or write_records(key, line, kept, client.evicts) then\n    return came, others, busy_until\n  end\n  return came, others .. '\\n?', now\nend\nlocal function may_use(key)\n  if redis.acl_check_cmd then return redis.acl_check_cmd('SET', key, '') end\n  return not string.find((redis.pcall('GET', key) or {}).err or '', 'access')\nend\nlocal function exchange_settings(settings, name, common_key, evicts, notice)\n  local client = {settings = settings, name = name, evicts = evicts == '1'}\n  local own_key = KEYS[1] .. ':clients'\n  local came, others, busy_until = exchange_in(own_key, client, notice or {})\n  if common_key ~= '' and common_key ~= own_key and may_use(common_key) then\n    local _, more, common_until = exchange_in(common_key, client, {})\n    others = more .. '\\n' .. others\n    busy_until = math.min(busy_until, common_until) > 0 and math.max(busy_until, common_until) or 0\n  end\n  return came, others, busy_until > 0 and busy_until < now\nend\nlocal function update_incarnation(login, old)\n  if old.born and login.run_id == '' then return {old.born, shown, ''} end\n  local lives = read_lives(old)\n  local verdict = judge(login, old, lives)\n  add_life(login, old, lives, verdict)\n  local history = update_history(login, old, lives, verdict)\n  return store(login, old, lives, verdict.born), history, not verdict.kept\nend\nlocal function update_evictions(login, is_idle)\n  local record = read_evictions(login)\n  local is_new = login.evicted ~= record.count\n  local is_ahead = tonumber(record.noticed) > now\n  if login.evicted == '' or not is_new and not is_ahead then return record, false end\n  if is_ahead or login.evicted ~= '0' or login.was_full then\n    record.noticed = shown\n    if is_ahead or not is_idle then record.harmful = shown end\n  end\n  return record, not store_evictions(login, record)\nend\nlocal function flag(is_set) return is_set and '1' or '' end\nlocal came, others, is_idle = '', '', false\nif ARGV[10] then\n  came, others, is_idle = exchange_settings(ARGV[10], ARGV[11], ARGV[12], ARGV[13])\nend\nlocal old = read_incarnation()\nlocal login = read_login(old)\nlocal reply, history, is_new = update_incarnation(login, old)\nif reply.err then return reply end\nlocal evictions, unrecorded = {noticed = '0', harmful = '0'}, false\nif not is_new then\n  evictions, unrecorded = update_evictions(login, is_idle)\nelseif not history then\n  forget_evictions(login)\nend\nreturn {reply[1], shown, reply[3], came, others, history or '', evictions.noticed,\n  evictions.harmful, flag(unrecorded), flag(login.unsynced), login.stale_born or ''}\x00local left\nfor _, key in ipairs(KEYS) do\n  local ms = redis.call('PTTL', key)\n  if ms ~= -2 and (ARGV[3] == '0' or redis.call('GET', key) ~= ARGV[1]) then\n    left = (ms < 0 or left == -1) and -1 or math.max(left or 0, ms)\n  end\nend\nif left then return {0, string.format('%.0f', left)} end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('SET', key, ARGV[1], 'PX', ARGV[2])\n  end\nend\nreturn {1, ''}\x00local key, set, line, ticket = KEYS[1], KEYS[2], KEYS[1] .. ':line', ARGV[4]\nlocal owner = redis.call('GET', key)\nlocal left = redis.call('PTTL', key)\nlocal turn = ticket and owner == ARGV[1]\nif owner and owner ~= 'redlock:shared' and not turn then return {0, tostring(left)} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal function is_reader(s) return s and string.sub(s, 57, 57) == 'r' end\nlocal function notify(s, letter, ms)\n  return redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n    letter .. string.sub(s, 49) .. ms)\nend\nlocal function first_ticket(verify)\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s or not verify or is_reader(s) then return s end\n    local n = notify(s, 'n', math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return s end\n    redis.call('ZREM', line, s)\n  end\nend\nlocal function call_readers(own)\n  local longest = 0\n  for _, s in ipairs(redis.pcall('ZRANGE', line, 0, 999)) do\n    if is_reader(s) then\n      local token, ms = string.sub(s, 1, 32), string.sub(s, 45, 48) + 0\n      redis.call('ZADD', set, math.max(redis.call('ZSCORE', set, token) or 0, now + ms), token)\n      redis.pcall('ZREM', line, s)\n      if s ~= own then notify(s, 'y', '') end\n      longest = math.max(longest, ms)\n    end\n  end\n  if longest == 0 then return end\n  for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do notify(s, 'n', i * longest) end\nend\nlocal ends = tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0)\nlocal function check_queue()\n  if not ticket then\n    if ends > now then return {0, tostring(ends - now)} end\n    if not owner and first_ticket() then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    return {0, tostring(string.sub(t, 45, 48) + 0)}\n  end\nend\n    end\n  end\n  local first = first_ticket(not ticket)\n  turn = is_reader(first)\n  if first and not turn\n    and (not ticket or owner and type(redis.pcall('ZRANK', line, ticket)) == 'number') then\n    return {0, tostring(left)}\n  end\nend\nlocal refusal = ARGV[3] == '0' and not turn and check_queue()\nif refusal then return refusal end\nredis.call('ZADD', set, math.max(ends, now + ARGV[2]), ARGV[1])\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nif owner ~= 'redlock:shared' then\n  redis.call('SET', key, 'redlock:shared', 'PX', ARGV[2])\nend\nif ticket then redis.pcall('ZREM', line, ticket) end\nif turn then call_readers() end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn {1, ''}\x00local owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif not owner then\n  redis.call('PSETEX', KEYS[1], ARGV[2], ARGV[1])\n  redis.pcall('ZREM', KEYS[2], ARGV[3])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nreturn {1, ''}\x00if ARGV[4] == '0' then return {-3, ''} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nlocal T, delta = tonumber(ARGV[3]), tonumber(ARGV[5])\nlocal repair, advance = ARGV[7] == '1', ARGV[7] == '2'\nif advance and not owner then return {-4, ''} end\nlocal known = tonumber(redis.call('GET', KEYS[2]) or '0')\nlocal floor = math.max(known, tonumber(ARGV[4]) + delta)\nif known == 0 then floor = math.max(floor, now + delta - tonumber(ARGV[6]) * 1000) end\nlocal too_high = T > now + delta and T ~= known + 1\nif not repair then\n  floor = math.max(floor, now - delta)\n  if T <= floor then return {-1, string.format('%.0f', math.max(floor, now))} end\n  if too_high then return {-2, string.format('%.0f', now)} end\nend\nif not owner then\n  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nlocal stored = too_high and floor or math.max(T, floor)\nredis.call('SET', KEYS[2], string.format('%.0f', stored), 'PX', ARGV[6])\nreturn {1, ''}\x00,;|\x00,|\x00 |\x00{\x00abcdefghijklmnopqrstuvwxyz\x00; check whether the server has reached maxclients, or is down behind a proxy\x00query: sentinel_username or sentinel_password is empty\x00its memory is full: raise maxmemory\x00too many unanswered requests, or out of memory\x00Out of memory\x00options: not set up by redlock_options_init(), or for a newer library\x00options: not set up by redlock_lock_options_init(), or for a newer library\x00use a master whose INFO has a run_id, and that clients reach directly\x00, except early\x00connection lost: unexpected reply\x00appendonly\x00expected one URL, not a list: pass each URL separately\x00use Redis or Valkey\x00; if it requires a client certificate, set tls-cert and tls-key\x00set tls-cert and tls-key to a certificate that the server accepts and its key\x00non-local key\x00non local key\x00maxmemory_policy\x00give your user write access to the socket: see the server's unixsocketperm; for a TCP port, check this machine's SELinux or AppArmor policy\x00the lock is already held, or an operation on it is under way\x00missing ']' at the end of the array\x00make all nodes available, or wait for the startup delay\x00may have forgotten locks, because node %u of the list is not new: it will vote after the startup delay\x00in use, as the lock '%s' shows: it will vote after the startup delay\x00day\x00%012llx\x00+psetex\x00ERR syntax\x00ERR Syntax\x00hand_max\x00retryMax\x00reconnectMax\x00handMax\x00%.*s~%08x\x00\\x%02x\x00-+   0X0x\x00-0X+0X 0X-0x+0x 0x\x00renew\x00expected two lists of nodes at most: old | new\x00ghijklmnopqrstuv\x00resource: expected 1 to %d bytes, got %zu\x00%s %llu\x00node %u: the master is %s:%u, in epoch %llu\x00%lu\x00%u.%06u\x00%s:%u\x00[%s]:%u\x00%.56s/%u\x00%.8s#%u\x00permits: expected 1 to %d, got %u\x00the master is confirmed by %u of %u %s, but needs %u\x00; its run_id is not yet known to %u\x00text\x00node-timeout\x00connectTimeout\x00nodeTimeout\x00the lease ran out\x00still held by another owner when the wait timed out\x00granted after a delay in this program: extending first\x00too many nodes: 32 at most\x00too many of them, 32 at most\x00connection lost\x00localhost\x00use one of the certificate's host names in its URL, or reissue it for this host\x00no host\x00node %u: removed, since it is no longer in any list\x00the new list\x00another list\x00too many connections to list\x00same server as node %u of the list\x00same server group as node %u of the list\x00the old list\x00a reply without a request\x00export\x00its master at the announced address: TLS: no answer to the handshake: perhaps no TLS on that port\x00write redis:// instead of rediss://, or give its TLS port\x00tls-cert\x00check whether its keys were deleted, evicted or lost in a restart\x00the term script\x00the handshake script\x00accept\x00hash to the same slot\x00node_rtt_seconds_count\x00request->sent\x00a reply before its request was sent\x00invalid argument\x00credentials_file: each node has its own file, so add the new nodes and their files to the settings file, or create a new client\x00%u new nodes, and this client has room for %u more: create a new client\x00handshake failure; check that the server has a cipher in common with this client\x00handed over to the next lock of this client\x00another client\x00query: not supported: remove the '?' and the parameters after it; timeouts and TLS files are options of the client\x00min_validity_percent\x00minValidityPercent\x00longer than max-ttl, which is a minute by default\x00rlk_cluster_init\x00finish the work sooner, or raise that limit\x00wait\x00quorumWait\x00this process was paused or too busy to renew it\x00check that the host is up and that no firewall blocks it\x00check that the server is not stuck and that no firewall blocks it\x00another owner may have held the lock, but too few nodes could confirm it\x00too few nodes renewed it\x00enable this command on the server: rename-command or your provider may have disabled it\x00another client may have had it\x00max_in_flight\x00node_in_flight\x00maxInFlight\x00no answer yet\x00the Cluster does not agree on this master yet\x00not connected yet\x00no answer from DNS yet\x00second_repl_offset\x00+time, +get or +set\x00+pttl or +set\x00no password is set\x00node_rtt_seconds_bucket\x00path: expected unix:///path/to/socket\x00+config|get\x00+scan, +strlen or +get\x00__redisAsyncDisconnect\x00createArrayObject\x00createIntegerObject\x00createBoolObject\x00createNilObject\x00createStringObject\x00createDoubleObject\x00another list of servers was set before this one took effect\x00key_format\x00key-format\x00%s uses the key format '%s', and this client '%s': their locks do not exclude each other. Next: give all clients the same key format\x00with voters=3, each voter gets its own hash tag: remove the hash tag from the key format\x00keyFormat\x00+pexpireat\x00executing the script can't\x00valkeys\x00evicted_keys\x00always\x00unknown status\x00db: locks in a Cluster use database 0: remove the path after the hosts\x00two lists\x00both lists\x00wait; to prevent this, keep the locks in a database that nothing flushes or replaces, and turn the restart guard off in tests\x00no scripts\x00Sentinel and Cluster need scripts\x00its contents\x00wrong number of arguments\x00cur->idx < prv->elements\x00a reply with too many elements\x00redlock:incarnation:clients\x00max number of clients\x00permits\x00node_debts\x00errorstats\x00rediss\x00aof_rewrite_in_progress\x00the group names a server that has another role: a failover may be in progress\x00node %u: cannot resolve the name: %s; trying its previous address\x00cannot resolve the name, and a different server is at the node's previous address\x00a server with another ID answers at this address\x00host: listed twice: list each server once, by its own address\x00at the announced address\x00URL of node %u: a URL with voters=3 must stand alone in its list, because its shards are not independent servers\x00Cluster servers\x00not supported by this build or by the servers\x00host: too many: the largest supported group has 64 servers\x00accept_unseen_failovers\x00refuse_unseen_failovers\x00unseen-failovers\x00use a master whose INFO has a run_id, and that clients reach directly, or accept unseen failovers\x00restarts and failovers\x00acceptUnseenFailovers\x00refuseUnseenFailovers\x00keep the locks on a smaller group, or on independent masters\x00:readers\x00grant +info to its ACL user, or accept the risk of two holders with 'unseen-failovers = accept' in the settings or options\x00set its maxmemory-policy to noeviction, or accept the risk of two holders with 'unseen-failovers = accept' in the settings or options\x00connect to a server that answers INFO, or accept the risk of two holders with 'unseen-failovers = accept' in the settings or options\x00raise maxclients on the server, or close other connections\x00attempt->pins >= pins\x00%.20sms\x00expected 1 ms to retry_max_ms\x00expected 1 ms to reconnect_max_ms\x00connect_timeout_ms\x00node_timeout_ms\x00retry_min_ms\x00reconnect_min_ms\x00expected 1 ms to max_ttl_ms\x00node %u: may have lost locks, and does not vote for %llu ms\x00held for %llu ms\x00no answer in time: %s TTL of %u ms allows only %u ms\x00node %u: no answer for %u ms\x00ttl_ms: too short: drift and min_validity_percent leave nothing of %u ms\x00; an answer took %u ms, which is too long for a TTL of %u ms\x00max_hold_ms: too short: a lease must last longer than %d ms\x00option tls\x00enable TLS 1.2 or newer in the server's tls-protocols\x00num-other-sentinels\x00Sentinels\x00credentials\x00has evicted keys and may have lost locks\x00has been a replica and may have lost locks\x00redisProcessCallbacks\x00redis\x00it is\x00flags\x00yes\x00:lives\x00connected_slaves\x00no random bytes\x00token: expected 1 to 64 bytes\x00too long: the limit is 1024 bytes\x00, and votes\x00scheme: there is a quote in front of it; write the URL without quotes\x00wait_in_pauses\x00waitInPauses\x00if that server has failed, restart it or wait for the failover; otherwise make the group announce an address that this client can reach and, with TLS, a TLS port whose certificate covers the announced host (at an IP address, a host of the URL is enough); see docs/sentinel-and-cluster.md#announced-addresses\x00remove-dead-witnesses\x00; its key never expires\x00does\x00these nodes share no majority with the current ones, so two clients could hold one lock: give both lists first, 'old | new'; if the old nodes are gone for good, restart this process with only the new ones\x00the change of nodes cannot finish, because too few of the old nodes can vote: if the old nodes are gone for good, restart this process with only the new ones\x00a variable other than %s: a list has only URLs, separated by commas, spaces, plain quotes or newlines\x00expected a URL such as redis://HOST:PORT: a list has only URLs, separated by commas, spaces, plain quotes or newlines\x00unexpected text after a URL: a list has only URLs, separated by commas, spaces, plain quotes or newlines\x00names\x00a JSON object is not a list of nodes: give only the array of URLs, for example with jq .nodes\x00no nodes\x00another client has used another list of nodes\x00%s uses %u of the %u nodes of this client: their majorities need not overlap. Next: give all clients the same list of nodes\x00%s has %s in its list in place of %s: their majorities need not overlap. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u of them: their majorities need not overlap. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u, and not enough of them are the same: their majorities need not overlap. Next: give all clients the same list of nodes\x00ttl_ms: %u ms is above max-ttl, %u ms, of %s: line %u: ask for less, or raise max-ttl for all clients of the nodes\x00ttl_ms: %u is above the client's max_ttl_ms, %u ms: ask for less, or raise max_ttl_ms in all clients of the nodes\x00expected printable characters without spaces\x00node_rtt_seconds\x00uptime_in_seconds\x00URL of node %u: %s is in both lists, but with different URLs\x00unexpected '%c': expected one JSON array with all URLs\x00a URL after the ']': expected one JSON array with all URLs\x00expected 1 to %d node URLs\x00+%.8s\x00%s%.*s\x00/id=%.*s\x00lacks the permission %s: %.*s\x00the client's\x00called from a thread other than the event loop's\x00lacks the permission +%s|%s\x00%s (%u%s), not %u%s\x00node %u: does not vote for %llu ms%s\x00too few of these nodes can vote yet, so the client keeps using the previous ones%s\x00credentials_file: %zu files for %u nodes: give one for all, or one for each, in the order of the nodes%s\x00the key '%s' %s%s and expires, so it is treated as a lock that another library holds%s\x00expected 1 to %d node URLs%s\x00%.*s%s%.*s%s\x00%s%.*s%s%s\x00%s%s%s%s\x00line %u: %s%s%s\x00node %u: up%s%s\x00restart the %zu that the group reports as down or, if %s gone for good and not merely cut off, run %s%s\x00%s: %s%s\x00new %s%s %llu s%s\x00check that this client can connect and log in to the %zu that the group does not report as down%s\x00%s, so it cannot be distinguished from a restarted node%s\x00node %u: was admitted%s\x00REDLOCK_%s\x00localhost%s@%s\x00=%s\x00certificate needs subjectAltName=%s:%s\x00expected NAME = VALUE, such as key-format = lock:%s\x00redlock:wake:%s\x00%s%s%sURL of node %zu (%s):%s\x00%.*s/%s\x00; use %s+cluster://%s\x00; see docs/sentinel-and-cluster.md#%s\x00the slot of the locks is unavailable: slot %u has no owner according to %u of %u %s\x00certificate is for %s, not %s\x00%s: expected the path of a file, not %s\x00cannot ask %s %s\x00unexpected reply to %s\x00%s, because %s\x00%s: in this cluster, the key format '%s' belongs to the shard %s\x00%s: a cluster needs a hash tag, and the key format '%s%%s' belongs to the shard %s\x00%s: %u of %u %s %s not answer, and the group cannot vote with fewer than %u. Next: find them with 'redlock status', and %s\x00URL of node %zu: %s\x00URL of node %u: %s\x00%s: the server at %s belongs to another group, which could grant the same locks. Next: %s\x00attempt %u lost: %s\x00node %u: has no queue for this client: %s\x00 %s%.*s%s: %s\x00line %u: %s: %s\x00credentials_file: %s: %s\x00node %u: down: %s\x00cannot resolve the name: %s\x00the %s begins or ends with whitespace: %s\x00not renewed: %s\x00certificate refused: %s\x00the TLS files cannot be reloaded, so the previous ones are still used: %s\x00login to the Sentinel failed: %s\x00its %s may go unnoticed: %s\x00REDLOCK_NODES: %s\x00%s, votes in %llu s\x00new master, votes in %llu s\x00hour\x00allocator\x00syntax error\x00Protocol error\x00__redisSetError\x00for\x00rlk_node_answer\x00local answer, fault = 1, nil\nfor _, key in ipairs(KEYS) do\n  local owner = redis.pcall('GET', key)\n  if type(owner) == 'table' and not string.find(owner.err, 'WRONGTYPE', 1, true) then\n    fault = owner\n  end\n  local n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\n  if not n and answer ~= 0 then answer = owner and 0 or -1 end\n  if n and n ~= 1 then\n    local line, done = key .. ':line', 0\nif n == 2 then\n  done = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', key, tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\n    if done == 2 and answer == 1 then answer = 2 end\n  end\nend\nreturn fault or answer\x00use a longer TTL, which gives the servers more time to answer\x00no common protocol version: perhaps the server has no TLS 1.2 or newer\x00does not answer as a Cluster server\x00the Sentinels report another run_id for the master: it has just restarted, or its address leads to another server\x00%s, so the master cannot be distinguished from another server\x00correct its URL: redis+sentinel://HOST,HOST,HOST/NAME lists Sentinels, redis+cluster://HOST servers of a Cluster, and redis://HOST any other server\x00host: is only a number: write HOST:PORT for each server\x00stop the running script with SCRIPT KILL, or restart the server\x00correct the host name in its URL, or check that this machine reaches its DNS server\x00cluster\x00its master\x00No such master\x00has a new or restarted master\x00is a replica, not a master\x00counter\x00query: expected ?db=n, and no other parameter\x00path: contains a control character\x00host: contains a space or a control character\x00name: contains a space or a control character\x00a string without a NUL character\x00does not answer as a Sentinel of Redis 6.2 or later\x00put the Sentinels' password at the end of its URL: ?sentinel_password=PASSWORD, and &sentinel_username=USER for an ACL user\x00held by another owner\x00token: \"redlock:shared\" is reserved for readers, choose another\x00token, per_thread: not both, since two threads with the same owner token would not exclude each other\x00one needs the other\x00shared, fence: not both, since a fencing token identifies a single holder\x00a smaller number\x00expected a whole number\x00db: expected a number\x00noaddr\x00correct the URL in all clients, so that it leads only to servers of one group or, if it already does, restart this client; see docs/sentinel-and-cluster.md#a-server-of-another-group\x00list each server once, either by itself or through its group\x00the server at %.120s belongs to another group\x00URL of node %u: a group and its own member are both listed (see node %u), so it would vote twice: keep only the group\x00node_up\x00expected a pointer that receives the client, and a loop\x00needs tls-key, too\x00needs tls-cert, too\x00query: sentinel_username needs sentinel_password, too\x00expected yes or no\x00+info\x00resource: its key may not end in \"%s\", as helper keys of other locks do\x00unknown\x00s_down\x00cluster is down\x00fence: only with one resource, since each has a fencing token of its own\x00reason\x00the lease expires soon\x00%s: no node has a rediss:// URL, so the password would be sent in clear text: write rediss:// in the URLs, or remove the option\x00a function\x00wait; to prevent this, raise its maxmemory or keep the locks on a server with maxmemory-policy noeviction\x00its statistics were reset, which may hide an eviction\x00fix the source of the credentials, which is read again for each connection\x00not a regular file, so it cannot be read again for each connection\x00Server closed the connection\x00redlock:incarnation\x00replication\x00garnet_version\x00redis_version\x00:line:on\x00unpin\x00min\x00node %u: has changed since the login\x00node %u: answers again\x00retryMin\x00reconnectMin\x00server, votes in\x00node, votes in\x00rlk_subscriber_open\x00rlk_round_open\x00+strlen\x00no random bytes for an owner token\x00refused the fencing token\x00-nan\x00+scan\x00\\n\x00raise this program's limit on open files: ulimit -n\x00URL of node %zu:%n\x00redlock_node_rtt_seconds_sum\x00no_quorum\x00onQuorum\x00host: not ASCII: write an international name in its xn-- form\x00%s:term\x00drift_ppm\x00driftPpm\x00command called from\x00processItem\x00+zrem\x00credentials_file: the URL of node %u names a user or a password, too: keep one of them\x00histogram\x00Permission denied: make it readable by the user that runs this program\x00+pttl\x00longer than max-ttl\x00maxTtl\x00ssl\x00tell\x00 channel\x00sentinel\x00does not answer as a Sentinel\x00+del\x00too few nodes answered its renewal\x00the lease of '%s' expires soon, because max_hold_ms allows no further renewal\x00node_timeouts_total\x00node_requests_total\x00attempts_total\x00grants_total\x00waits_total\x00node_disconnects_total\x00node_connects_total\x00node_errors_total\x00renewals_total\x00refusals_total\x00losses_total\x00releases_total\x00node_late_replies_total\x00node_replies_total\x00handed_on_total\x00called_total\x00id != RLK_SCRIPTS || !command->several\x00normal\x00redlock:trial\x00atRisk\x00moveToNextTask\x00ok\x00+zrank\x00libredlock\x00use another name or key format if the key holds other data, or delete it if it is an abandoned lock\x00__redisGetSubscribeCallback\x00give_back\x00used_memory_peak\x00rlk_cluster_fini\x00auth\x00Bad multi-bulk length\x00Bad bulk string length\x00not read on Windows, where any user can create it: delete it, or move it to a protected folder and set REDLOCK_CONFIG to its path\x00expected an absolute path\x00enough\x00mismatch\x00config-epoch\x00; %u %s another master or epoch\x00announces the master at a loopback address, which other machines cannot reach\x00URL of node %u: same master name as node %u: list all Sentinels of a group in one URL; separate groups need different names, or three addresses each\x00lib/core/round.h\x00it cannot write to its disk: free some space, or see its log\x00unexpected reply: a reply that is too long\x00locks_waiting\x00onWaiting\x00no answer while connecting\x00host: missing\x00cannot send: out of memory, or closing\x00is not a string\x00is busy running\x00too few nodes have a queue: polling\x00+config\x00a cluster needs a hash tag\x00/etc/redlock.conf\x00-inf\x00+Inf\x00myself\x00the master is confirmed by %u of %u %s, but reports a later epoch itself\x00off\x00f8d63fd448258a7eb3616747aa952cc5effae87f\x00must not be negative\x00slave\x00tls=true\x00ssl=true\x00Bad integer value\x00has no value\x00Bad bignum value\x00Bad bool value\x00Bad nil value\x00Bad simple string value\x00Bad double value\x00the key redlock:incarnation has an invalid value\x00expected a REDLOCK_MISMATCH_ value\x00expected a REDLOCK_GUARD_ value\x00its renewal was not yet due\x00Protocol error, got %s as reply type byte\x00minute\x00node_can_vote\x00too few nodes can vote\x00missing closing quote\x00unexpected text after the closing quote\x00no-appendfsync-on-rewrite\x00redisAsyncHandleWrite\x00late\x00the server does not accept the client certificate\x00the server asks for a client certificate\x00renew the server's certificate\x00expected accept or refuse\x00use a TTL that is well above the longest pause\x00some nodes have not answered, and may already be in use\x00purpose\x00redlock_client_close\x00true or false\x00a majority of the nodes no longer has this lease\x00expected tell, refuse or ignore\x00 and %u more\x00+zadd or +zscore\x00+zremrangebyscore\x00+pttl or +pexpire\x00check that a Redis or Valkey server is there\x00they are\x00name: longer than 127 bytes, or a bad %-escape\x00host: too long, or a bad %-escape\x00path: too long, or a bad %-escape\x00no credentials: the program supplied none\x00%s lacks %s of nodes, and other clients may too. Next: give all clients both lists before any gets the new list alone\x00local key = KEYS[1]\nlocal owner = redis.call('GET', key)\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return 1 end\nif not n and not ARGV[2] then return owner and 0 or -1 end\nlocal line, done = key .. ':line', 0\nif ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\nif n == 2 then\n  done = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn done\x00URL of node %u: this client was created for nodes without TLS: create a new one\x00a second list of nodes begins here: keep one\x00given twice: keep one\x00a whole number, and not a negative one\x00:line\x00check that the host is up and reachable from this machine\x00check the clocks of the server and of this machine\x00ERR Could not find scripting engine\x00outcome\x00+time\x00no answer in time\x00the lock was refused, but no holder was confirmed in time\x00SENTINEL RESET on the others, one at a time\x00client_name\x00get-master-addr-by-name\x00does not answer as a Sentinel for a master of that name\x00user name\x00clientName\x00role\x00tls_cert_file, tls_key_file\x00tls_cert_file\x00credentials_file\x00tls_ca_file\x00expected an absolute path, such as C:\\redlock\\file\x00credentials-file\x00preload-file\x00key_format: not set, so this client would lock other keys than those that use the settings file (%s: line %u: key-format): set the same format, or give no URLs to use that file\x00correct the user or password in its URL or credentials file\x00correct the password in its URL or credentials file\x00%s: set REDLOCK_NODES=URL,URL,..., or REDLOCK_CONFIG to the path of a settings file\x00REDLOCK_CONFIG: is set, but names no file\x00; a Cluster has one file\x00tlsKeyFile\x00tlsCertFile\x00credentialsFile\x00tlsCaFile\x00expected on, off or durable\x00, or once all nodes are available\x00%s: the key format is not read from the environment, so this client would lock other keys: set it as an option or in the settings file, or unset the variable\x00unreachable\x00SET in the handshake\x00the\x00gauge\x00the number is too large\x00Double value is too large\x00+zrange\x00DB index is out of range\x00Multi-bulk length out of range\x00Bulk string length out of range\x00node_may_change\x00node-may-change\x00%s has %s of nodes, and other clients may too. Next: give all clients the same list before the next step of the change\x00nodeMayChange\x00message\x00; voters=3 counts as three\x00rlk_names_free\x00rlk_lock_free\x00redlock_lock_free\x00cluster node\x00names no node\x00new or flushed node\x00redis_mode\x00server_mode\x00not allowed in cluster mode\x00DENIED the server is in protected mode\x00rlk_encode\x001d1b6095bf0bfc8dab570f11d727c0f3ba240fde\x00shared: only with one resource\x00run CONFIG SET appendonly yes, or restart it; see docs/operations.md#disable-persistence\x00:fence\x00query: voters is given twice\x00query: sentinel_username or sentinel_password is given twice\x00URL of node %u: same %s as node %u (%s); it would vote twice\x00resources: one of them is listed twice\x00trace\x00unsubscribe\x00/etc/passwd\x00without any password\x00the password of a rediss:// node would be sent in clear text: write rediss:// here too, or give this node its own password\x00invalid password\x00NOAUTH the server requires a password\x00more than two lines: expected a password, or a user and, on the next line, a password\x00restart guard\x00in this cluster, the key format belongs to another shard\x00second\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nfor _, key in ipairs(KEYS) do\n  local _, kind = owner_of(key)\n  if kind then return {string.sub(key, 1, 256), kind} end\nend\x00Unknown sentinel subcommand\x00ERR unknown command\x00check the Cluster with 'redis-cli --cluster check', and give all clients one redis+cluster:// URL in place of the Cluster's servers; see docs/sentinel-and-cluster.md\x00if a failover is under way, wait for it; otherwise run 'redlock status', which shows what each Sentinel or Cluster server answers, and what to do; see docs/sentinel-and-cluster.md\x00%s: the group counts %u Sentinels, and the URL lists fewer, so a minority that has forgotten the others could confirm a former master. Next: list all of them, or remove those that are gone; see docs/sentinel-and-cluster.md\x00list the Sentinels and the name of their master in one redis+sentinel:// URL; see docs/sentinel-and-cluster.md\x00maxHold\x00withheld\x00permits: for one name, without token, shared and unless_held\x00locks_held\x00the lease ran out, or the lock is not held\x00unlessHeld\x00%ld\x00myid\x00pid\x00runid\x00master_replid\x00certificate is not yet valid\x00run_id\x00!claim->owed\x00it was not renewed\x00%s: no node has a rediss:// URL, so the TLS settings are ignored and connections are not encrypted\x00granted\x00the nodes answered too slowly or this process was paused\x00was restarted or has lost keys since it was first used\x00TLS files have changed: %s; the previous ones are still used\x00total_commands_processed\x00the client is closed\x00a held lock has not been renewed since the last change of nodes: the new list takes effect when it is renewed or released\x00certificate has expired\x00%s, and may have forgotten locks: it will vote once they have expired\x00redlock:shared\x00the client is closed to new locks, because it is draining or drained\x00certificate is self-signed\x00aof_rewrite_scheduled\x00cancelled\x00!subscriber->failed\x00cluster support disabled\x00aof_enabled\x00query: not supported: remove the '?' and the parameters after it; family is not needed, since both IPv4 and IPv6 are tried\x00!lock->freed\x00calloc and free are both needed\x00TLS files have changed: they were reloaded\x00can evict keys, but its INFO has no evicted_keys, so it could lose locks unnoticed\x00no permission for INFO with some sections, so it could lose locks unnoticed\x00%s, so it could lose locks unnoticed\x00persistence was turned off while it ran, so a crash could lose locks unnoticed\x00its data was flushed or replaced\x00+zadd\x00list a master that shares no data with other servers instead\x00ignored, since only REDLOCK_NODES and REDLOCK_CONFIG are read from the environment: use the settings file or an option instead\x00per_thread: only for redlock_mutex_new(), since the locks of a loop belong to its thread\x00redisAsyncHandleRead\x00%s:%llu:%d\x00 %llu %d\x00there are %u %s, and the largest supported group has %d\x00resources: expected 1 to %d\x00appendfsync\x00is Garnet, whose scripts may not be atomic\x00aof_last_rewrite_time_sec\x006c61cbe60f71adfcdd14a79528c78cdda60dedec\x002a96d8550c04bdab9bcbf086da6b34def39de8dc\x0025e207d4cfa55dcd6ed163570493aed643ca5e4c\x00lib/core/attempt.c\x00hiredis/hiredis.c\x00lib/core/names.c\x00lib/core/cluster.c\x00lib/core/lock.c\x00lib/client/close.c\x00lib/lock/handle.c\x00lib/core/node.c\x00lib/redis/encode.c\x00lib/redis/subscribe.c\x00hiredis/read.c\x00hiredis/async.c\x00b\x00rwa\x00wait until the server has loaded its data\x00node %u: has passed to a server with other data\x001e9e6250232712474f00abb19aff84cf17f172fa\x00replica\x00tls-ca\x0058bd858d9fe70e8a22787c92cdf96a4d1025851a\x00f40d659e54ced0d250d763c08b52900fe85b020a\x00\"'`\x00?sentinel_\x00redlock_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789+-._\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ+-_\x00query: unknown parameter: expected rediss+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00query: unknown parameter: expected redis+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00\\\\\x00;\\\x00:\\\x00[\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ\x00REDLOCK_EBUSY\x00REDLOCK_EENTROPY\x00READONLY\x00XX\x00PX\x00NX\x00%%%02X\x00REDLOCK_ETIMEDOUT\x00REDLOCK_ELOST\x00query: not supported: remove the '?' and the parameters after it, and write the password as redis://:PASSWORD@HOST\x00put its password into its URL: redis://:PASSWORD@HOST\x00host: contains '@', ':' or '='; write a password as :PASSWORD@HOST\x00LIST\x00names no node: expected URLs such as redis://HOST:PORT\x00'%s' is not a URL: expected redis://HOST:PORT\x00expected rediss:// in front of each node; for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write rediss+cluster://HOST:PORT\x00query: for a Cluster, write rediss+cluster://HOST:PORT\x00scheme: for a Cluster, write rediss+cluster://HOST:PORT\x00expected redis:// in front of each node; for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write redis+cluster://HOST:PORT\x00query: for a Cluster, write redis+cluster://HOST:PORT\x00scheme: for a Cluster, write redis+cluster://HOST:PORT\x00host: separate the hosts with commas only, as in rediss+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in rediss+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected rediss+cluster://HOST:PORT,HOST:PORT\x00host: separate the hosts with commas only, as in redis+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in redis+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected redis+cluster://HOST:PORT,HOST:PORT\x00NOSCRIPT\x00CROSSSLOT\x00CLIENT\x00SET\x00CONFIG GET\x00SELECT\x00PXAT\x00REDLOCK_KEY_FORMAT\x00WRONGPASS\x00DNS\x00REDLOCK_TTL_MS\x00TLS\x00%s: set REDLOCK_NODES=URL,URL,..., or write nodes = URL, URL, ... into %s. To try it: eval \"$(redlock cluster start)\"; export REDLOCK_NODES\x00more than one '|': expected OLD NODES | NEW NODES\x00NOREPLICAS\x00ret == REDIS_ERR\x00CLUSTER\x00grant this permission to the user with ACL SETUSER\x00reply->element[2]->type == REDIS_REPLY_INTEGER\x00query: not supported: remove the '?' and the parameters after it, and write the database as redis://HOST/NUMBER\x00IFEQ\x00IP\x00NOPROTO\x00unexpected reply to HELLO\x00type == REDIS_ERR_IO\x00no run_id in its INFO\x00no permission for INFO\x00it has no INFO\x00CLUSTERDOWN\x00MASTERDOWN\x00TRYAGAIN\x00NAN\x00REDLOCK_ENOQUORUM\x00task->type == REDIS_REPLY_ERROR || task->type == REDIS_REPLY_STATUS || task->type == REDIS_REPLY_STRING || task->type == REDIS_REPLY_VERB || task->type == REDIS_REPLY_BIGNUM\x00errorstat_NOPERM\x00OOM\x00REDLOCK_ENOMEM\x00PTTL\x00turn on automatic renewal, extend the lease in time, or use a longer TTL\x00other clients use a different node list, key format or maximum TTL\x00%s uses a maximum TTL of %s, and this client %s: their restart guards differ. Next: give all clients the same maximum TTL\x00set at_risk_ms to less than half of the TTL\x00the credentials callback also serves a rediss:// node, whose password could be sent in clear text: write rediss:// here too, or give each node its own password in a file or its URL\x00set a password on the server, and put it into its URL\x00the server does not recognize the host name (SNI); check the host in its URL\x00start the server there, or correct host and port in its URL\x00start the server there, or correct the path in its URL\x00leave the database number out of its URL\x00leave the password out of its URL\x00correct the database number at the end of its URL\x00a URL\x00a URL without a name: expected nodes = URL\x00it is a replica: list its master instead, or use a redis+sentinel:// or redis+cluster:// URL\x00cluster->locks == NULL\x00subscriber->io == NULL\x00cb != NULL\x00settings: NULL\x00%s: NULL\x00lock: NULL\x00resource: NULL\x00ACL\x00REDLOCK_EINVAL\x00EVAL\x00ASK\x00REDLOCK_OK\x00NOAUTH\x00unexpected reply to AUTH\x00prv->type == REDIS_REPLY_ARRAY || prv->type == REDIS_REPLY_MAP || prv->type == REDIS_REPLY_SET || prv->type == REDIS_REPLY_PUSH\x00parent->type == REDIS_REPLY_ARRAY || parent->type == REDIS_REPLY_MAP || parent->type == REDIS_REPLY_SET || parent->type == REDIS_REPLY_PUSH\x00REDLOCK_EMISMATCH\x00reply->element[0]->type == REDIS_REPLY_STRING\x00PING\x00LOADING\x00REDLOCK_CONFIG\x00tTfF\x00MISCONF\x00INF\x00WRONGTYPE\x00TIME\x00SETNAME\x00is a Sentinel, which keeps no locks; use %s+sentinel://%s,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected rediss+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, in one URL without spaces: rediss+sentinel://HOST,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in redis+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in redis+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected redis+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, in one URL without spaces: redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported: remove the '#' and what follows it; for Sentinel, write redis[s]+sentinel://HOST,HOST,HOST/NAME\x00unexpected reply to SUBSCRIBE\x00query: unknown parameter (in a password, write & as %26): expected rediss+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00query: unknown parameter (in a password, write & as %26): expected redis+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00REDLOCK_EHELD\x00MOVED\x00REDLOCK_EUNSUPPORTED\x00REDLOCK_ECLOSED\x00REDLOCK_EEXPIRED\x00REDLOCK_EABANDONED\x00REDLOCK_ECANCELED\x00REDLOCK_EFORKED\x00c->flags & REDIS_SUBSCRIBED\x00REDLOCK_ETHREAD\x00user: give the credentials once, before the first host, and write a comma in them as %2C\x00too long for a settings file: the limit is 64 KiB\x00host: too long: the limit for all hosts and ports together is 4 KiB\x00EVALSHA\x00set tls-ca to the certificate of its CA\x00***@\x00fail?\x00client: NULL, is it closed?\x00/?\x00\n?\x00?family=\x00&family=\x00host=\x00master_set=\x00voters=\x00/%s=\x00for=\x00redis_cluster=\x00master=\x00user=\x00addr=\x00redis_sentinel=\x00sentinel_username=\x00master_name=\x00service_name=\x00masterName=\x00serviceName=\x00sentinelServiceName=\x00node=\x00/notice=\x00sentinel_password=\x00?password=\x00&password=\x00pid=\x00sentinelMasterId=\x00?db=\x00&db=\x00@=\x00&=\x00?&,;\x00#;\x00%32[^:]:%*[^:]:%lu:\x00localhost:\x00\nevicted_keys:\x00sentinels:\x00\nuptime_in_seconds:\x00sentinel:\x00role:\x00\nmaster_replid:\x00\nrun_id:\x00\ntotal_commands_processed:\x00[::1]:\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:\x00expected at most 99\x00abcdefABCDEF:.0123456789\x00d64242f79bbd09ca87e154eaf770ab166d812149\x00f2b7ef06d7431fd55107cee9412917f5251811a8\x00not UTF-8 text: save the file as UTF-8\x000464786f8289d994a61d792e1f76c34bd079dec7\x00bc88963bf812d275baf652d64d4bc3a7ee83f6a7\x00ae6564a98250a3a7ddeed27be365467cc5c98037\x00121c24906eb22e57e8036258a0d104ceb7fa8436\x00b97f33138464c78e6a1ce8c16f24e789f40a1b26\x00255\x0017760ad9ccc7a2b376134c23528f25fca0a03225\x0038bfd8cb661506a8d694c981f8284ec7af921115\x007de45c6dd70f1b6cf276720a831b393d5d1289b3\x00ca3cbdeb6eef27461896c746a6d924b6a3991533\x00password: write / as %2F, ? as %3F and # as %23\x00cluster-3\x00query: voters must be 1 or 3\x00db: expected a number, as in rediss+sentinel://HOST,HOST,HOST/NAME/2\x00db: expected a number, as in redis+sentinel://HOST,HOST,HOST/NAME/2\x00cluster-2\x00::1\x00-1\x00expected at least 1\x00local owner = redis.call('GET', KEYS[1])\nif not owner then return -1 end\nif owner ~= ARGV[1] then return 0 end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nif ARGV[3] then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end\nreturn 1\x00local all = true\nfor _, key in ipairs(KEYS) do\n  local owner = redis.call('GET', key)\n  if owner and owner ~= ARGV[1] then return 0 end\n  all = all and owner\nend\nif not all then return -1 end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('PEXPIRE', key, ARGV[2]) end\nend\nreturn 1\x00local key, set = KEYS[1], KEYS[2]\nlocal owner = redis.call('GET', key)\nif owner and owner ~= 'redlock:shared' then redis.pcall('ZREM', set, ARGV[1]) return 0 end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = owner and tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0) or 0\nif ends <= now then redis.pcall('ZREM', set, ARGV[1]) return -1 end\nif ends < now + ARGV[2] then\n  redis.call('ZREMRANGEBYSCORE', set, 0, now)\n  redis.call('ZADD', set, now + ARGV[2], ARGV[1])\nend\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn 1\x004f43ce7f1d3723ac9a78fa95152129b3fed0ece0\x00password: write / as %2F, ? as %3F and # as %23; after the hosts, write @ as %40\x00expected at most 500000\x00expected 1 to 86400000\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nif ARGV[2] and redis.pcall('ZREM', line, ARGV[2]) == 1 and redis.pcall('PTTL', line) == -2 then\n  redis.pcall('DEL', line .. ':on')\nend\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nlocal was = redis.call('ZREM', set, ARGV[1])\nlocal owner = redis.call('GET', key)\nif owner == 'redlock:shared' then\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\n  if last then return was end\nelseif not ARGV[2] or owner ~= ARGV[1] then\n  return owner and 0 or -1\nend\nlocal n = redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return was end\nlocal done = 0\nif n == 2 then\n  done = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn was == 1 and done or 0\x00must be more than 0\x00a whole number above 0\x00it refuses writes without its replicas: bring them back or, if it never fails over to one, run CONFIG SET min-replicas-to-write 0\x00link->connecting.address > 0\x00cluster->names.count == 0\x00seed != 0\x00lists->nodes[0] != 0\x00,|/\x00:\\/\\/\x00:/\x00%cvoter3/\x00valkey://\x00unix://\x00valkeys://\x00; if that port uses TLS, write rediss://\x00name: contains ',', ';' or '|': list all Sentinels before the name, and begin any other node with redis://\x00expected NAME = VALUE, or else a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00URL of node %u: a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00valkey+cluster://\x00valkeys+cluster://\x00rediss+cluster://\x00scheme: expected redis://, rediss://, valkey://, valkeys:// or unix://, or else redis+sentinel:// or redis+cluster://\x00valkey+sentinel://\x00valkeys+sentinel://\x00rediss+sentinel://\x00redis+sentinel://\x00Acquires under way.\x00Connections that were closed or lost.\x001 if the node is connected and answering, and its votes count.\x00Commands sent.\x00Leases handed over within the client.\x00Commands not answered yet.\x00Lock objects.\x00Answers that were errors.\x001 if the node is believed to be able to grant locks.\x00Time from sending a command to receiving its answer.\x00Attempts that failed, by reason.\x00Answers that came too late.\x00Leases that ended without a release.\x00Attempts to acquire a lease.\x00Lease extensions, by outcome.\x00Commands not answered in time.\x00Connections that became usable.\x00Leases acquired after a notification from a node.\x00Acquires that had to wait, by waiting method.\x00Leases that are valid.\x00Leases released.\x00Leases acquired.\x00Releases that the node has not confirmed.\x00Releases that a node has not confirmed.\x00Answers, errors included.\x00Verbatim string 4 bytes of content type are missing or incorrectly encoded.\x000123456789abcdefABCDEF:.\x00127.\x00is set, but names no node: expected URL,URL,...\x00redlock-\x00--\x00?&;,\x00-_.:@+,\x00*append*\x00&redlock:wake:*\x00%.*s://***\x00 (old list: %zu of %zu, needs %zu; new list: %zu of %zu, needs %zu)\x00password: missing (user:password@host, or :password@host)\x00port: expected a number from 1 to 65535 (an IPv6 address goes in brackets)\x00 (if the old nodes are gone for good, restart this process with only the new ones)\x00certificate is from an unknown CA (%s)\x00%s (%s, process %s of %s)\x00 (a single remote server)\x00 (all nodes are needed until the restart guard is over)\x00 (to see its type, grant +type to the ACL user)\x00expected exactly one %s (and %% for a percent sign)\x00(null)\x00token: not for readers (shared)\x00 (%zu of %zu needed)\x00replaced node, votes in %llu s (its address has passed to a server with other data)\x00!(c->flags & REDIS_IN_CALLBACK)\x00query: sentinel_username or sentinel_password is too long, or has a bad %-escape (write % as %25)\x00user: too long, or a bad %-escape (write % as %25)\x00password: too long, or a bad %-escape (write % as %25)\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function is_allowed(...)\n  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true\nend\nlocal function find_run_id()\n  local info = is_allowed('INFO') and redis.pcall('INFO', 'server')\n  return type(info) == 'string' and string.match(info, '\\nrun_id:(%w+)')\nend\nlocal function make_up_run_id(identity, stored)\n  local uptime = tonumber(identity)\n  if not uptime then return string.sub(identity, 2) .. '~' end\n  local start = math.max(math.floor(now / 1e6) - uptime, 0)\n  local stored_start = tonumber(string.match(stored, '^(%x+)~$') or '', 16)\n  if stored_start and math.abs(stored_start - start) <= 2 then return stored end\n  return string.format('%08x~', start)\nend\nlocal function identify(stored)\n  if ARGV[1] ~= '' or ARGV[9] == '' then return ARGV[1] end\n  local is_real = string.find(stored, '[^~]$')\n  return find_run_id() or is_real and '' or make_up_run_id(ARGV[9], stored)\nend\nlocal function read_login(old)\n  local login = {run_id = identify(old.run_id or ''), synced = ARGV[2], loaded = ARGV[3],\n    promotion = ARGV[4], database = ARGV[6], evicted = ARGV[7]}\n  login.was_full = string.find(ARGV[8], 'f')\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  if string.find(ARGV[8], 'a') and old.synced == '1' and old.run_id == login.run_id then\n    login.synced, login.unsynced = '1', true\n  end\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function was_swapped(login, lives)\n  local database = string.match(lives.first or '', '@(%d+)$')\n  return database and database ~= login.database\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id or old.run_id == '' and ARGV[1] == ''\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives) or was_swapped(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then\n    lives.first, lives.recent = login.life .. '@' .. login.database, {}\n  end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    if result.err then login.stale_born = old.born end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function read_evictions(login)\n  local key = KEYS[1] .. ':ran'\n  local text = is_allowed('GET', key) and redis.pcall('GET', key)\n  if type(text) ~= 'string' then text = '' end\n  local process, count, noticed, harmful = string.match(text, '^evicted (%S*) (%d+) (%d+) (%d+)$')\n  if not process then\n    process, count = string.match(text, '^(%S*):%d+' .. string.rep(' %d+', 10) .. ' (%d+)')\n  end\n  local is_counted = process and string.sub(process, 1, 8) == login.process\n  return {count = is_counted and count or '0', noticed = noticed or '0', harmful = harmful or '0'}\nend\nlocal function store_evictions(login, record)\n  local key = KEYS[1] .. ':ran'\n  local text = table.concat(\n    {'evicted', login.process, login.evicted, record.noticed, record.harmful}, ' ')\n  return is_allowed('GET', key) and is_allowed('SET', key, '')\n    and not redis.pcall('SET', key, text).err\nend\nlocal function forget_evictions(login)\n  local record = read_evictions(login)\n  if login.evicted ~= '' and (login.evicted ~= record.count or record.noticed ~= '0') then\n    store_evictions(login, {noticed = '0', harmful = '0'})\n  end\nend\nlocal function has_lost_data(login, old, lives, verdict)\n  local evictions = read_evictions(login)\n  local evicted = old.born and (evictions.harmful ~= '0' or evictions.count ~= login.evicted)\n  local reset_now = old.born and not verdict.kept\n  local reset_before = lives.count > #lives.recent\n  local deleted = not old.born and lives.usable and lives.text\n  return reset_now or reset_before or deleted or evicted and login.evicted ~= ''\nend\nlocal longest_lease, backdate_by = ARGV[10], ARGV[11]\nlocal old = read_incarnation()\nlocal login = read_login(old)\nif old.born and login.run_id == '' then return {old.born, shown, ''} end\nlocal lives = read_lives(old)\nlocal verdict = judge(login, old, lives)\nlocal promoted = promotion_differs(login, lives)\nadd_life(login, old, lives, verdict)\nif old.born and verdict.born + longest_lease <= now then return {'votes', shown, ''} end\nif promoted or has_lost_data(login, old, lives, verdict) then return {'used', shown, ''} end\nif backdate_by == '' then return {'new', shown, ''} end\nforget_evictions(login)\nreturn store(login, old, lives, string.format('%.0f', now - backdate_by))\x00%s, %s:%d, %s()\x00created by the parent process: create a client after fork() or daemon()\x00its thread exited without calling redlock_mutex_unlock()\x00; %u not shown (see 'redlock status')\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal out, queue, readers = {}, {}, 0\nlocal function tell(kind, number, ms, token)\n  local ours = #token == 32 and not string.find(token, '[^g-v]')\n  local head = string.sub(token, 1, ours and 16 or math.min(8, math.floor(#token / 2)))\n  out[#out + 1] = string.format('%s %d %.0f %s %s', kind, number, ms,\n    string.sub(redis.sha1hex(token), 1, 8), (string.gsub(head, '[^!-~]', '?')))\nend\nlocal function look(kind, number, key)\n  local owner = owner_of(key)\n  if type(owner) ~= 'string' then return owner end\n  local line = redis.pcall('ZRANGE', key .. ':line', 0, 999, 'WITHSCORES')\n  if not line.err and #line > #queue then queue = line end\n  if owner ~= 'redlock:shared' then tell(kind, number, redis.call('PTTL', key), owner) end\n  return owner\nend\nlocal key = KEYS[1]\nlocal owner = look('h', 0, key)\nif type(owner) == 'table' then return owner end\nif owner == 'redlock:shared' then\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\n  local set = redis.call('ZRANGE', key .. ':readers', 0, 999, 'WITHSCORES')\n  for i = 1, #set, 2 do\n    if set[i + 1] - now > 0 then\n      readers = readers + 1\n      if readers <= 100 then tell('r', 0, set[i + 1] - now, set[i]) end\n    end\n  end\nend\nlocal at = #key - ARGV[1]\nfor i = 0, 63 do look('p', i, string.sub(key, 1, at) .. '#' .. i .. string.sub(key, at + 1)) end\nfor i = 1, math.min(#queue, 200), 2 do tell('w', 0, queue[i + 1], string.sub(queue[i], 1, 32)) end\nout[#out + 1] = string.format('n %d %d', readers, #queue / 2)\nreturn table.concat(out, '\\n')\x00expected nodes on both sides of '|'\x00all locks must be in one slot of the Cluster: remove the braces from the key format, or put a fixed hash tag before the name, as in '{locks}%s'\x00grant its ACL user access to the key, or give all clients a key format with a prefix that the user may access, such as 'app:%s'\x00is not a master: its role is '%s'\x00NOPERM this user has no permissions to run the 'hello'\x00'eval'\x00wait for the failover or the migration to finish; if none is under way, run 'redis-cli --cluster check'\x00'accept' or 'refuse'\x00'tell', 'refuse' or 'ignore'\x00'on', 'off' or 'durable'\x00'evalsha'\x00host: '[' without ']'\x00host: text after ']'\x00user: missing before '@'\x00name: contains '&' or '=': begin the parameters with '?'\x00,|[]\"'\x00 \t\r\n;|&+\\\"'\x00lock '\x00the '\x00-_.:/[]@%\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:%\x00:@/?#\x00:/?#\x00,/?#\x00&#\x00\"\\x%02x\"\x00\"\\t\"\x00!rlk_is_elsewhere(lock->client) && \"from a thread other than the event loop's\"\x00\"\\r\"\x00\"\\n\"\x00!client->closing.gone && \"this client was already closed\"\x00!(lock->is_permit ? rlk_permit_of(lock)->freed : lock->core.freed) && \"this lock was already freed\"\x00\"\\%c\"\x00\"%c\"\x00\"\\b\"\x00\"\\a\"\x00\\\"\x00=\"\x00} \x00,;| \x000%u \x00%s %u \x00at the announced address \x00 has no \x00 of \x00has the type \x00 and \x00or restarted \x00ERR \x00-----BEGIN \x00MOVED \x00; \x00line %u: \x00. Next: \x00no credentials: \x00CLUSTER FORGET on all the others, for each of these IDs: \x00needs %s: \x00lacks the permission %s: \x00warning: \x00, cannot vote: \x00the slot of the locks is unavailable: \x00...': \x00, \x00%llu.%06llu\n\x00%llu\n\x00# HELP redlock_%s %s\n# TYPE redlock_%s %s\n\x00:\n\x00Support for formatting long double values is currently disabled.\nTo enable it, add -lc-printscan-long-double to the link command.\n\x00,;| \n\x00*3\r\n$4\r\nINFO\r\n$11\r\nreplication\r\n$5\r\nstats\r\n\x00*2\r\n$4\r\nINFO\r\n$5\r\nstats\r\n\x00*2\r\n$4\r\nINFO\r\n$6\r\nserver\r\n\x00*2\r\n$4\r\nINFO\r\n$11\r\nreplication\r\n\x00*5\r\n$6\r\nCONFIG\r\n$3\r\nGET\r\n$10\r\nappendonly\r\n$11\r\nappendfsync\r\n$25\r\nno-appendfsync-on-rewrite\r\n\x00+OK\r\n\x00*1\r\n$4\r\nTIME\r\n\x00*3\r\n$6\r\nCONFIG\r\n$3\r\nGET\r\n$8\r\n*append*\r\n\x00 \t\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x05\x00\x00\x00\t\x00\x00\x00\x11\x00\x00\x00\xff\xff\xff\xff\xfd\xff\xff\xff\xfb\xff\xff\xff\xf7\xff\xff\xff\xef\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\xe9\x90\x00\x00\x01\x00\x00\x00\x8c\xc9\x00\x00\xf9\x93\x00\x00\x00\x00\x00\x00)\x95\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00A\xc9\x00\x00\x00\x00\x00\x00\x01\x00\x00\x005\x94\x00\x003\xd2\x00\x00\x00\x00\x00\x00&\xea\x00\x00.\xff\x00\x00\x00\x00\x00\x00\xba\xd0\x00\x004\x00\x01\x00\x00\x00\x00\x00\xa4\xea\x00\x00f\xff\x00\x00\x01\x00\x00\x00\"\x00\x00\x00#\x00\x00\x00\x00\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00/\x00\x00\x000\x00\x00\x001\x00\x00\x002\x00\x00\x00\x00\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00/\x00\x00\x000\x00\x00\x001\x00\x00\x002\x00\x00\x003\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ghijklmnopqrstuv\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00B\x00\x00\x00\x05\xef\x00\x00A\x00\x00\x00\x9c\xa2\x00\x004\x00\x00\x00Ţ\x00\x00A\x00\x00\x00+\xc5\x00\x00\b\x00\x00\x00\x1e\x96\x00\x00\t\x00\x00\x00\xfc\xda\x00\x00\v\x00\x00\x00i\x90\x00\x00\v\x00\x00\x00D\x90\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00\xc6\xc9\x00\x005\xbe\x00\x00F$\x01\x00\b\x00\x00\x00\x91\xca\x00\x005\xbe\x00\x00\xef&\x01\x00\x10\x00\x00\x00-\xca\x00\x005\xbe\x00\x00\xa4$\x01\x00\x18\x00\x00\x00\xb2\xc9\x00\x005\xbe\x00\x00\xc5%\x01\x00 \x00\x00\x00y\xca\x00\x005\xbe\x00\x00I%\x01\x00(\x00\x00\x00\x19\xca\x00\x005\xbe\x00\x00\xe4%\x01\x000\x00\x00\x00\x02\xca\x00\x005\xbe\x00\x00\xe1#\x01\x008\x00\x00\x00Ǖ\x00\x00l\xdf\x00\x00{$\x01\x00@\x00\x00\x00\x9f\x9a\x00\x00l\xdf\x00\x00\x9d&\x01\x00H\x00\x00\x00no such setting: the settings are \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x007\x00\x00\x008\x00\x00\x00\x01\x00\x00\x00out of memory\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the master has changed since the login\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the server has changed since the login\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00another server has answered on the same connection: a proxy has hidden a restart or a failover, or spreads commands over several servers\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00a server with another ID answers at this address\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00out of memory\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the master has changed since the login\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the group has a new master\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer in time\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00its group has not confirmed this master lately\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00b\x01\x00.\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer; connecting again\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x01\x00\x00\x00I\x00\x00\x00J\x00\x00\x00WRONGTYPE\x00\x00\x00^\x00\x00\x00_\x00\x00\x00g\x00\x00\x00h\x00\x00\x00i\x00\x00\x00j\x00\x00\x00k\x00\x00\x00\xfa\xff\xff\xff\xfb\xff\xff\xff\xfa\xff\xff\xffz\x00\x00\x00{\x00\x00\x00|\x00\x00\x00\x00\x00\x00\x00}\x00\x00\x00\x01\x00\x00\x00connection lost: the server answers only on other connections\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too long for a user and a password: each must be shorter than 64 KiB\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00start time unknown: it cannot vote for a fencing token\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x89\xe6\x00\x00\xae\xfd\x00\x00V\x8c\x00\x00a\x8c\x00\x00\xeeP\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa3\xfb\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\t\x00\x00\x00\x14\x00\x00\x00\v\x00\x00\x00\f\x00\x00\x00\x0e\x00\x00\x00\f\x00\x00\x00\x14\x00\x00\x00\x0f\x00\x00\x00\r\x00\x00\x00\x89\xc7\x00\x00\x89\xc7\x00\x00\xfb\xca\x00\x00\x97\x03\x01\x00`\xf2\x00\x00!\r\x01\x00` \x00\x00\x7f\x00\x00\x00\x80\x00\x00\x00\x81\x00\x00\x00\x82\x00\x00\x00\x83\x00\x00\x00\x84\x00\x00\x00\xf8+\x00\x00\x8f6\x00\x00\x846\x00\x00ڽ\x00\x00\x82\x12\x01\x00\xd2\x11\x01\x00\x8c\x00\x00\x00\x8d\x00\x00\x00\x8e\x00\x00\x00\x00\x00\x00\x00\x8a\x00\x00\x00\x01\x00\x00\x00cannot send: out of memory, or closing\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd4\xcb\x00\x006W\x01\x00\x00\x00\x00\x00\x15\xc9\x00\x00\xd8\xe9\x00\x00\x00\x00\x00\x00\x15\xc9\x00\x00.\xbe\x00\x00\x01\x00\x00\x00\x15\xc9\x00\x00\x80\xdb\x00\x00\x01\x00\x00\x00\x15\xc9\x00\x00|\xa2\x00\x00\x01\x00\x00\x00ڽ\x00\x00\x91\xab\x00\x00\x00\x00\x00\x00\a\x00\x00\x00cannot resolve the name: no answer from DNS yet\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too many connections to list\x00\x00\x00\x00\n\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00z\x00\x00\x00\xa4\x00\x00\x00\xa5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*1\r\n$4\r\nPING\r\n\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd1\xfb\x00\x00\x15\x00\x00\x00\xa8\x03\x01\x00\x17\x00\x00\x00\x0f\xff\x00\x00\x19\x00\x00\x00\x81\x03\x01\x00\x19\x00\x00\x00\xae\xf5\x00\x00\x1f\x00\x00\x00-\xfe\x00\x00\x1f\x00\x00\x00\x19\x05\x01\x00'\x00\x00\x005\x05\x01\x00)\x00\x00\x00\x16\xff\x00\x00*\x00\x00\x00\xb0\xfc\x00\x00+\x00\x00\x00\x92\xfb\x00\x00/\x00\x00\x00\xb7\v\x01\x000\x00\x00\x00\x99\x03\x01\x00-\x00\x00\x008\xfe\x00\x00-\x00\x00\x00!\xfe\x00\x00-\x00\x00\x00A\x05\x01\x00,\x00\x00\x00\x8d\xe6\x00\x00\x1c\x00\x00\x00\x14\xc8\x00\x00\x1c\x00\x00\x00u\xe1\x00\x00\x13\x00\x00\x00\x81\x9a\x00\x00\x14\x00\x00\x00\xa3\xe3\x00\x00\x16\x00\x00\x00|\x96\x00\x00\x18\x00\x00\x00\x13\xe3\x00\x00\x18\x00\x00\x00\xb3\xce\x00\x00(\x00\x00\x00A\xe1\x00\x00.\x00\x00\x00\xac\xdf\x00\x00\x1d\x00\x00\x00R\x8a\x00\x000\x00\x00\x00\xbf\xc3\x00\x00-\x00\x00\x00P\xe1\x00\x00-\x00\x00\x00\xfb\xe0\x00\x00-\x00\x00\x00F\xb5\x00\x00\n\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xeb\x96\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00<\xc9\x00\x00\x00\x00\x00\x00\xeb\x96\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00F\xd3\x00\x00O\xd3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf6\xda\x00\x00\x00\x00\x00\x00\xeb\x96\x00\x00\xe2\xc8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xeb\x96\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00w\x96\x00\x00\xe2\xc8\x00\x00O\xd3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00w\x96\x00\x00\x00\x00\x00\x00\xf6\xda\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xeb\x96\x00\x00\x00\x00\x00\x00\xf6\xda\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe2\xc8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xeb\x96\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe2\xc8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe2\xc8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe2\xc8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf6\xda\x00\x00\x00\x00\x00\x00\xa4\xdf\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe2\xc8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe2\xc8\x00\x00N\x8c\x00\x00&\xef\x00\x00O\xd3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x004\xc8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\xcb\x00\x00\x00\x00\x00\x00\xeb\x96\x00\x00\xe2\xc8\x00\x00\x00\x00\x00\x00N\x8c\x00\x00\x00\x00\x00\x00\xe2\xc8\x00\x00O\xd3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe2\xc8\x00\x00\xeb\x96\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00n\x96\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xeb\x96\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00F\xd3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00<\xc9\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xeb\x96\x00\x00\xe2\xc8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf6\xda\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x004\xc8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00#\xd3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00,\xd3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00&\xef\x00\x004\xd3\x00\x00\x00\x00\x00\x00w\x96\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa4\xdf\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xae\x98\x00\x00\xae\x98\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe2\xc8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe2\xc8\x00\x00N\x8c\x00\x00&\xef\x00\x00O\xd3\x00\x00\x00\x00\x00\x00\xf6\xda\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x004\xc8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00#\xd3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x004\xc8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00N\x8c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa4\xdf\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xae\x98\x00\x00\xae\x98\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00,\xd3\x00\x004\xc8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\xcb\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x004\xc8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\xcb\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xeb\x96\x00\x00\x00\x00\x00\x00\xf6\xda\x00\x00\x00\x00\x00\x00,\xd3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x004\xd3\x00\x00&\xef\x00\x00\x00\x00\x00\x00\xa4\xdf\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xae\x98\x00\x00\xae\x98\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf6\xda\x00\x00\x00\x00\x00\x004\xd3\x00\x004\xc8\x00\x00\xeb\x96\x00\x00\x00\x00\x00\x00\xa4\xdf\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xae\x98\x00\x00\xae\x98\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00<\xc9\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe2\xc8\x00\x00\x00\x00\x00\x00\xf6\xda\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xeb\x96\x00\x00\x00\x00\x00\x00\xf1\xc6\x00\x00;\xc7\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xeb\x96\x00\x00\x00\x00\x00\x00\xf6\xda\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xeb\x96\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00w\x96\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa1\xd4\x00\x00a\xf1\x00\x00hj\x01\x00\x1b\x00\x00\x00\xa7\x12\x01\x00-\x10\x01\x00\xd4j\x01\x00\x06\x00\x00\x00\xb3\x82\x00\x00\xdd\x0f\x01\x00\xecj\x01\x00\x19\x00\x00\x00\x9a6\x00\x00'\x11\x01\x00Pk\x01\x00'\x00\x00\x00/\x04\x00\x00\x8f\xe1\x00\x00\xeck\x01\x00\x02\x00\x00\x00\x02,\x00\x00\x7f\x10\x01\x00\xf4k\x01\x00\r\x00\x00\x00(H\x01\x00P\x11\x01\x00(l\x01\x00\x1e\x00\x00\x00\xdb%\x00\x00\xa8\x10\x01\x00\xa0l\x01\x00%\x00\x00\x00L\x81\x00\x008\xf1\x00\x004m\x01\x00\b\x00\x00\x00\xb7r\x00\x00z\xcf\x00\x00Tm\x01\x00\v\x00\x00\x00\xbf\x13\x01\x00\xd1\x10\x01\x00\x80m\x01\x00\n\x00\x00\x00y\xb5\x00\x00!\xf3\x00\x00\xa8m\x01\x00\x1e\x00\x00\x00ut\x00\x00\xf8\xf2\x00\x00 n\x01\x00O\x00\x00\x00w\x16\x00\x00\xb4\x0f\x01\x00\\o\x01\x00`\x00\x00\x00\b\x15\x01\x00\xfe\x10\x01\x00\xdcp\x01\x00\x11\x00\x00\x00\x82\x18\x01\x00\xc0\xf2\x00\x00 q\x01\x00+\x00\x00\x00~\xe4\x00\x00\xd9\x17\x01\x00\xccq\x01\x00\x05\x00\x00\x00o+\x01\x00y\x11\x01\x00\xe0q\x01\x00'\x00\x00\x00\xdf3\x00\x00V\x10\x01\x00|r\x01\x00\v\x00\x00\x00\xd6.\x00\x00\x0f\xf1\x00\x00\xa8r\x01\x00\x1b\x00\x00\x00an error without a message\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00, with args beginning with\x00run the '\x00user_script:\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbb\x00\x00\x00\xbc\x00\x00\x00\xbd\x00\x00\x00\xbe\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xcb\"\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf2 \x01\x00\x01\x00\x00\x00\x00\x00\x00\x00\xb6 \x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc8 \x01\x00\x01\x00\x00\x00\x00\x00\x00\x00\xc0 \x01\x00\x02\x00\x00\x00\x00\x00\x00\x00\xbb#\x01\x00\x00\x00\x00\x00\x01\x00\x00\x00\xa8#\x01\x00\x01\x00\x00\x00\x01\x00\x00\x00p#\x01\x00\x00\x00\x00\x00\x02\x00\x00\x00\xf9\"\x01\x00\x01\x00\x00\x00\x02\x00\x00\x00\x81#\x01\x00\x00\x00\x00\x00\x01\x00\x00\x00\x94#\x01\x00\x01\x00\x00\x00\x01\x00\x00\x00\xd4\"\x01\x00\x00\x00\x00\x00\x02\x00\x00\x00\xe6\"\x01\x00\x01\x00\x00\x00\x02\x00\x00\x00password=\x00\x00\x006W\x01\x00\x00\x00\x00\x00\x10\x00\x00\x00@\x00\x00\x00 \x00\x00\x00@\x00\x00\x00@\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00expected a duration: 500ms, 10s, 1m30s, 2h, 1d or plain seconds\x00the duration is too long\x00\x00\x00\x00\x00\x00\x00\x00.\xa2\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00(\xb5\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\v\xf1\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00w\xe4\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\xe0\xc8\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00X\xc6\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\x00\xd1\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\xd1\xcd\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00*\xb5\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00\xbc\xf0\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00B\x8c\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00:... (a URL, not a path)\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00password=\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x98\x01\x01\x00\xd4\x01\x01\x00q\x8a\x00\x00]\xda\x00\x00D\xc7\x00\x00\x86\xbd\x00\x00e\x94\x00\x00\x9e\x94\x00\x00X\xd3\x00\x00\xa6\x90\x00\x00<\xa2\x00\x00\xf6\x89\x00\x00\a\x8f\x00\x00+\r\x01\x00\xfa\xd1\x00\x00\x97\xda\x00\x00a\xc5\x00\x00\x15\x01\x01\x00ڟ\x00\x003\xdd\x00\x00o\xdd\x00\x00Z\xf6\x00\x004\x02\x01\x00\xd4\xfc\x00\x00LP\x01\x00T\x9e\x00\x00B\x95\x00\x00V\x02\x01\x00\xca\x02\x01\x00\xb9\x02\x01\x00,\xef\x00\x00\xd6\xe8\x00\x00\xa2\x89\x00\x00\xd1\xc1\x00\x00i\x9d\x00\x00\xe9\x88\x00\x00U\x9f\x00\x00f\xf2\x00\x00F\xbd\x00\x00\xd3\xcd\x00\x00\xf7\x87\x00\x00\xc7\x1f\x01\x00\x00\x00\x00\x00\x9d\xe6\x00\x00\v\x02\x01\x00\xd5\xe6\x00\x00\xd5\xe6\x00\x00\xd5\xe6\x00\x00\xd5\xe6\x00\x00{\x8b\x00\x00{\x8b\x00\x00{\x8b\x00\x00{\x8b\x00\x00^\x8b\x00\x00!\xbb\x00\x00C\xe7\x00\x00\x0e\x9e\x00\x00z\xbc\x00\x00?\xbf\x00\x00,Q\x01\x00{\x8b\x00\x00\xf2\xa3\x00\x00\x1b\xc1\x00\x00\xc1\xc4\x00\x00[\x99\x00\x00Ϟ\x00\x00\xd7\xe1\x00\x00REDLOCK_NODES\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb0\x97\x00\x00\xbb\x97\x00\x00\x05\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00%\xdc\x00\x00\xf1\xf2\x00\x00\x06\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x06\xdc\x00\x00\xe0\x90\x00\x00\x06\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf9\xdb\x00\x00\xee\x89\x00\x00\x06\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\xdc\x00\x00d\xdc\x00\x00\a\x00\x00\x00p\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Š\x00\x00\xf4\xc8\x00\x00\x01\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00k\x18\x01\x00\x01\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ɠ\x00\x00\xf8\xc8\x00\x00\x02\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\xb4\xa0\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x86\xa0\x00\x00\x10\x8e\x00\x00\x02\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00t\xdb\x00\x00\x00\x00\x00\x00\x05\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9a\xd2\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\xc8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00S\x18\x01\x00\x00\x00\x00\x00 \xa1\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8e\x93\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00\x87\x0f\x01\x00\x00\x00\x00\x00c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x96\xa0\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x003\xa0\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00D\xa0\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa3\xa0\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00Q\xa0\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00b\xa0\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00s\xa0\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00\x93\x12\x01\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb9\x95\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00\x93\x12\x01\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00l\x8c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\\\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x008\xe4\x00\x00\x00\x00\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\x9a\xd0\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00O\xc6\x00\x00v\xcf\x00\x00\x7f\xde\x00\x00\x00\x00\x00\x00k\xde\x00\x00\xc6Q\x01\x00\x04\xe0\x00\x00\x14\xe0\x00\x00\x03\x00\x00\x00T\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00֣\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00X\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00@\x9d\x00\x00X\x9d\x00\x00\x03\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00P\x91\x00\x00,\xd2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x19\xd2\x00\x00\x94Q\x01\x00(\x9d\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x80\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa9\xcc\x00\x00\xa9\xcc\x00\x00\x04\x00\x00\x00|\x00\x00\x00\x04\x00\x00\x00w\xd0\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\a\xc9\x00\x00,\xd2\x00\x00\x0f\xd3\x00\x00\x00\x00\x00\x00\xf6\xd2\x00\x00\xa9Q\x01\x00\x00\x00\x00\x00\x10'\x00\x00`\xea\x00\x00\x10'\x00\x00\x00\x00\x00\x00\xd0\a\x00\x00\x14\x00\x00\x00\x05\x00\x00\x00\xfa\x00\x00\x002\x00\x00\x00\x88\x13\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\xf7\xb4\x00\x00\x1d\xcb\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00_\xc3\x00\x00\x18\xa3\x00\x00\xbf\xd2\x00\x00\xcb\xcf\x00\x00v\xcf\x00\x00O\xc6\x00\x00\x9d \x01\x00\xd7\x17\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789ABCDEF\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00&\xd4\x00\x00\x9c\xea\x00\x00\xc4\xe9\x00\x00t\xce\x00\x00O\xb5\x00\x00t\x8e\x00\x00G\xdf\x00\x00M\xe9\x00\x00\xd4\x04\x01\x00\xf3\v\x01\x00D\f\x01\x00\x18\f\x01\x00\x9d\xf5\x00\x00\xbd\v\x01\x00\xd2\v\x01\x00\x06\f\x01\x00\xd9\xf5\x00\x00\xe2\v\x01\x00\xc7\xf5\x00\x00E\xfe\x00\x00\xa9\v\x01\x00\x8f\xf5\x00\x00\x1a\xff\x00\x00\x85\x03\x01\x00\x9d\x03\x01\x00w\xff\x00\x00\xc9G\x01\x00\xf2\xac\x00\x00\x81G\x01\x00\xf9\xc6\x00\x00\xbf\x9c\x00\x00j\xeb\x00\x00\xdc\xec\x00\x00\xc5\xd2\x00\x00\x9e\xe9\x00\x00J\x8e\x00\x00\x15\xd1\x00\x00\xbb\xbf\x00\x00\xfd\x8a\x00\x00<\x88\x00\x00\xb6\x91\x00\x00\x13\xcb\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa4\x98\x00\x00\x03\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00a\xde\x00\x00\x03\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00E\xde\x00\x00\x03\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00:\xde\x00\x00\x03\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00Q\xde\x00\x00\x03\x00\x00\x00p\x00\x00\x00\x04\x00\x00\x00\xfc\xc8\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\xf8\xc8\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00,\x8e\x00\x00\x01\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\xda\xdb\x00\x00\x03\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\x9a\xd2\x00\x00\x03\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\v\xc8\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\xa3\x93\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00\x98\xc6\x00\x00\x00\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00u\x8c\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\xa1\xc6\x00\x00\x00\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00~\x8c\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x1d\x8e\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00֕\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00\x8b\x8c\x00\x00\x00\x00\x00\x00\\\x00\x00\x00\x04\x00\x00\x008\xe4\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\x9b\xe0\x00\x00\x02\x00\x00\x00T\x00\x00\x00\x04\x00\x00\x00\xe5\xa3\x00\x00\x02\x00\x00\x00X\x00\x00\x00\x01\x00\x00\x00\xf8\x9d\x00\x00\x02\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\xe2\x9d\x00\x00\x02\x00\x00\x00\x80\x00\x00\x00\x04\x00\x00\x00\xa9\xcc\x00\x00\x04\x00\x00\x00|\x00\x00\x00\x04\x00\x00\x008\xa2\x00\x00\x02\x00\x00\x00\x8f\x00\x00\x00\x01\x00\x00\x00\x90\xa2\x00\x00\x05\x00\x00\x00\x8c\x00\x00\x00\x01\x00\x00\x00\xf5\xe2\x00\x00\x05\x00\x00\x00\x8d\x00\x00\x00\x01\x00\x00\x00\xb2\xc7\x00\x00\x05\x00\x00\x00\x8e\x00\x00\x00\x01\x00\x00\x00%\x94\x00\x00\x00\x00\x00\x00\xe0\x00\x00\x00\b\x00\x00\x00\xf8\xc8\x00\x00\x01\x00\x00\x00\x94\x00\x00\x00\x04\x00\x00\x00\xfd\xca\x00\x00\x01\x00\x00\x00\x98\x00\x00\x00\x04\x00\x00\x00E\xe9\x00\x00\x01\x00\x00\x00\xa0\x00\x00\x00\b\x00\x00\x00\xc1\x8c\x00\x00\x02\x00\x00\x00\xa8\x00\x00\x00\x01\x00\x00\x001\xe2\x00\x00\x02\x00\x00\x00\xa9\x00\x00\x00\x01\x00\x00\x000\xc7\x00\x00\x03\x00\x00\x00\xb0\x00\x00\x00\x04\x00\x00\x00_\xec\x00\x00\x02\x00\x00\x00\xc4\x00\x00\x00\x01\x00\x00\x00\xc9\xe9\x00\x00\x02\x00\x00\x00\xd1\x00\x00\x00\x01\x00\x00\x00*\x94\x00\x00\x01\x00\x00\x00\xd8\x00\x00\x00\b\x00\x00\x00\x97\x9a\x00\x00\x01\x00\x00\x00\xac\x00\x00\x00\x04\x00\x00\x00I\xce\x00\x00\x05\x00\x00\x00\xe8\x00\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00`\x00\x00\x00 \x00\x00\x00@\x00\x00\x00\x80\x00\x00\x00\xc0\x00\x00\x00\xc0\x00\x00\x00\xa0\x00\x00Success\x00Illegal byte sequence\x00Domain error\x00Result not representable\x00Not a tty\x00Permission denied\x00Operation not permitted\x00No such file or directory\x00No such process\x00File exists\x00Value too large for data type\x00No space left on device\x00Out of memory\x00Resource busy\x00Interrupted system call\x00Resource temporarily unavailable\x00Invalid seek\x00Cross-device link\x00Read-only file system\x00Directory not empty\x00Connection reset by peer\x00Operation timed out\x00Connection refused\x00Host is unreachable\x00Address in use\x00Broken pipe\x00I/O error\x00No such device or address\x00No such device\x00Not a directory\x00Is a directory\x00Text file busy\x00Exec format error\x00Invalid argument\x00Argument list too long\x00Symbolic link loop\x00Filename too long\x00Too many open files in system\x00No file descriptors available\x00Bad file descriptor\x00No child process\x00Bad address\x00File too large\x00Too many links\x00No locks available\x00Resource deadlock would occur\x00State not recoverable\x00Previous owner died\x00Operation canceled\x00Function not implemented\x00No message of desired type\x00Identifier removed\x00Link has been severed\x00Protocol error\x00Bad message\x00Not a socket\x00Destination address required\x00Message too large\x00Protocol wrong type for socket\x00Protocol not available\x00Protocol not supported\x00Not supported\x00Address family not supported by protocol\x00Address not available\x00Network is down\x00Network unreachable\x00Connection reset by network\x00Connection aborted\x00No buffer space available\x00Socket is connected\x00Socket not connected\x00Operation already in progress\x00Operation in progress\x00Stale file handle\x00Quota exceeded\x00Multihop attempted\x00Capabilities insufficient\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\x02N\x00\xd6\x01\xe2\x04\xb9\x04\x18\x01\x8e\x05\xed\x02\x16\x04\xf2\x00\x97\x03\x01\x038\x05\xaf\x01\x82\x01O\x03/\x04\x1e\x00\xd4\x05\xa2\x00\x12\x03\x1e\x03\xc2\x01\xde\x03\b\x00\xac\x05\x00\x01d\x02\xf1\x01e\x054\x02\x8c\x02\xcf\x02-\x03L\x04\xe3\x05\x9f\x02\xf8\x04\x1c\x05\b\x05\xb1\x02K\x05\x15\x02x\x00R\x02<\x03\xf1\x03\xe4\x00\xc3\x03}\x04\xcc\x00\xaa\x03y\x05$\x02n\x01m\x03\"\x04\xab\x04D\x00\xfb\x01\xae\x00\x83\x03`\x00\xe5\x01\a\x04\x94\x04^\x04+\x00X\x019\x01\x92\x00\xc2\x05\x9b\x01C\x02F\x01\xf6\x05\x00\x00\x00\x00\x00\x00\x19\x00\n\x00\x19\x19\x19\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\v\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\x11\n\x19\x19\x19\x03\n\a\x00\x01\x1b\t\v\x18\x00\x00\t\x06\v\x00\x00\v\x00\x06\x19\x00\x00\x00\x19\x19\x19\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\n\r\x19\x19\x19\x00\r\x00\x00\x02\x00\t\x0e\x00\x00\x00\t\x00\x0e\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x13\x00\x00\x00\x00\x13\x00\x00\x00\x00\t\f\x00\x00\x00\x00\x00\f\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0f\x00\x00\x00\x04\x0f\x00\x00\x00\x00\t\x10\x00\x00\x00\x00\x00\x10\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11\x00\x00\x00\x00\x11\x00\x00\x00\x00\t\x12\x00\x00\x00\x00\x00\x12\x00\x00\x12\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\x00\x00\x00\x00\x17\x00\x00\x00\x00\t\x14\x00\x00\x00\x00\x00\x14\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15\x00\x00\x00\x00\x15\x00\x00\x00\x00\t\x16\x00\x00\x00\x00\x00\x16\x00\x00\x16\x00\x000123456789ABCDEF\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x03\x04\x05\x06\a\b\t\xff\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x04\a\x03\x06\x05\x00\x00\x00\x00\x00\x00\x00\n\x00\x00\x00d\x00\x00\x00\xe8\x03\x00\x00\x10'\x00\x00\xa0\x86\x01\x00@B\x0f\x00\x80\x96\x98\x00\x00\xe1\xf5\x05\x02\x00\x00\xc0\x03\x00\x00\xc0\x04\x00\x00\xc0\x05\x00\x00\xc0\x06\x00\x00\xc0\a\x00\x00\xc0\b\x00\x00\xc0\t\x00\x00\xc0\n\x00\x00\xc0\v\x00\x00\xc0\f\x00\x00\xc0\r\x00\x00\xc0\x0e\x00\x00\xc0\x0f\x00\x00\xc0\x10\x00\x00\xc0\x11\x00\x00\xc0\x12\x00\x00\xc0\x13\x00\x00\xc0\x14\x00\x00\xc0\x15\x00\x00\xc0\x16\x00\x00\xc0\x17\x00\x00\xc0\x18\x00\x00\xc0\x19\x00\x00\xc0\x1a\x00\x00\xc0\x1b\x00\x00\xc0\x1c\x00\x00\xc0\x1d\x00\x00\xc0\x1e\x00\x00\xc0\x1f\x00\x00\xc0\x00\x00\x00\xb3\x01\x00\x00\xc3\x02\x00\x00\xc3\x03\x00\x00\xc3\x04\x00\x00\xc3\x05\x00\x00\xc3\x06\x00\x00\xc3\a\x00\x00\xc3\b\x00\x00\xc3\t\x00\x00\xc3\n\x00\x00\xc3\v\x00\x00\xc3\f\x00\x00\xc3\r\x00\x00\xd3\x0e\x00\x00\xc3\x0f\x00\x00\xc3\x00\x00\f\xbb\x01\x00\f\xc3\x02\x00\f\xc3\x03\x00\f\xc3\x04\x00\f\xdb\x00\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x03\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\b\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\x0f\x00\x00\x00\x10\x00\x00\x00\x11\x00\x00\x00\x12\x00\x00\x00\x13\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x15\x00\x00\x00\x16\x00\x00\x00\x17\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xcf\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd1\x00\x00\x00\xd0\x00\x00\x00P\x9a\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00p\x8e\x01\x00"
+const data0 = "\ufeff\x00»\x00\u202f\x00\u00ad\x00«\x00\u2029\x00\u2028\x00\u00a0\x00\u2060\x00\xe2\x80\x00\u3000\x00-_.:/{}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal NOTICE = '/notice=([%x_]+):(%a):(%d+):(%d+)'\nlocal function past(time) return time + 0 > now and shown or time end\nlocal function max_ttl_us(settings) return string.match(settings, ' (%d+)') * 1000 end\nlocal function prune(who, id)\n  return (string.gsub(who, NOTICE, function(of, _, ends)\n    if of == id or ends * 1000 <= now then return '' end\n  end))\nend\nlocal function read_records(text, settings, withdrawn)\n  local mine, kept, busy_until = nil, {}, 0\n  for line in string.gmatch(text, '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == settings then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1],\n        notices = string.match(prune(who, withdrawn), '/notice=.*')}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, prune(who, withdrawn)}, ' ')\n    end\n    if used then busy_until = math.max(busy_until, past(seen) + 1.6 * max_ttl_us(used) + 2e6) end\n  end\n  return mine, kept, busy_until\nend\nlocal function post(notices, notice, room)\n  local id, kind, ends = notice.id, '%a', math.ceil(now / 1000) + notice.ms\n  if notice.is_last or #notices > room and not string.find(notices, id, 1, true) then\n    id, kind = '_', notice.kind\n  end\n  local pattern = '/notice=' .. id .. ':(' .. kind .. '):(%d+):(%d+)'\n  local old_kind, old_ends, old_ttl = string.match(notices, pattern)\n  if old_kind ~= notice.kind then old_ends, old_ttl = 0, 0 end\n  if old_ends + 0 >= ends and old_ttl + 0 >= notice.ttl then return notices end\n  ends = math.max(ends + math.min(notice.ms / 4, 5000), old_ends)\n  return string.gsub(notices, pattern, '') .. string.format('/notice=%s:%s:%.0f:%.0f', id,\n    notice.kind, ends, math.max(notice.ttl, old_ttl))\nend\nlocal function write_records(key, line, others, evicts)\n  local lines, oldest = {line, unpack(others)}, 9\n  while oldest > 2 and string.find(lines[oldest] or '', '/notice=') do oldest = oldest - 1 end\n  if lines[9] then table.remove(lines, string.find(lines[oldest], '/notice=') and 9 or oldest) end\n  local text = table.concat(lines, '\\n')\n  if evicts then return not redis.pcall('SET', key, text).err end\n  return not redis.pcall('SET', key, text, 'PX', 86400000).err\nend\nlocal function since(mine, settings)\n  return mine and (mine.last or mine.ago < max_ttl_us(settings)) and mine.came or shown\nend\nlocal function read_text(key)\n  local text = redis.pcall('GET', key)\n  return type(text) == 'string' and text or ''\nend\nlocal function is_recent(mine, settings)\n  return mine and mine.ago <= max_ttl_us(settings) / 8\nend\nlocal function notices_for(mine, settings, notice)\n  local old = mine and mine.notices or ''\n  if not notice.id or notice.kind == 'n' then return old, true end\n  local notices = post(old, notice, 3000 - #settings)\n  return notices, notices == old\nend\nlocal function exchange_in(key, client, notice)\n  local text, withdrawn = read_text(key), (notice.kind == 'n' or notice.is_last) and notice.id\n  local mine, kept, busy_until = read_records(text, client.settings, withdrawn)\n  local others = table.concat(kept, '\\n')\n  if client.settings == '' then return shown, others, busy_until end\n  local came = since(mine, client.settings)\n  local notices, is_posted = notices_for(mine, client.settings, notice)\n  local is_current = is_posted and is_recent(mine, client.settings)\n    and not (withdrawn and string.find(text, '=' .. withdrawn, 1, true))\n  local line = table.concat({came, shown, client.settings, client.name .. notices}, ' ')\n  if is_current or write_records(key, line, kept, client.evicts) then\n    return came, others, busy_until\n  end\n  return came, others .. '\\n?', now\nend\nlocal function may_use(key)\n  if redis.acl_check_cmd then return redis.acl_check_cmd('SET', key, '') end\n  return not string.find((redis.pcall('GET', key) or {}).err or '', 'access')\nend\nlocal function exchange_settings(settings, name, common_key, evicts, notice)\n  local client = {settings = settings, name = name, evicts = evicts == '1'}\n  local own_key = KEYS[1] .. ':clients'\n  local came, others, busy_until = exchange_in(own_key, client, notice or {})\n  if common_key ~= '' and common_key ~= own_key and may_use(common_key) then\n    local _, more, common_until = exchange_in(common_key, client, {})\n    others = more .. '\\n' .. others\n    busy_until = math.min(busy_until, common_until) > 0 and math.max(busy_until, common_until) or 0\n  end\n  return came, others, busy_until > 0 and busy_until < now\nend\nlocal notice = {id = ARGV[5], kind = string.lower(ARGV[6]), is_last = string.find(ARGV[6], '%u'),\n  ms = tonumber(ARGV[7]), ttl = tonumber(ARGV[8])}\nlocal came, others = exchange_settings(ARGV[1], ARGV[2], ARGV[3], ARGV[4], notice)\nreturn {shown, came, others}\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nlocal due = tonumber(redis.pcall('GET', line .. ':on'))\nlocal owner = redis.pcall('GET', KEYS[1])\nlocal left = redis.call('PTTL', KEYS[1])\nif type(owner) == 'table' then\n  if not string.find(owner.err, 'WRONGTYPE', 1, true) then return owner end\n  if left == -1 then return {0, '-1 0 1'} end\n  return {0, '-2 0 1'}\nend\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nlocal function wait_beside_readers()\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal function is_reader(s) return s and string.sub(s, 57, 57) == 'r' end\nlocal function notify(s, letter, ms)\n  return redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n    letter .. string.sub(s, 49) .. ms)\nend\nlocal function first_ticket(verify)\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s or not verify or is_reader(s) then return s end\n    local n = notify(s, 'n', math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return s end\n    redis.call('ZREM', line, s)\n  end\nend\nlocal function call_readers(own)\n  local longest = 0\n  for _, s in ipairs(redis.pcall('ZRANGE', line, 0, 999)) do\n    if is_reader(s) then\n      local token, ms = string.sub(s, 1, 32), string.sub(s, 45, 48) + 0\n      redis.call('ZADD', set, math.max(redis.call('ZSCORE', set, token) or 0, now + ms), token)\n      redis.pcall('ZREM', line, s)\n      if s ~= own then notify(s, 'y', '') end\n      longest = math.max(longest, ms)\n    end\n  end\n  if longest == 0 then return end\n  for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do notify(s, 'n', i * longest) end\nend\n  local overdue = due and due < now\n  local notified = overdue and due % 1 ~= 0 and first_ticket()\n  local first = first_ticket(overdue)\n  if overdue or not due then due = now + left + 1000 end\n  if first == notified and not is_reader(first) then\n    redis.call('ZREM', line, first)\n    first = first_ticket()\n  elseif overdue then\n    due = due + 0.5\n  end\n  redis.call('PSETEX', line .. ':on', life, string.format('%.15g', due))\n  if is_reader(first) then\n    call_readers(ARGV[1])\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\n  end\n  if tonumber(redis.call('ZSCORE', set, string.sub(ARGV[1], 1, 32)) or 0) > now then\n    redis.call('ZREM', line, ARGV[1])\n    return {1, ''}\n  end\n  return {0, string.format('%.0f %d 1', left, redis.call('ZRANK', line, ARGV[1]) or 0)}\nend\nif owner == 'redlock:shared' then return wait_beside_readers() end\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared'\n  and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0)\n  .. ' ' .. foreign}\x00local line = KEYS[2]\nlocal owner = redis.pcall('GET', KEYS[1])\nlocal left = redis.call('PTTL', KEYS[1])\nif type(owner) == 'table' then\n  if not string.find(owner.err, 'WRONGTYPE', 1, true) then return owner end\n  if left == -1 then return {0, '-1 0 1'} end\n  return {0, '-2 0 1'}\nend\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared'\n  and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0)\n  .. ' ' .. foreign}\x00{redlock}\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal owner, kind = owner_of(KEYS[1])\nif type(owner) == 'table' then owner = redis.call('GET', KEYS[1]) end\nlocal line = redis.pcall('ZRANGE', KEYS[2], 0, 999)\nlocal call = redis.pcall('PUBLISH', 'redlock:wake:', '')\nreturn {owner and string.sub(owner, 1, 256), redis.call('PTTL', KEYS[1]),\n  (line.err or type(call) ~= 'number') and -1 or #line, kind}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal text, old = redis.call('GET', KEYS[1]) or '', {}\nold.run_id, old.born, old.epoch, old.since, old.admitted =\n  string.match(text, '^(%S-):(%d+):(%d+) (%d+) ([01])$')\nlocal is_of_this_data = old.run_id == ARGV[1] and old.born == ARGV[2] and tonumber(old.since) <= now\nlocal function is_stale()\n  return is_of_this_data and tonumber(old.epoch) > tonumber(ARGV[3])\n    and tonumber(old.since) >= tonumber(ARGV[5])\nend\nlocal function judge(admits)\n  if not old.since then return shown, admits end\n  if old.run_id ~= ARGV[1] or old.epoch ~= ARGV[3] or tonumber(old.since) < tonumber(ARGV[6]) then\n    return shown, '0'\n  end\n  if not is_of_this_data then return shown, admits end\n  return old.since, admits == '1' and admits or old.admitted\nend\nif is_stale() then return redis.error_reply('CHANGED the master is already in a later epoch') end\nlocal since, admitted = judge(ARGV[4])\nif is_of_this_data and ARGV[7] ~= '0' and tonumber(ARGV[7]) < tonumber(since) then\n  since, admitted = ARGV[7], ARGV[8]\nend\nlocal new = ARGV[1] .. ':' .. ARGV[2] .. ':' .. ARGV[3] .. ' ' .. since .. ' ' .. admitted\nif new ~= text then redis.call('SET', KEYS[1], new) end\nreturn {since, shown, admitted}\x00redis.call('STRLEN', ARGV[2] .. 'redlock:incarnation' .. ARGV[3])\nlocal found = redis.call('SCAN', ARGV[1], 'COUNT', 1000)\nfor _, key in ipairs(found[2]) do\n  local fenced = string.match(key, '^(.*):fence$')\n  local lock = fenced or key\n  local len = redis.pcall('STRLEN', key)\n  if string.sub(lock, 1, #ARGV[2]) == ARGV[2] and\n     string.sub(lock, #lock - #ARGV[3] + 1) == ARGV[3] and\n     (len == 14 or len == 16 or len == 32) then\n    local v = redis.call('GET', key)\n    if fenced and len == 16 and string.match(v, '^%d+$') or\n       len == 32 and string.match(v, '^[g-v]+$') or v == 'redlock:shared' then\n      return {found[1], lock}\n    end\n  end\nend\nreturn {found[1]}\x00{redlock3}\x00{redlock2}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function is_allowed(...)\n  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true\nend\nlocal function find_run_id()\n  local info = is_allowed('INFO') and redis.pcall('INFO', 'server')\n  return type(info) == 'string' and string.match(info, '\\nrun_id:(%w+)')\nend\nlocal function make_up_run_id(identity, stored)\n  local uptime = tonumber(identity)\n  if not uptime then return string.sub(identity, 2) .. '~' end\n  local start = math.max(math.floor(now / 1e6) - uptime, 0)\n  local stored_start = tonumber(string.match(stored, '^(%x+)~$') or '', 16)\n  if stored_start and math.abs(stored_start - start) <= 2 then return stored end\n  return string.format('%08x~', start)\nend\nlocal function identify(stored)\n  if ARGV[1] ~= '' or ARGV[9] == '' then return ARGV[1] end\n  local is_real = string.find(stored, '[^~]$')\n  return find_run_id() or is_real and '' or make_up_run_id(ARGV[9], stored)\nend\nlocal function read_login(old)\n  local login = {run_id = identify(old.run_id or ''), synced = ARGV[2], loaded = ARGV[3],\n    promotion = ARGV[4], database = ARGV[6], evicted = ARGV[7]}\n  login.was_full = string.find(ARGV[8], 'f')\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  if string.find(ARGV[8], 'a') and old.synced == '1' and old.run_id == login.run_id then\n    login.synced, login.unsynced = '1', true\n  end\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function was_swapped(login, lives)\n  local database = string.match(lives.first or '', '@(%d+)$')\n  return database and database ~= login.database\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id or old.run_id == '' and ARGV[1] == ''\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives) or was_swapped(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then\n    lives.first, lives.recent = login.life .. '@' .. login.database, {}\n  end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    if result.err then login.stale_born = old.born end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function read_info(run_id)\n  if not is_allowed('INFO') then return nil end\n  local info = ''\n  for _, section in ipairs({'server', 'stats', 'cpu', 'commandstats'}) do\n    local text = redis.pcall('INFO', section)\n    if type(text) ~= 'string' then return nil end\n    info = info .. text\n  end\n  for _, field in ipairs({'run_id:' .. run_id, 'hz:', 'evicted_keys:'}) do\n    if not string.find(info, '\\n' .. field, 1, true) then return nil end\n  end\n  return info\nend\nlocal function sum_fields(info, prefix, names, suffix)\n  local total = 0\n  for name in string.gmatch(names, '%S+') do\n    total = total + (string.match(info, '\\n' .. prefix .. name .. suffix .. '(%d+%.?%d*)') or 0)\n  end\n  return total\nend\nlocal function gather_history(login, old, rewound)\n  local info = read_info(login.run_id)\n  if not info then return nil end\n  local function sum(names) return sum_fields(info, '', names, ':') end\n  local function calls(names) return sum_fields(info, 'cmdstat_', names, ':calls=') end\n  local cycles = sum('eventloop_cycles')\n  local idle = math.max(cycles - sum('total_reads_processed total_connections_received'), 0)\n  local numbers = {\n    sum('uptime_in_seconds'),\n    cycles > 0 and idle + 1 or 0,\n    sum('configured_hz'),\n    math.max(sum('hz'), sum('clients_hz')),\n    sum('used_cpu_sys used_cpu_user') * 1e6,\n    sum('used_cpu_sys_main_thread used_cpu_user_main_thread') * 1e6,\n    calls('time'),\n    calls('config|resetstat'),\n    calls('replicaof slaveof') + sum('total_net_repl_input_bytes') + #login.promotion,\n    calls('flushall flushdb swapdb debug trimslots cluster|flushslot'),\n    sum('evicted_keys'),\n    rewound and 1 or 0,\n    old.born or 0,\n  }\n  for i, number in ipairs(numbers) do\n    numbers[i] = string.format('%.0f', math.min(number, 9e15))\n  end\n  return table.concat(numbers, ' ')\nend\nlocal function was_rewound(login, old, lives, verdict, stored)\n  local deleted = not old.born and (old.text ~= '' or lives.text or stored)\n  return deleted or verdict.rolled_back or login.seen.life == login.life\nend\nlocal function parse_history(stored, head)\n  if type(stored) ~= 'string' or #stored >= 400 then return nil end\n  if string.sub(stored, 1, #head) ~= head then return nil end\n  return string.sub(stored, #head + 1)\nend\nlocal function note_other_life(login, history)\n  if not login.seen.life or login.seen.life == login.life then return history end\n  return (string.gsub(history, '%d+$', function(other)\n    return string.format('%.0f', math.max(other, now - login.seen.ago))\n  end))\nend\nlocal function store_history(key, text, login)\n  if (tonumber(login.evicted) or 0) > 0 then return not redis.pcall('SET', key, text).err end\n  return not redis.pcall('SET', key, text, 'PX', 86400000).err\nend\nlocal function update_history(login, old, lives, verdict)\n  local key, head = KEYS[1] .. ':ran', login.run_id .. ':' .. verdict.born .. ' '\n  if not lives.usable or login.run_id == '' then return nil end\n  if not is_allowed('SET', key, '') or not is_allowed('GET', key) then return nil end\n  local stored = redis.pcall('GET', key)\n  local history\n  if verdict.kept then\n    history = parse_history(stored, head)\n  else\n    history = gather_history(login, old, was_rewound(login, old, lives, verdict, stored))\n  end\n  if not history then return nil end\n  history = note_other_life(login, history)\n  if head .. history == stored or store_history(key, head .. history, login) then return history end\nend\nlocal function read_evictions(login)\n  local key = KEYS[1] .. ':ran'\n  local text = is_allowed('GET', key) and redis.pcall('GET', key)\n  if type(text) ~= 'string' then text = '' end\n  local process, count, noticed, harmful = string.match(text, '^evicted (%S*) (%d+) (%d+) (%d+)$')\n  if not process then\n    process, count = string.match(text, '^(%S*):%d+' .. string.rep(' %d+', 10) .. ' (%d+)')\n  end\n  local is_counted = process and string.sub(process, 1, 8) == login.process\n  return {count = is_counted and count or '0', noticed = noticed or '0', harmful = harmful or '0'}\nend\nlocal function store_evictions(login, record)\n  local key = KEYS[1] .. ':ran'\n  local text = table.concat(\n    {'evicted', login.process, login.evicted, record.noticed, record.harmful}, ' ')\n  return is_allowed('GET', key) and is_allowed('SET', key, '')\n    and not redis.pcall('SET', key, text).err\nend\nlocal function forget_evictions(login)\n  local record = read_evictions(login)\n  if login.evicted ~= '' and (login.evicted ~= record.count or record.noticed ~= '0') then\n    store_evictions(login, {noticed = '0', harmful = '0'})\n  end\nend\nlocal NOTICE = '/notice=([%x_]+):(%a):(%d+):(%d+)'\nlocal function past(time) return time + 0 > now and shown or time end\nlocal function max_ttl_us(settings) return string.match(settings, ' (%d+)') * 1000 end\nlocal function prune(who, id)\n  return (string.gsub(who, NOTICE, function(of, _, ends)\n    if of == id or ends * 1000 <= now then return '' end\n  end))\nend\nlocal function read_records(text, settings, withdrawn)\n  local mine, kept, busy_until = nil, {}, 0\n  for line in string.gmatch(text, '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == settings then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1],\n        notices = string.match(prune(who, withdrawn), '/notice=.*')}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, prune(who, withdrawn)}, ' ')\n    end\n    if used then busy_until = math.max(busy_until, past(seen) + 1.6 * max_ttl_us(used) + 2e6) end\n  end\n  return mine, kept, busy_until\nend\nlocal function post(notices, notice, room)\n  local id, kind, ends = notice.id, '%a', math.ceil(now / 1000) + notice.ms\n  if notice.is_last or #notices > room and not string.find(notices, id, 1, true) then\n    id, kind = '_', notice.kind\n  end\n  local pattern = '/notice=' .. id .. ':(' .. kind .. '):(%d+):(%d+)'\n  local old_kind, old_ends, old_ttl = string.match(notices, pattern)\n  if old_kind ~= notice.kind then old_ends, old_ttl = 0, 0 end\n  if old_ends + 0 >= ends and old_ttl + 0 >= notice.ttl then return notices end\n  ends = math.max(ends + math.min(notice.ms / 4, 5000), old_ends)\n  return string.gsub(notices, pattern, '') .. string.format('/notice=%s:%s:%.0f:%.0f', id,\n    notice.kind, ends, math.max(notice.ttl, old_ttl))\nend\nlocal function write_records(key, line, others, evicts)\n  local lines, oldest = {line, unpack(others)}, 9\n  while oldest > 2 and string.find(lines[oldest] or '', '/notice=') do oldest = oldest - 1 end\n  if lines[9] then table.remove(lines, string.find(lines[oldest], '/notice=') and 9 or oldest) end\n  local text = table.concat(lines, '\\n')\n  if evicts then return not redis.pcall('SET', key, text).err end\n  return not redis.pcall('SET', key, text, 'PX', 86400000).err\nend\nlocal function since(mine, settings)\n  return mine and (mine.last or mine.ago < max_ttl_us(settings)) and mine.came or shown\nend\nlocal function read_text(key)\n  local text = redis.pcall('GET', key)\n  return type(text) == 'string' and text or ''\nend\nlocal function is_recent(mine, settings)\n  return mine and mine.ago <= max_ttl_us(settings) / 8\nend\nlocal function notices_for(mine, settings, notice)\n  local old = mine and mine.notices or ''\n  if not notice.id or notice.kind == 'n' then return old, true end\n  local notices = post(old, notice, 3000 - #settings)\n  return notices, notices == old\nend\nlocal function exchange_in(key, client, notice)\n  local text, withdrawn = read_text(key), (notice.kind == 'n' or notice.is_last) and notice.id\n  local mine, kept, busy_until = read_records(text, client.settings, withdrawn)\n  local others = table.concat(kept, '\\n')\n  if client.settings == '' then return shown, others, busy_until end\n  local came = since(mine, client.settings)\n  local notices, is_posted = notices_for(mine, client.settings, notice)\n  local is_current = is_posted and is_recent(mine, client.settings)\n    and not (withdrawn and string.find(text, '=' .. withdrawn, 1, true))\n  local line = table.concat({came, shown, client.settings, client.name .. notices}, ' ')\n  if is_current or write_records(key, line, kept, client.evicts) then\n    return came, others, busy_until\n  end\n  return came, others .. '\\n?', now\nend\nlocal function may_use(key)\n  if redis.acl_check_cmd then return redis.acl_check_cmd('SET', key, '') end\n  return not string.find((redis.pcall('GET', key) or {}).err or '', 'access')\nend\nlocal function exchange_settings(settings, name, common_key, evicts, notice)\n  local client = {settings = settings, name = name, evicts = evicts == '1'}\n  local own_key = KEYS[1] .. ':clients'\n  local came, others, busy_until = exchange_in(own_key, client, notice or {})\n  if common_key ~= '' and common_key ~= own_key and may_use(common_key) then\n    local _, more, common_until = exchange_in(common_key, client, {})\n    others = more .. '\\n' .. others\n    busy_until = math.min(busy_until, common_until) > 0 and math.max(busy_until, common_until) or 0\n  end\n  return came, others, busy_until > 0 and busy_until < now\nend\nlocal function update_incarnation(login, old)\n  if old.born and login.run_id == '' then return {old.born, shown, ''} end\n  local lives = read_lives(old)\n  local verdict = judge(login, old, lives)\n  add_life(login, old, lives, verdict)\n  local history = update_history(login, old, lives, verdict)\n  return store(login, old, lives, verdict.born), history, not verdict.kept\nend\nlocal function update_evictions(login, is_idle)\n  local record = read_evictions(login)\n  local is_new = login.evicted ~= record.count\n  local is_ahead = tonumber(record.noticed) > now\n  if login.evicted == '' or not is_new and not is_ahead then return record, false end\n  if is_ahead or login.evicted ~= '0' or login.was_full then\n    record.noticed = shown\n    if is_ahead or not is_idle then record.harmful = shown end\n  end\n  return record, not store_evictions(login, record)\nend\nlocal function flag(is_set) return is_set and '1' or '' end\nlocal came, others, is_idle = '', '', false\nif ARGV[10] then\n  came, others, is_idle = exchange_settings(ARGV[10], ARGV[11], ARGV[12], ARGV[13])\nend\nlocal old = read_incarnation()\nlocal login = read_login(old)\nlocal reply, history, is_new = update_incarnation(login, old)\nif reply.err then return reply end\nlocal evictions, unrecorded = {noticed = '0', harmful = '0'}, false\nif not is_new then\n  evictions, unrecorded = update_evictions(login, is_idle)\nelseif not history then\n  forget_evictions(login)\nend\nreturn {reply[1], shown, reply[3], came, others, history or '', evictions.noticed,\n  evictions.harmful, flag(unrecorded), flag(login.unsynced), login.stale_born or ''}\x00local left\nfor _, key in ipairs(KEYS) do\n  local ms = redis.call('PTTL', key)\n  if ms ~= -2 and (ARGV[3] == '0' or redis.call('GET', key) ~= ARGV[1]) then\n    left = (ms < 0 or left == -1) and -1 or math.max(left or 0, ms)\n  end\nend\nif left then return {0, string.format('%.0f', left)} end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('SET', key, ARGV[1], 'PX', ARGV[2])\n  end\nend\nreturn {1, ''}\x00local key, set, line, ticket = KEYS[1], KEYS[2], KEYS[1] .. ':line', ARGV[4]\nlocal owner = redis.call('GET', key)\nlocal left = redis.call('PTTL', key)\nlocal turn = ticket and owner == ARGV[1]\nif owner and owner ~= 'redlock:shared' and not turn then return {0, tostring(left)} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal function is_reader(s) return s and string.sub(s, 57, 57) == 'r' end\nlocal function notify(s, letter, ms)\n  return redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n    letter .. string.sub(s, 49) .. ms)\nend\nlocal function first_ticket(verify)\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s or not verify or is_reader(s) then return s end\n    local n = notify(s, 'n', math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return s end\n    redis.call('ZREM', line, s)\n  end\nend\nlocal function call_readers(own)\n  local longest = 0\n  for _, s in ipairs(redis.pcall('ZRANGE', line, 0, 999)) do\n    if is_reader(s) then\n      local token, ms = string.sub(s, 1, 32), string.sub(s, 45, 48) + 0\n      redis.call('ZADD', set, math.max(redis.call('ZSCORE', set, token) or 0, now + ms), token)\n      redis.pcall('ZREM', line, s)\n      if s ~= own then notify(s, 'y', '') end\n      longest = math.max(longest, ms)\n    end\n  end\n  if longest == 0 then return end\n  for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do notify(s, 'n', i * longest) end\nend\nlocal ends = tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0)\nlocal function check_queue()\n  if not ticket then\n    if ends > now then return {0, tostring(ends - now)} end\n    if not owner and first_ticket() then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    return {0, tostring(string.sub(t, 45, 48) + 0)}\n  end\nend\n    end\n  end\n  local first = first_ticket(not ticket)\n  turn = is_reader(first)\n  if first and not turn\n    and (not ticket or owner and type(redis.pcall('ZRANK', line, ticket)) == 'number') then\n    return {0, tostring(left)}\n  end\nend\nlocal refusal = ARGV[3] == '0' and not turn and check_queue()\nif refusal then return refusal end\nredis.call('ZADD', set, math.max(ends, now + ARGV[2]), ARGV[1])\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nif owner ~= 'redlock:shared' then\n  redis.call('SET', key, 'redlock:shared', 'PX', ARGV[2])\nend\nif ticket then redis.pcall('ZREM', line, ticket) end\nif turn then call_readers() end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn {1, ''}\x00local owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif not owner then\n  redis.call('PSETEX', KEYS[1], ARGV[2], ARGV[1])\n  redis.pcall('ZREM', KEYS[2], ARGV[3])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nreturn {1, ''}\x00if ARGV[4] == '0' then return {-3, ''} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nlocal T, delta = tonumber(ARGV[3]), tonumber(ARGV[5])\nlocal repair, advance = ARGV[7] == '1', ARGV[7] == '2'\nif advance and not owner then return {-4, ''} end\nlocal known = tonumber(redis.call('GET', KEYS[2]) or '0')\nlocal floor = math.max(known, tonumber(ARGV[4]) + delta)\nif known == 0 then floor = math.max(floor, now + delta - tonumber(ARGV[6]) * 1000) end\nlocal too_high = T > now + delta and T ~= known + 1\nif not repair then\n  floor = math.max(floor, now - delta)\n  if T <= floor then return {-1, string.format('%.0f', math.max(floor, now))} end\n  if too_high then return {-2, string.format('%.0f', now)} end\nend\nif not owner then\n  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nlocal stored = too_high and floor or math.max(T, floor)\nredis.call('SET', KEYS[2], string.format('%.0f', stored), 'PX', ARGV[6])\nreturn {1, ''}\x00,;|\x00,|\x00 |\x00{\x00abcdefghijklmnopqrstuvwxyz\x00; check whether the server has reached maxclients, or is down behind a proxy\x00query: sentinel_username or sentinel_password is empty\x00its memory is full: raise maxmemory\x00too many unanswered requests, or out of memory\x00Out of memory\x00options: not set up by redlock_options_init(), or for a newer library\x00options: not set up by redlock_lock_options_init(), or for a newer library\x00use a master whose INFO has a run_id, and that clients reach directly\x00, except early\x00connection lost: unexpected reply\x00appendonly\x00expected one URL, not a list: pass each URL separately\x00use Redis or Valkey\x00; if it requires a client certificate, set tls-cert and tls-key\x00set tls-cert and tls-key to a certificate that the server accepts and its key\x00non-local key\x00non local key\x00maxmemory_policy\x00give your user write access to the socket: see the server's unixsocketperm; for a TCP port, check this machine's SELinux or AppArmor policy\x00the lock is already held, or an operation on it is under way\x00missing ']' at the end of the array\x00make all nodes available, or wait for the startup delay\x00may have forgotten locks, because node %u of the list is not new: it will vote after the startup delay\x00in use, as the lock '%s' shows: it will vote after the startup delay\x00day\x00%012llx\x00+psetex\x00ERR syntax\x00ERR Syntax\x00hand_max\x00retryMax\x00reconnectMax\x00handMax\x00%.*s~%08x\x00\\x%02x\x00-+   0X0x\x00-0X+0X 0X-0x+0x 0x\x00renew\x00expected two lists of nodes at most: old | new\x00ghijklmnopqrstuv\x00resource: expected 1 to %d bytes, got %zu\x00%s %llu\x00node %u: the master is %s:%u, in epoch %llu\x00%lu\x00%u.%06u\x00%s:%u\x00[%s]:%u\x00%.56s/%u\x00%.8s#%u\x00permits: expected 1 to %d, got %u\x00the master is confirmed by %u of %u %s, but needs %u\x00; its run_id is not yet known to %u\x00text\x00node-timeout\x00connectTimeout\x00nodeTimeout\x00the lease ran out\x00still held by another owner when the wait timed out\x00granted after a delay in this program: extending first\x00too many nodes: 32 at most\x00too many of them, 32 at most\x00connection lost\x00localhost\x00use one of the certificate's host names in its URL, or reissue it for this host\x00no host\x00node %u: removed, since it is no longer in any list\x00the new list\x00another list\x00too many connections to list\x00same server as node %u of the list\x00same server group as node %u of the list\x00the old list\x00a reply without a request\x00export\x00its master at the announced address: TLS: no answer to the handshake: perhaps no TLS on that port\x00write redis:// instead of rediss://, or give its TLS port\x00tls-cert\x00check whether its keys were deleted, evicted or lost in a restart\x00the term script\x00the handshake script\x00accept\x00hash to the same slot\x00node_rtt_seconds_count\x00request->sent\x00a reply before its request was sent\x00invalid argument\x00credentials_file: each node has its own file, so add the new nodes and their files to the settings file, or create a new client\x00%u new nodes, and this client has room for %u more: create a new client\x00handshake failure; check that the server has a cipher in common with this client\x00handed over to the next lock of this client\x00another client\x00query: not supported: remove the '?' and the parameters after it; timeouts and TLS files are options of the client\x00min_validity_percent\x00minValidityPercent\x00longer than max-ttl, which is a minute by default\x00rlk_cluster_init\x00finish the work sooner, or raise that limit\x00wait\x00quorumWait\x00this process was paused or too busy to renew it\x00check that the host is up and that no firewall blocks it\x00check that the server is not stuck and that no firewall blocks it\x00another owner may have held the lock, but too few nodes could confirm it\x00too few nodes renewed it\x00enable this command on the server: rename-command or your provider may have disabled it\x00another client may have had it\x00max_in_flight\x00node_in_flight\x00maxInFlight\x00no answer yet\x00the Cluster does not agree on this master yet\x00not connected yet\x00no answer from DNS yet\x00second_repl_offset\x00+time, +get or +set\x00+pttl or +set\x00no password is set\x00node_rtt_seconds_bucket\x00path: expected unix:///path/to/socket\x00+config|get\x00+scan, +strlen or +get\x00__redisAsyncDisconnect\x00createArrayObject\x00createIntegerObject\x00createBoolObject\x00createNilObject\x00createStringObject\x00createDoubleObject\x00another list of servers was set before this one took effect\x00key_format\x00key-format\x00%s uses the key format '%s', and this client '%s': their locks do not exclude each other. Next: give all clients the same key format\x00with voters=3, each voter gets its own hash tag: remove the hash tag from the key format\x00keyFormat\x00+pexpireat\x00executing the script can't\x00valkeys\x00evicted_keys\x00always\x00unknown status\x00db: locks in a Cluster use database 0: remove the path after the hosts\x00two lists\x00both lists\x00wait; to prevent this, keep the locks in a database that nothing flushes or replaces, and turn the restart guard off in tests\x00no scripts\x00Sentinel and Cluster need scripts\x00its contents\x00wrong number of arguments\x00cur->idx < prv->elements\x00a reply with too many elements\x00redlock:incarnation:clients\x00max number of clients\x00permits\x00node_debts\x00errorstats\x00rediss\x00aof_rewrite_in_progress\x00the group names a server that has another role: a failover may be in progress\x00node %u: cannot resolve the name: %s; trying its previous address\x00cannot resolve the name, and a different server is at the node's previous address\x00a server with another ID answers at this address\x00host: listed twice: list each server once, by its own address\x00at the announced address\x00URL of node %u: a URL with voters=3 must stand alone in its list, because its shards are not independent servers\x00Cluster servers\x00not supported by this build or by the servers\x00host: too many: the largest supported group has 64 servers\x00accept_unseen_failovers\x00refuse_unseen_failovers\x00unseen-failovers\x00use a master whose INFO has a run_id, and that clients reach directly, or accept unseen failovers\x00restarts and failovers\x00acceptUnseenFailovers\x00refuseUnseenFailovers\x00keep the locks on a smaller group, or on independent masters\x00:readers\x00grant +info to its ACL user, or accept the risk of two holders with 'unseen-failovers = accept' in the settings or options\x00set its maxmemory-policy to noeviction, or accept the risk of two holders with 'unseen-failovers = accept' in the settings or options\x00connect to a server that answers INFO, or accept the risk of two holders with 'unseen-failovers = accept' in the settings or options\x00raise maxclients on the server, or close other connections\x00attempt->pins >= pins\x00%.20sms\x00expected 1 ms to retry_max_ms\x00expected 1 ms to reconnect_max_ms\x00connect_timeout_ms\x00node_timeout_ms\x00retry_min_ms\x00reconnect_min_ms\x00expected 1 ms to max_ttl_ms\x00node %u: may have lost locks, and does not vote for %llu ms\x00held for %llu ms\x00no answer in time: %s TTL of %u ms allows only %u ms\x00node %u: no answer for %u ms\x00ttl_ms: too short: drift and min_validity_percent leave nothing of %u ms\x00; an answer took %u ms, which is too long for a TTL of %u ms\x00max_hold_ms: too short: a lease must last longer than %d ms\x00option tls\x00enable TLS 1.2 or newer in the server's tls-protocols\x00num-other-sentinels\x00Sentinels\x00credentials\x00has evicted keys and may have lost locks\x00has been a replica and may have lost locks\x00redisProcessCallbacks\x00redis\x00it is\x00flags\x00yes\x00:lives\x00connected_slaves\x00no random bytes\x00token: expected 1 to 64 bytes\x00too long: the limit is 1024 bytes\x00, and votes\x00scheme: there is a quote in front of it; write the URL without quotes\x00wait_in_pauses\x00waitInPauses\x00if that server has failed, restart it or wait for the failover; otherwise make the group announce an address that this client can reach and, with TLS, a TLS port whose certificate covers the announced host (at an IP address, a host of the URL is enough); see docs/sentinel-and-cluster.md#announced-addresses\x00remove-dead-witnesses\x00; its key never expires\x00does\x00these nodes share no majority with the current ones, so two clients could hold one lock: give both lists first, 'old | new'; if the old nodes are gone for good, restart this process with only the new ones\x00the change of nodes cannot finish, because too few of the old nodes can vote: if the old nodes are gone for good, restart this process with only the new ones\x00a variable other than %s: a list has only URLs, separated by commas, spaces, plain quotes or newlines\x00expected a URL such as redis://HOST:PORT: a list has only URLs, separated by commas, spaces, plain quotes or newlines\x00unexpected text after a URL: a list has only URLs, separated by commas, spaces, plain quotes or newlines\x00names\x00a JSON object is not a list of nodes: give only the array of URLs, for example with jq .nodes\x00no nodes\x00another client has used another list of nodes\x00%s uses %u of the %u nodes of this client: their majorities need not overlap. Next: give all clients the same list of nodes\x00%s has %s in its list in place of %s: their majorities need not overlap. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u of them: their majorities need not overlap. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u, and not enough of them are the same: their majorities need not overlap. Next: give all clients the same list of nodes\x00ttl_ms: %u ms is above max-ttl, %u ms, of %s: line %u: ask for less, or raise max-ttl for all clients of the nodes\x00ttl_ms: %u is above the client's max_ttl_ms, %u ms: ask for less, or raise max_ttl_ms in all clients of the nodes\x00expected printable characters without spaces\x00node_rtt_seconds\x00uptime_in_seconds\x00URL of node %u: %s is in both lists, but with different URLs\x00unexpected '%c': expected one JSON array with all URLs\x00a URL after the ']': expected one JSON array with all URLs\x00expected 1 to %d node URLs\x00+%.8s\x00%s%.*s\x00/id=%.*s\x00lacks the permission %s: %.*s\x00the client's\x00called from a thread other than the event loop's\x00lacks the permission +%s|%s\x00%s (%u%s), not %u%s\x00node %u: does not vote for %llu ms%s\x00too few of these nodes can vote yet, so the client keeps using the previous ones%s\x00credentials_file: %zu files for %u nodes: give one for all, or one for each, in the order of the nodes%s\x00the key '%s' %s%s and expires, so it is treated as a lock that another library holds%s\x00expected 1 to %d node URLs%s\x00%.*s%s%.*s%s\x00%s%.*s%s%s\x00%s%s%s%s\x00line %u: %s%s%s\x00node %u: up%s%s\x00restart the %zu that the group reports as down or, if %s gone for good and not merely cut off, run %s%s\x00%s: %s%s\x00new %s%s %llu s%s\x00check that this client can connect and log in to the %zu that the group does not report as down%s\x00%s, so it cannot be distinguished from a restarted node%s\x00node %u: was admitted%s\x00REDLOCK_%s\x00localhost%s@%s\x00=%s\x00certificate needs subjectAltName=%s:%s\x00expected NAME = VALUE, such as key-format = lock:%s\x00redlock:wake:%s\x00%s%s%sURL of node %zu (%s):%s\x00%.*s/%s\x00; use %s+cluster://%s\x00; see docs/sentinel-and-cluster.md#%s\x00the slot of the locks is unavailable: slot %u has no owner according to %u of %u %s\x00certificate is for %s, not %s\x00%s: expected the path of a file, not %s\x00cannot ask %s %s\x00unexpected reply to %s\x00%s, because %s\x00%s: in this cluster, the key format '%s' belongs to the shard %s\x00%s: a cluster needs a hash tag, and the key format '%s%%s' belongs to the shard %s\x00%s: %u of %u %s %s not answer, and the group cannot vote with fewer than %u. Next: find them with 'redlock status', and %s\x00URL of node %zu: %s\x00URL of node %u: %s\x00%s: the server at %s belongs to another group, which could grant the same locks. Next: %s\x00attempt %u lost: %s\x00node %u: has no queue for this client: %s\x00 %s%.*s%s: %s\x00line %u: %s: %s\x00credentials_file: %s: %s\x00node %u: down: %s\x00cannot resolve the name: %s\x00the %s begins or ends with whitespace: %s\x00not renewed: %s\x00certificate refused: %s\x00the TLS files cannot be reloaded, so the previous ones are still used: %s\x00login to the Sentinel failed: %s\x00its %s may go unnoticed: %s\x00REDLOCK_NODES: %s\x00%s, votes in %llu s\x00new master, votes in %llu s\x00hour\x00allocator\x00syntax error\x00Protocol error\x00__redisSetError\x00for\x00rlk_node_answer\x00local answer, fault = 1, nil\nfor _, key in ipairs(KEYS) do\n  local owner = redis.pcall('GET', key)\n  if type(owner) == 'table' and not string.find(owner.err, 'WRONGTYPE', 1, true) then\n    fault = owner\n  end\n  local n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\n  if not n and answer ~= 0 then answer = owner and 0 or -1 end\n  if n and n ~= 1 then\n    local line, done = key .. ':line', 0\nif n == 2 then\n  done = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', key, tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\n    if done == 2 and answer == 1 then answer = 2 end\n  end\nend\nreturn fault or answer\x00use a longer TTL, which gives the servers more time to answer\x00no common protocol version: perhaps the server has no TLS 1.2 or newer\x00does not answer as a Cluster server\x00the Sentinels report another run_id for the master: it has just restarted, or its address leads to another server\x00%s, so the master cannot be distinguished from another server\x00correct its URL: redis+sentinel://HOST,HOST,HOST/NAME lists Sentinels, redis+cluster://HOST servers of a Cluster, and redis://HOST any other server\x00host: is only a number: write HOST:PORT for each server\x00stop the running script with SCRIPT KILL, or restart the server\x00correct the host name in its URL, or check that this machine reaches its DNS server\x00cluster\x00its master\x00No such master\x00has a new or restarted master\x00is a replica, not a master\x00counter\x00query: expected ?db=n, and no other parameter\x00path: contains a control character\x00host: contains a space or a control character\x00name: contains a space or a control character\x00a string without a NUL character\x00does not answer as a Sentinel of Redis 6.2 or later\x00put the Sentinels' password at the end of its URL: ?sentinel_password=PASSWORD, and &sentinel_username=USER for an ACL user\x00held by another owner\x00token: \"redlock:shared\" is reserved for readers, choose another\x00token, per_thread: not both, since two threads with the same owner token would not exclude each other\x00one needs the other\x00shared, fence: not both, since a fencing token identifies a single holder\x00a smaller number\x00expected a whole number\x00db: expected a number\x00noaddr\x00correct the URL in all clients, so that it leads only to servers of one group or, if it already does, restart this client; see docs/sentinel-and-cluster.md#a-server-of-another-group\x00list each server once, either by itself or through its group\x00the server at %.120s belongs to another group\x00URL of node %u: a group and its own member are both listed (see node %u), so it would vote twice: keep only the group\x00node_up\x00expected a pointer that receives the client, and a loop\x00needs tls-key, too\x00needs tls-cert, too\x00query: sentinel_username needs sentinel_password, too\x00expected yes or no\x00+info\x00resource: its key may not end in \"%s\", as helper keys of other locks do\x00unknown\x00s_down\x00cluster is down\x00fence: only with one resource, since each has a fencing token of its own\x00reason\x00the lease expires soon\x00%s: no node has a rediss:// URL, so the password would be sent in clear text: write rediss:// in the URLs, or remove the option\x00a function\x00wait; to prevent this, raise its maxmemory or keep the locks on a server with maxmemory-policy noeviction\x00its statistics were reset, which may hide an eviction\x00fix the source of the credentials, which is read again for each connection\x00not a regular file, so it cannot be read again for each connection\x00Server closed the connection\x00redlock:incarnation\x00replication\x00garnet_version\x00redis_version\x00:line:on\x00unpin\x00min\x00node %u: has changed since the login\x00node %u: answers again\x00retryMin\x00reconnectMin\x00server, votes in\x00node, votes in\x00rlk_subscriber_open\x00rlk_round_open\x00+strlen\x00no random bytes for an owner token\x00refused the fencing token\x00-nan\x00+scan\x00\\n\x00raise this program's limit on open files: ulimit -n\x00URL of node %zu:%n\x00redlock_node_rtt_seconds_sum\x00no_quorum\x00onQuorum\x00host: not ASCII: write an international name in its xn-- form\x00%s:term\x00drift_ppm\x00driftPpm\x00command called from\x00processItem\x00+zrem\x00credentials_file: the URL of node %u names a user or a password, too: keep one of them\x00histogram\x00Permission denied: make it readable by the user that runs this program\x00+pttl\x00longer than max-ttl\x00maxTtl\x00ssl\x00tell\x00 channel\x00sentinel\x00does not answer as a Sentinel\x00+del\x00too few nodes answered its renewal\x00the lease of '%s' expires soon, because max_hold_ms allows no further renewal\x00node_timeouts_total\x00node_requests_total\x00attempts_total\x00grants_total\x00waits_total\x00node_disconnects_total\x00node_connects_total\x00node_errors_total\x00renewals_total\x00refusals_total\x00losses_total\x00releases_total\x00node_late_replies_total\x00node_replies_total\x00handed_on_total\x00called_total\x00id != RLK_SCRIPTS || !command->several\x00normal\x00redlock:trial\x00atRisk\x00moveToNextTask\x00ok\x00+zrank\x00libredlock\x00use another name or key format if the key holds other data, or delete it if it is an abandoned lock\x00__redisGetSubscribeCallback\x00give_back\x00used_memory_peak\x00rlk_cluster_fini\x00auth\x00Bad multi-bulk length\x00Bad bulk string length\x00not read on Windows, where any user can create it: delete it, or move it to a protected folder and set REDLOCK_CONFIG to its path\x00expected an absolute path\x00enough\x00mismatch\x00config-epoch\x00; %u %s another master or epoch\x00announces the master at a loopback address, which other machines cannot reach\x00URL of node %u: same master name as node %u: list all Sentinels of a group in one URL; separate groups need different names, or three addresses each\x00lib/core/round.h\x00it cannot write to its disk: free some space, or see its log\x00unexpected reply: a reply that is too long\x00locks_waiting\x00onWaiting\x00no answer while connecting\x00host: missing\x00cannot send: out of memory, or closing\x00is not a string\x00is busy running\x00too few nodes have a queue: polling\x00+config\x00a cluster needs a hash tag\x00/etc/redlock.conf\x00-inf\x00+Inf\x00myself\x00the master is confirmed by %u of %u %s, but reports a later epoch itself\x00off\x00f8d63fd448258a7eb3616747aa952cc5effae87f\x00must not be negative\x00slave\x00tls=true\x00ssl=true\x00Bad integer value\x00has no value\x00Bad bignum value\x00Bad bool value\x00Bad nil value\x00Bad simple string value\x00Bad double value\x00the key redlock:incarnation has an invalid value\x00expected a REDLOCK_MISMATCH_ value\x00expected a REDLOCK_GUARD_ value\x00its renewal was not yet due\x00Protocol error, got %s as reply type byte\x00minute\x00node_can_vote\x00too few nodes can vote\x00missing closing quote\x00unexpected text after the closing quote\x00no-appendfsync-on-rewrite\x00redisAsyncHandleWrite\x00late\x00the server does not accept the client certificate\x00the server asks for a client certificate\x00renew the server's certificate\x00expected accept or refuse\x00use a TTL that is well above the longest pause\x00some nodes have not answered, and may already be in use\x00purpose\x00redlock_client_close\x00true or false\x00a majority of the nodes no longer has this lease\x00expected tell, refuse or ignore\x00 and %u more\x00+zadd or +zscore\x00+zremrangebyscore\x00+pttl or +pexpire\x00check that a Redis or Valkey server is there\x00they are\x00name: longer than 127 bytes, or a bad %-escape\x00host: too long, or a bad %-escape\x00path: too long, or a bad %-escape\x00no credentials: the program supplied none\x00%s lacks %s of nodes, and other clients may too. Next: give all clients both lists before any gets the new list alone\x00local key = KEYS[1]\nlocal owner = redis.call('GET', key)\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return 1 end\nif not n and not ARGV[2] then return owner and 0 or -1 end\nlocal line, done = key .. ':line', 0\nif ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\nif n == 2 then\n  done = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn done\x00URL of node %u: this client was created for nodes without TLS: create a new one\x00a second list of nodes begins here: keep one\x00given twice: keep one\x00a whole number, and not a negative one\x00:line\x00check that the host is up and reachable from this machine\x00check the clocks of the server and of this machine\x00ERR Could not find scripting engine\x00outcome\x00+time\x00no answer in time\x00the lock was refused, but no holder was confirmed in time\x00SENTINEL RESET on the others, one at a time\x00client_name\x00get-master-addr-by-name\x00does not answer as a Sentinel for a master of that name\x00user name\x00clientName\x00role\x00tls_cert_file, tls_key_file\x00tls_cert_file\x00credentials_file\x00tls_ca_file\x00expected an absolute path, such as C:\\redlock\\file\x00credentials-file\x00preload-file\x00key_format: not set, so this client would lock other keys than those that use the settings file (%s: line %u: key-format): set the same format, or give no URLs to use that file\x00correct the user or password in its URL or credentials file\x00correct the password in its URL or credentials file\x00%s: set REDLOCK_NODES=URL,URL,..., or REDLOCK_CONFIG to the path of a settings file\x00REDLOCK_CONFIG: is set, but names no file\x00; a Cluster has one file\x00tlsKeyFile\x00tlsCertFile\x00credentialsFile\x00tlsCaFile\x00expected on, off or durable\x00, or once all nodes are available\x00%s: the key format is not read from the environment, so this client would lock other keys: set it as an option or in the settings file, or unset the variable\x00unreachable\x00SET in the handshake\x00the\x00gauge\x00the number is too large\x00Double value is too large\x00+zrange\x00DB index is out of range\x00Multi-bulk length out of range\x00Bulk string length out of range\x00node_may_change\x00node-may-change\x00%s has %s of nodes, and other clients may too. Next: give all clients the same list before the next step of the change\x00nodeMayChange\x00message\x00; voters=3 counts as three\x00rlk_names_free\x00rlk_lock_free\x00redlock_lock_free\x00cluster node\x00names no node\x00new or flushed node\x00redis_mode\x00server_mode\x00not allowed in cluster mode\x00DENIED the server is in protected mode\x00rlk_encode\x00shared: only with one resource\x00run CONFIG SET appendonly yes, or restart it; see docs/operations.md#disable-persistence\x00:fence\x00query: voters is given twice\x00query: sentinel_username or sentinel_password is given twice\x00URL of node %u: same %s as node %u (%s); it would vote twice\x00resources: one of them is listed twice\x00trace\x00unsubscribe\x00/etc/passwd\x00without any password\x00the password of a rediss:// node would be sent in clear text: write rediss:// here too, or give this node its own password\x00invalid password\x00NOAUTH the server requires a password\x00more than two lines: expected a password, or a user and, on the next line, a password\x00restart guard\x00in this cluster, the key format belongs to another shard\x00second\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nfor _, key in ipairs(KEYS) do\n  local _, kind = owner_of(key)\n  if kind then return {string.sub(key, 1, 256), kind} end\nend\x00Unknown sentinel subcommand\x00ERR unknown command\x00check the Cluster with 'redis-cli --cluster check', and give all clients one redis+cluster:// URL in place of the Cluster's servers; see docs/sentinel-and-cluster.md\x00if a failover is under way, wait for it; otherwise run 'redlock status', which shows what each Sentinel or Cluster server answers, and what to do; see docs/sentinel-and-cluster.md\x00%s: the group counts %u Sentinels, and the URL lists fewer, so a minority that has forgotten the others could confirm a former master. Next: list all of them, or remove those that are gone; see docs/sentinel-and-cluster.md\x00list the Sentinels and the name of their master in one redis+sentinel:// URL; see docs/sentinel-and-cluster.md\x00maxHold\x00withheld\x00permits: for one name, without token, shared and unless_held\x00locks_held\x00the lease ran out, or the lock is not held\x00unlessHeld\x00%ld\x00myid\x00pid\x00runid\x00master_replid\x00certificate is not yet valid\x00run_id\x00!claim->owed\x00it was not renewed\x00%s: no node has a rediss:// URL, so the TLS settings are ignored and connections are not encrypted\x00granted\x00the nodes answered too slowly or this process was paused\x00was restarted or has lost keys since it was first used\x00TLS files have changed: %s; the previous ones are still used\x00total_commands_processed\x00the client is closed\x00a held lock has not been renewed since the last change of nodes: the new list takes effect when it is renewed or released\x00certificate has expired\x00%s, and may have forgotten locks: it will vote once they have expired\x00redlock:shared\x00the client is closed to new locks, because it is draining or drained\x00certificate is self-signed\x00aof_rewrite_scheduled\x00cancelled\x00!subscriber->failed\x00cluster support disabled\x00aof_enabled\x00query: not supported: remove the '?' and the parameters after it; family is not needed, since both IPv4 and IPv6 are tried\x00!lock->freed\x00calloc and free are both needed\x00TLS files have changed: they were reloaded\x00can evict keys, but its INFO has no evicted_keys, so it could lose locks unnoticed\x00no permission for INFO with some sections, so it could lose locks unnoticed\x00%s, so it could lose locks unnoticed\x00persistence was turned off while it ran, so a crash could lose locks unnoticed\x00its data was flushed or replaced\x00+zadd\x00list a master that shares no data with other servers instead\x00ignored, since only REDLOCK_NODES and REDLOCK_CONFIG are read from the environment: use the settings file or an option instead\x00per_thread: only for redlock_mutex_new(), since the locks of a loop belong to its thread\x00redisAsyncHandleRead\x00%s:%llu:%d\x00 %llu %d\x00there are %u %s, and the largest supported group has %d\x00resources: expected 1 to %d\x00appendfsync\x00is Garnet, whose scripts may not be atomic\x00aof_last_rewrite_time_sec\x006c61cbe60f71adfcdd14a79528c78cdda60dedec\x002a96d8550c04bdab9bcbf086da6b34def39de8dc\x0025e207d4cfa55dcd6ed163570493aed643ca5e4c\x00lib/core/attempt.c\x00hiredis/hiredis.c\x00lib/core/names.c\x00lib/core/cluster.c\x00lib/core/lock.c\x00lib/client/close.c\x00lib/lock/handle.c\x00lib/core/node.c\x00lib/redis/encode.c\x00lib/redis/subscribe.c\x00hiredis/read.c\x00hiredis/async.c\x00b\x00rwa\x00wait until the server has loaded its data\x00node %u: has passed to a server with other data\x001e9e6250232712474f00abb19aff84cf17f172fa\x00replica\x00tls-ca\x0058bd858d9fe70e8a22787c92cdf96a4d1025851a\x00f40d659e54ced0d250d763c08b52900fe85b020a\x00\"'`\x00?sentinel_\x00redlock_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789+-._\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ+-_\x00query: unknown parameter: expected rediss+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00query: unknown parameter: expected redis+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00\\\\\x00;\\\x00:\\\x00[\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ\x00REDLOCK_EBUSY\x00REDLOCK_EENTROPY\x00READONLY\x00XX\x00PX\x00NX\x00%%%02X\x00REDLOCK_ETIMEDOUT\x00REDLOCK_ELOST\x00query: not supported: remove the '?' and the parameters after it, and write the password as redis://:PASSWORD@HOST\x00put its password into its URL: redis://:PASSWORD@HOST\x00host: contains '@', ':' or '='; write a password as :PASSWORD@HOST\x00LIST\x00names no node: expected URLs such as redis://HOST:PORT\x00'%s' is not a URL: expected redis://HOST:PORT\x00expected rediss:// in front of each node; for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write rediss+cluster://HOST:PORT\x00query: for a Cluster, write rediss+cluster://HOST:PORT\x00scheme: for a Cluster, write rediss+cluster://HOST:PORT\x00expected redis:// in front of each node; for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write redis+cluster://HOST:PORT\x00query: for a Cluster, write redis+cluster://HOST:PORT\x00scheme: for a Cluster, write redis+cluster://HOST:PORT\x00host: separate the hosts with commas only, as in rediss+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in rediss+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected rediss+cluster://HOST:PORT,HOST:PORT\x00host: separate the hosts with commas only, as in redis+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in redis+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected redis+cluster://HOST:PORT,HOST:PORT\x00NOSCRIPT\x00CROSSSLOT\x00CLIENT\x00SET\x00CONFIG GET\x00SELECT\x00PXAT\x00REDLOCK_KEY_FORMAT\x00WRONGPASS\x00DNS\x00REDLOCK_TTL_MS\x00TLS\x00%s: set REDLOCK_NODES=URL,URL,..., or write nodes = URL, URL, ... into %s. To try it: eval \"$(redlock cluster start)\"; export REDLOCK_NODES\x00more than one '|': expected OLD NODES | NEW NODES\x00NOREPLICAS\x00ret == REDIS_ERR\x00CLUSTER\x00grant this permission to the user with ACL SETUSER\x00reply->element[2]->type == REDIS_REPLY_INTEGER\x00query: not supported: remove the '?' and the parameters after it, and write the database as redis://HOST/NUMBER\x00IFEQ\x00IP\x00NOPROTO\x00unexpected reply to HELLO\x00type == REDIS_ERR_IO\x00no run_id in its INFO\x00no permission for INFO\x00it has no INFO\x00CLUSTERDOWN\x00MASTERDOWN\x00TRYAGAIN\x00NAN\x00REDLOCK_ENOQUORUM\x00task->type == REDIS_REPLY_ERROR || task->type == REDIS_REPLY_STATUS || task->type == REDIS_REPLY_STRING || task->type == REDIS_REPLY_VERB || task->type == REDIS_REPLY_BIGNUM\x00errorstat_NOPERM\x00OOM\x00REDLOCK_ENOMEM\x00PTTL\x00turn on automatic renewal, extend the lease in time, or use a longer TTL\x00other clients use a different node list, key format or maximum TTL\x00%s uses a maximum TTL of %s, and this client %s: their restart guards differ. Next: give all clients the same maximum TTL\x00set at_risk_ms to less than half of the TTL\x00the credentials callback also serves a rediss:// node, whose password could be sent in clear text: write rediss:// here too, or give each node its own password in a file or its URL\x00set a password on the server, and put it into its URL\x00the server does not recognize the host name (SNI); check the host in its URL\x00start the server there, or correct host and port in its URL\x00start the server there, or correct the path in its URL\x00leave the database number out of its URL\x00leave the password out of its URL\x00correct the database number at the end of its URL\x00a URL\x00a URL without a name: expected nodes = URL\x00it is a replica: list its master instead, or use a redis+sentinel:// or redis+cluster:// URL\x00cluster->locks == NULL\x00subscriber->io == NULL\x00cb != NULL\x00settings: NULL\x00%s: NULL\x00lock: NULL\x00resource: NULL\x00ACL\x00REDLOCK_EINVAL\x00EVAL\x00ASK\x00REDLOCK_OK\x00NOAUTH\x00unexpected reply to AUTH\x00prv->type == REDIS_REPLY_ARRAY || prv->type == REDIS_REPLY_MAP || prv->type == REDIS_REPLY_SET || prv->type == REDIS_REPLY_PUSH\x00parent->type == REDIS_REPLY_ARRAY || parent->type == REDIS_REPLY_MAP || parent->type == REDIS_REPLY_SET || parent->type == REDIS_REPLY_PUSH\x00REDLOCK_EMISMATCH\x00reply->element[0]->type == REDIS_REPLY_STRING\x00PING\x00LOADING\x00REDLOCK_CONFIG\x00tTfF\x00MISCONF\x00INF\x00WRONGTYPE\x00TIME\x00SETNAME\x00is a Sentinel, which keeps no locks; use %s+sentinel://%s,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected rediss+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, in one URL without spaces: rediss+sentinel://HOST,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in redis+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in redis+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected redis+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, in one URL without spaces: redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported: remove the '#' and what follows it; for Sentinel, write redis[s]+sentinel://HOST,HOST,HOST/NAME\x00unexpected reply to SUBSCRIBE\x00query: unknown parameter (in a password, write & as %26): expected rediss+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00query: unknown parameter (in a password, write & as %26): expected redis+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00REDLOCK_EHELD\x00MOVED\x00REDLOCK_EUNSUPPORTED\x00REDLOCK_ECLOSED\x00REDLOCK_EEXPIRED\x00REDLOCK_EABANDONED\x00REDLOCK_ECANCELED\x00REDLOCK_EFORKED\x00c->flags & REDIS_SUBSCRIBED\x00REDLOCK_ETHREAD\x00user: give the credentials once, before the first host, and write a comma in them as %2C\x00too long for a settings file: the limit is 64 KiB\x00host: too long: the limit for all hosts and ports together is 4 KiB\x00EVALSHA\x00set tls-ca to the certificate of its CA\x00***@\x00fail?\x00client: NULL, is it closed?\x00/?\x00\n?\x00?family=\x00&family=\x00host=\x00master_set=\x00voters=\x00/%s=\x00for=\x00redis_cluster=\x00master=\x00user=\x00addr=\x00redis_sentinel=\x00sentinel_username=\x00master_name=\x00service_name=\x00masterName=\x00serviceName=\x00sentinelServiceName=\x00node=\x00/notice=\x00sentinel_password=\x00?password=\x00&password=\x00pid=\x00sentinelMasterId=\x00?db=\x00&db=\x00@=\x00&=\x00?&,;\x00#;\x00%32[^:]:%*[^:]:%lu:\x00localhost:\x00\nevicted_keys:\x00sentinels:\x00\nuptime_in_seconds:\x00sentinel:\x00role:\x00\nmaster_replid:\x00\nrun_id:\x00\ntotal_commands_processed:\x00[::1]:\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:\x00expected at most 99\x00abcdefABCDEF:.0123456789\x00f9ab7a9e36ed9a4e4ff72c5c0f2403f032a94449\x00d64242f79bbd09ca87e154eaf770ab166d812149\x00f2b7ef06d7431fd55107cee9412917f5251811a8\x00not UTF-8 text: save the file as UTF-8\x000464786f8289d994a61d792e1f76c34bd079dec7\x00bc88963bf812d275baf652d64d4bc3a7ee83f6a7\x00ce6adeecd6380563e8be3f17ca129d8af0c76357\x00ae6564a98250a3a7ddeed27be365467cc5c98037\x00121c24906eb22e57e8036258a0d104ceb7fa8436\x00b97f33138464c78e6a1ce8c16f24e789f40a1b26\x00255\x0017760ad9ccc7a2b376134c23528f25fca0a03225\x007de45c6dd70f1b6cf276720a831b393d5d1289b3\x00ca3cbdeb6eef27461896c746a6d924b6a3991533\x00password: write / as %2F, ? as %3F and # as %23\x00cluster-3\x00query: voters must be 1 or 3\x00db: expected a number, as in rediss+sentinel://HOST,HOST,HOST/NAME/2\x00db: expected a number, as in redis+sentinel://HOST,HOST,HOST/NAME/2\x00cluster-2\x00::1\x00-1\x00expected at least 1\x00local owner = redis.call('GET', KEYS[1])\nif not owner then return -1 end\nif owner ~= ARGV[1] then return 0 end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nif ARGV[3] then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end\nreturn 1\x00local all = true\nfor _, key in ipairs(KEYS) do\n  local owner = redis.call('GET', key)\n  if owner and owner ~= ARGV[1] then return 0 end\n  all = all and owner\nend\nif not all then return -1 end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('PEXPIRE', key, ARGV[2]) end\nend\nreturn 1\x00local key, set = KEYS[1], KEYS[2]\nlocal owner = redis.call('GET', key)\nif owner and owner ~= 'redlock:shared' then redis.pcall('ZREM', set, ARGV[1]) return 0 end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = owner and tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0) or 0\nif ends <= now then redis.pcall('ZREM', set, ARGV[1]) return -1 end\nif ends < now + ARGV[2] then\n  redis.call('ZREMRANGEBYSCORE', set, 0, now)\n  redis.call('ZADD', set, now + ARGV[2], ARGV[1])\nend\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn 1\x004f43ce7f1d3723ac9a78fa95152129b3fed0ece0\x00password: write / as %2F, ? as %3F and # as %23; after the hosts, write @ as %40\x00expected at most 500000\x00expected 1 to 86400000\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nif ARGV[2] and redis.pcall('ZREM', line, ARGV[2]) == 1 and redis.pcall('PTTL', line) == -2 then\n  redis.pcall('DEL', line .. ':on')\nend\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nlocal was = redis.call('ZREM', set, ARGV[1])\nlocal owner = redis.call('GET', key)\nif owner == 'redlock:shared' then\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\n  if last then return was end\nelseif not ARGV[2] or owner ~= ARGV[1] then\n  return owner and 0 or -1\nend\nlocal n = redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return was end\nlocal done = 0\nif n == 2 then\n  done = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or\n    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)),\n        string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),\n        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn was == 1 and done or 0\x00must be more than 0\x00a whole number above 0\x00it refuses writes without its replicas: bring them back or, if it never fails over to one, run CONFIG SET min-replicas-to-write 0\x00link->connecting.address > 0\x00cluster->names.count == 0\x00seed != 0\x00lists->nodes[0] != 0\x00,|/\x00:\\/\\/\x00:/\x00%cvoter3/\x00valkey://\x00unix://\x00valkeys://\x00; if that port uses TLS, write rediss://\x00name: contains ',', ';' or '|': list all Sentinels before the name, and begin any other node with redis://\x00expected NAME = VALUE, or else a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00URL of node %u: a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00valkey+cluster://\x00valkeys+cluster://\x00rediss+cluster://\x00scheme: expected redis://, rediss://, valkey://, valkeys:// or unix://, or else redis+sentinel:// or redis+cluster://\x00valkey+sentinel://\x00valkeys+sentinel://\x00rediss+sentinel://\x00redis+sentinel://\x00Acquires under way.\x00Connections that were closed or lost.\x001 if the node is connected and answering, and its votes count.\x00Commands sent.\x00Leases handed over within the client.\x00Commands not answered yet.\x00Lock objects.\x00Answers that were errors.\x001 if the node is believed to be able to grant locks.\x00Time from sending a command to receiving its answer.\x00Attempts that failed, by reason.\x00Answers that came too late.\x00Leases that ended without a release.\x00Attempts to acquire a lease.\x00Lease extensions, by outcome.\x00Commands not answered in time.\x00Connections that became usable.\x00Leases acquired after a notification from a node.\x00Acquires that had to wait, by waiting method.\x00Leases that are valid.\x00Leases released.\x00Leases acquired.\x00Releases that the node has not confirmed.\x00Releases that a node has not confirmed.\x00Answers, errors included.\x00Verbatim string 4 bytes of content type are missing or incorrectly encoded.\x000123456789abcdefABCDEF:.\x00127.\x00is set, but names no node: expected URL,URL,...\x00redlock-\x00--\x00?&;,\x00-_.:@+,\x00*append*\x00&redlock:wake:*\x00%.*s://***\x00 (old list: %zu of %zu, needs %zu; new list: %zu of %zu, needs %zu)\x00password: missing (user:password@host, or :password@host)\x00port: expected a number from 1 to 65535 (an IPv6 address goes in brackets)\x00 (if the old nodes are gone for good, restart this process with only the new ones)\x00certificate is from an unknown CA (%s)\x00%s (%s, process %s of %s)\x00 (a single remote server)\x00 (all nodes are needed until the restart guard is over)\x00 (to see its type, grant +type to the ACL user)\x00expected exactly one %s (and %% for a percent sign)\x00(null)\x00token: not for readers (shared)\x00 (%zu of %zu needed)\x00replaced node, votes in %llu s (its address has passed to a server with other data)\x00!(c->flags & REDIS_IN_CALLBACK)\x00query: sentinel_username or sentinel_password is too long, or has a bad %-escape (write % as %25)\x00user: too long, or a bad %-escape (write % as %25)\x00password: too long, or a bad %-escape (write % as %25)\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function is_allowed(...)\n  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true\nend\nlocal function find_run_id()\n  local info = is_allowed('INFO') and redis.pcall('INFO', 'server')\n  return type(info) == 'string' and string.match(info, '\\nrun_id:(%w+)')\nend\nlocal function make_up_run_id(identity, stored)\n  local uptime = tonumber(identity)\n  if not uptime then return string.sub(identity, 2) .. '~' end\n  local start = math.max(math.floor(now / 1e6) - uptime, 0)\n  local stored_start = tonumber(string.match(stored, '^(%x+)~$') or '', 16)\n  if stored_start and math.abs(stored_start - start) <= 2 then return stored end\n  return string.format('%08x~', start)\nend\nlocal function identify(stored)\n  if ARGV[1] ~= '' or ARGV[9] == '' then return ARGV[1] end\n  local is_real = string.find(stored, '[^~]$')\n  return find_run_id() or is_real and '' or make_up_run_id(ARGV[9], stored)\nend\nlocal function read_login(old)\n  local login = {run_id = identify(old.run_id or ''), synced = ARGV[2], loaded = ARGV[3],\n    promotion = ARGV[4], database = ARGV[6], evicted = ARGV[7]}\n  login.was_full = string.find(ARGV[8], 'f')\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  if string.find(ARGV[8], 'a') and old.synced == '1' and old.run_id == login.run_id then\n    login.synced, login.unsynced = '1', true\n  end\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function was_swapped(login, lives)\n  local database = string.match(lives.first or '', '@(%d+)$')\n  return database and database ~= login.database\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id or old.run_id == '' and ARGV[1] == ''\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives) or was_swapped(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then\n    lives.first, lives.recent = login.life .. '@' .. login.database, {}\n  end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    if result.err then login.stale_born = old.born end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function read_evictions(login)\n  local key = KEYS[1] .. ':ran'\n  local text = is_allowed('GET', key) and redis.pcall('GET', key)\n  if type(text) ~= 'string' then text = '' end\n  local process, count, noticed, harmful = string.match(text, '^evicted (%S*) (%d+) (%d+) (%d+)$')\n  if not process then\n    process, count = string.match(text, '^(%S*):%d+' .. string.rep(' %d+', 10) .. ' (%d+)')\n  end\n  local is_counted = process and string.sub(process, 1, 8) == login.process\n  return {count = is_counted and count or '0', noticed = noticed or '0', harmful = harmful or '0'}\nend\nlocal function store_evictions(login, record)\n  local key = KEYS[1] .. ':ran'\n  local text = table.concat(\n    {'evicted', login.process, login.evicted, record.noticed, record.harmful}, ' ')\n  return is_allowed('GET', key) and is_allowed('SET', key, '')\n    and not redis.pcall('SET', key, text).err\nend\nlocal function forget_evictions(login)\n  local record = read_evictions(login)\n  if login.evicted ~= '' and (login.evicted ~= record.count or record.noticed ~= '0') then\n    store_evictions(login, {noticed = '0', harmful = '0'})\n  end\nend\nlocal function has_lost_data(login, old, lives, verdict)\n  local evictions = read_evictions(login)\n  local evicted = old.born and (evictions.harmful ~= '0' or evictions.count ~= login.evicted)\n  local reset_now = old.born and not verdict.kept\n  local reset_before = lives.count > #lives.recent\n  local deleted = not old.born and lives.usable and lives.text\n  return reset_now or reset_before or deleted or evicted and login.evicted ~= ''\nend\nlocal longest_lease, backdate_by = ARGV[10], ARGV[11]\nlocal old = read_incarnation()\nlocal login = read_login(old)\nif old.born and login.run_id == '' then return {old.born, shown, ''} end\nlocal lives = read_lives(old)\nlocal verdict = judge(login, old, lives)\nlocal promoted = promotion_differs(login, lives)\nadd_life(login, old, lives, verdict)\nif old.born and verdict.born + longest_lease <= now then return {'votes', shown, ''} end\nif promoted or has_lost_data(login, old, lives, verdict) then return {'used', shown, ''} end\nif backdate_by == '' then return {'new', shown, ''} end\nforget_evictions(login)\nreturn store(login, old, lives, string.format('%.0f', now - backdate_by))\x00%s, %s:%d, %s()\x00created by the parent process: create a client after fork() or daemon()\x00its thread exited without calling redlock_mutex_unlock()\x00; %u not shown (see 'redlock status')\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal out, queue, readers = {}, {}, 0\nlocal function tell(kind, number, ms, token)\n  local ours = #token == 32 and not string.find(token, '[^g-v]')\n  local head = string.sub(token, 1, ours and 16 or math.min(8, math.floor(#token / 2)))\n  out[#out + 1] = string.format('%s %d %.0f %s %s', kind, number, ms,\n    string.sub(redis.sha1hex(token), 1, 8), (string.gsub(head, '[^!-~]', '?')))\nend\nlocal function look(kind, number, key)\n  local owner = owner_of(key)\n  if type(owner) ~= 'string' then return owner end\n  local line = redis.pcall('ZRANGE', key .. ':line', 0, 999, 'WITHSCORES')\n  if not line.err and #line > #queue then queue = line end\n  if owner ~= 'redlock:shared' then tell(kind, number, redis.call('PTTL', key), owner) end\n  return owner\nend\nlocal key = KEYS[1]\nlocal owner = look('h', 0, key)\nif type(owner) == 'table' then return owner end\nif owner == 'redlock:shared' then\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\n  local set = redis.call('ZRANGE', key .. ':readers', 0, 999, 'WITHSCORES')\n  for i = 1, #set, 2 do\n    if set[i + 1] - now > 0 then\n      readers = readers + 1\n      if readers <= 100 then tell('r', 0, set[i + 1] - now, set[i]) end\n    end\n  end\nend\nlocal at = #key - ARGV[1]\nfor i = 0, 63 do look('p', i, string.sub(key, 1, at) .. '#' .. i .. string.sub(key, at + 1)) end\nfor i = 1, math.min(#queue, 200), 2 do tell('w', 0, queue[i + 1], string.sub(queue[i], 1, 32)) end\nout[#out + 1] = string.format('n %d %d', readers, #queue / 2)\nreturn table.concat(out, '\\n')\x00expected nodes on both sides of '|'\x00all locks must be in one slot of the Cluster: remove the braces from the key format, or put a fixed hash tag before the name, as in '{locks}%s'\x00grant its ACL user access to the key, or give all clients a key format with a prefix that the user may access, such as 'app:%s'\x00is not a master: its role is '%s'\x00NOPERM this user has no permissions to run the 'hello'\x00'eval'\x00wait for the failover or the migration to finish; if none is under way, run 'redis-cli --cluster check'\x00'accept' or 'refuse'\x00'tell', 'refuse' or 'ignore'\x00'on', 'off' or 'durable'\x00'evalsha'\x00host: '[' without ']'\x00host: text after ']'\x00user: missing before '@'\x00name: contains '&' or '=': begin the parameters with '?'\x00,|[]\"'\x00 \t\r\n;|&+\\\"'\x00lock '\x00the '\x00-_.:/[]@%\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:%\x00:@/?#\x00:/?#\x00,/?#\x00&#\x00\"\\x%02x\"\x00\"\\t\"\x00!rlk_is_elsewhere(lock->client) && \"from a thread other than the event loop's\"\x00\"\\r\"\x00\"\\n\"\x00!client->closing.gone && \"this client was already closed\"\x00!(lock->is_permit ? rlk_permit_of(lock)->freed : lock->core.freed) && \"this lock was already freed\"\x00\"\\%c\"\x00\"%c\"\x00\"\\b\"\x00\"\\a\"\x00\\\"\x00=\"\x00} \x00,;| \x000%u \x00%s %u \x00at the announced address \x00 has no \x00 of \x00has the type \x00 and \x00or restarted \x00ERR \x00-----BEGIN \x00MOVED \x00; \x00line %u: \x00. Next: \x00no credentials: \x00CLUSTER FORGET on all the others, for each of these IDs: \x00needs %s: \x00lacks the permission %s: \x00warning: \x00, cannot vote: \x00the slot of the locks is unavailable: \x00...': \x00, \x00%llu.%06llu\n\x00%llu\n\x00# HELP redlock_%s %s\n# TYPE redlock_%s %s\n\x00:\n\x00Support for formatting long double values is currently disabled.\nTo enable it, add -lc-printscan-long-double to the link command.\n\x00,;| \n\x00*3\r\n$4\r\nINFO\r\n$11\r\nreplication\r\n$5\r\nstats\r\n\x00*2\r\n$4\r\nINFO\r\n$5\r\nstats\r\n\x00*2\r\n$4\r\nINFO\r\n$6\r\nserver\r\n\x00*2\r\n$4\r\nINFO\r\n$11\r\nreplication\r\n\x00*5\r\n$6\r\nCONFIG\r\n$3\r\nGET\r\n$10\r\nappendonly\r\n$11\r\nappendfsync\r\n$25\r\nno-appendfsync-on-rewrite\r\n\x00+OK\r\n\x00*1\r\n$4\r\nTIME\r\n\x00*3\r\n$6\r\nCONFIG\r\n$3\r\nGET\r\n$8\r\n*append*\r\n\x00 \t\x00\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x05\x00\x00\x00\t\x00\x00\x00\x11\x00\x00\x00\xff\xff\xff\xff\xfd\xff\xff\xff\xfb\xff\xff\xff\xf7\xff\xff\xff\xef\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\xe7\x92\x00\x00\x01\x00\x00\x00\x8a\xcb\x00\x00\xf7\x95\x00\x00\x00\x00\x00\x00'\x97\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00?\xcb\x00\x00\x00\x00\x00\x00\x01\x00\x00\x003\x96\x00\x001\xd4\x00\x00\x00\x00\x00\x00\xfb\xeb\x00\x00\x03\x01\x01\x00\x00\x00\x00\x00\xb8\xd2\x00\x00\t\x02\x01\x00\x00\x00\x00\x00y\xec\x00\x00;\x01\x01\x00\x01\x00\x00\x00\"\x00\x00\x00#\x00\x00\x00\x00\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00/\x00\x00\x000\x00\x00\x001\x00\x00\x002\x00\x00\x00\x00\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00/\x00\x00\x000\x00\x00\x001\x00\x00\x002\x00\x00\x003\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ghijklmnopqrstuv\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00B\x00\x00\x00\xda\xf0\x00\x00A\x00\x00\x00\x9a\xa4\x00\x004\x00\x00\x00ä\x00\x00A\x00\x00\x00)\xc7\x00\x00\b\x00\x00\x00\x1c\x98\x00\x00\t\x00\x00\x00\xfa\xdc\x00\x00\v\x00\x00\x00g\x92\x00\x00\v\x00\x00\x00B\x92\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00\xc4\xcb\x00\x003\xc0\x00\x00D&\x01\x00\b\x00\x00\x00\x8f\xcc\x00\x003\xc0\x00\x00\xed(\x01\x00\x10\x00\x00\x00+\xcc\x00\x003\xc0\x00\x00\xa2&\x01\x00\x18\x00\x00\x00\xb0\xcb\x00\x003\xc0\x00\x00\xc3'\x01\x00 \x00\x00\x00w\xcc\x00\x003\xc0\x00\x00G'\x01\x00(\x00\x00\x00\x17\xcc\x00\x003\xc0\x00\x00\xe2'\x01\x000\x00\x00\x00\x00\xcc\x00\x003\xc0\x00\x00\xdf%\x01\x008\x00\x00\x00ŗ\x00\x00j\xe1\x00\x00y&\x01\x00@\x00\x00\x00\x9d\x9c\x00\x00j\xe1\x00\x00\x9b(\x01\x00H\x00\x00\x00no such setting: the settings are \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x007\x00\x00\x008\x00\x00\x00\x01\x00\x00\x00out of memory\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the master has changed since the login\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the server has changed since the login\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00another server has answered on the same connection: a proxy has hidden a restart or a failover, or spreads commands over several servers\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00a server with another ID answers at this address\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00out of memory\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the master has changed since the login\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the group has a new master\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer in time\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00its group has not confirmed this master lately\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00d\x01\x00.\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer; connecting again\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x01\x00\x00\x00I\x00\x00\x00J\x00\x00\x00WRONGTYPE\x00\x00\x00^\x00\x00\x00_\x00\x00\x00g\x00\x00\x00h\x00\x00\x00i\x00\x00\x00j\x00\x00\x00k\x00\x00\x00\xfa\xff\xff\xff\xfb\xff\xff\xff\xfa\xff\xff\xffz\x00\x00\x00{\x00\x00\x00|\x00\x00\x00\x00\x00\x00\x00}\x00\x00\x00\x01\x00\x00\x00connection lost: the server answers only on other connections\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too long for a user and a password: each must be shorter than 64 KiB\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00start time unknown: it cannot vote for a fencing token\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00^\xe8\x00\x00\x83\xff\x00\x00T\x8e\x00\x00_\x8e\x00\x00\xecR\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00x\xfd\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\t\x00\x00\x00\x14\x00\x00\x00\v\x00\x00\x00\f\x00\x00\x00\x0e\x00\x00\x00\f\x00\x00\x00\x14\x00\x00\x00\x0f\x00\x00\x00\r\x00\x00\x00\x87\xc9\x00\x00\x87\xc9\x00\x00\xf9\xcc\x00\x00l\x05\x01\x005\xf4\x00\x00\xf6\x0e\x01\x00` \x00\x00\x7f\x00\x00\x00\x80\x00\x00\x00\x81\x00\x00\x00\x82\x00\x00\x00\x83\x00\x00\x00\x84\x00\x00\x00\xf7,\x00\x00\x8e7\x00\x00\x837\x00\x00ؿ\x00\x00\x80\x14\x01\x00\xd0\x13\x01\x00\x8c\x00\x00\x00\x8d\x00\x00\x00\x8e\x00\x00\x00\x00\x00\x00\x00\x8a\x00\x00\x00\x01\x00\x00\x00cannot send: out of memory, or closing\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd2\xcd\x00\x004Y\x01\x00\x00\x00\x00\x00\x13\xcb\x00\x00\xad\xeb\x00\x00\x00\x00\x00\x00\x13\xcb\x00\x00,\xc0\x00\x00\x01\x00\x00\x00\x13\xcb\x00\x00~\xdd\x00\x00\x01\x00\x00\x00\x13\xcb\x00\x00z\xa4\x00\x00\x01\x00\x00\x00ؿ\x00\x00\x8f\xad\x00\x00\x00\x00\x00\x00\a\x00\x00\x00cannot resolve the name: no answer from DNS yet\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too many connections to list\x00\x00\x00\x00\n\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00z\x00\x00\x00\xa4\x00\x00\x00\xa5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*1\r\n$4\r\nPING\r\n\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa6\xfd\x00\x00\x15\x00\x00\x00}\x05\x01\x00\x17\x00\x00\x00\xe4\x00\x01\x00\x19\x00\x00\x00V\x05\x01\x00\x19\x00\x00\x00\x83\xf7\x00\x00\x1f\x00\x00\x00\x02\x00\x01\x00\x1f\x00\x00\x00\xee\x06\x01\x00'\x00\x00\x00\n\a\x01\x00)\x00\x00\x00\xeb\x00\x01\x00*\x00\x00\x00\x85\xfe\x00\x00+\x00\x00\x00g\xfd\x00\x00/\x00\x00\x00\x8c\r\x01\x000\x00\x00\x00n\x05\x01\x00-\x00\x00\x00\r\x00\x01\x00-\x00\x00\x00\xf6\xff\x00\x00-\x00\x00\x00\x16\a\x01\x00,\x00\x00\x00b\xe8\x00\x00\x1c\x00\x00\x00\x12\xca\x00\x00\x1c\x00\x00\x00s\xe3\x00\x00\x13\x00\x00\x00\x7f\x9c\x00\x00\x14\x00\x00\x00x\xe5\x00\x00\x16\x00\x00\x00z\x98\x00\x00\x18\x00\x00\x00\xe8\xe4\x00\x00\x18\x00\x00\x00\xb1\xd0\x00\x00(\x00\x00\x00?\xe3\x00\x00.\x00\x00\x00\xaa\xe1\x00\x00\x1d\x00\x00\x00P\x8c\x00\x000\x00\x00\x00\xbd\xc5\x00\x00-\x00\x00\x00N\xe3\x00\x00-\x00\x00\x00\xf9\xe2\x00\x00-\x00\x00\x00D\xb7\x00\x00\n\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe9\x98\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00:\xcb\x00\x00\x00\x00\x00\x00\xe9\x98\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00D\xd5\x00\x00M\xd5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf4\xdc\x00\x00\x00\x00\x00\x00\xe9\x98\x00\x00\xe0\xca\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe9\x98\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\x98\x00\x00\xe0\xca\x00\x00M\xd5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\x98\x00\x00\x00\x00\x00\x00\xf4\xdc\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe9\x98\x00\x00\x00\x00\x00\x00\xf4\xdc\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe0\xca\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe9\x98\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe0\xca\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe0\xca\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe0\xca\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf4\xdc\x00\x00\x00\x00\x00\x00\xa2\xe1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe0\xca\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe0\xca\x00\x00L\x8e\x00\x00\xfb\xf0\x00\x00M\xd5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x002\xca\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\xcd\x00\x00\x00\x00\x00\x00\xe9\x98\x00\x00\xe0\xca\x00\x00\x00\x00\x00\x00L\x8e\x00\x00\x00\x00\x00\x00\xe0\xca\x00\x00M\xd5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe0\xca\x00\x00\xe9\x98\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00l\x98\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe9\x98\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00D\xd5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00:\xcb\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe9\x98\x00\x00\xe0\xca\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf4\xdc\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x002\xca\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00!\xd5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*\xd5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfb\xf0\x00\x002\xd5\x00\x00\x00\x00\x00\x00u\x98\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa2\xe1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xac\x9a\x00\x00\xac\x9a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe0\xca\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe0\xca\x00\x00L\x8e\x00\x00\xfb\xf0\x00\x00M\xd5\x00\x00\x00\x00\x00\x00\xf4\xdc\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x002\xca\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00!\xd5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x002\xca\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00L\x8e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa2\xe1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xac\x9a\x00\x00\xac\x9a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*\xd5\x00\x002\xca\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\xcd\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x002\xca\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\xcd\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe9\x98\x00\x00\x00\x00\x00\x00\xf4\xdc\x00\x00\x00\x00\x00\x00*\xd5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x002\xd5\x00\x00\xfb\xf0\x00\x00\x00\x00\x00\x00\xa2\xe1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xac\x9a\x00\x00\xac\x9a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf4\xdc\x00\x00\x00\x00\x00\x002\xd5\x00\x002\xca\x00\x00\xe9\x98\x00\x00\x00\x00\x00\x00\xa2\xe1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xac\x9a\x00\x00\xac\x9a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00:\xcb\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe0\xca\x00\x00\x00\x00\x00\x00\xf4\xdc\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe9\x98\x00\x00\x00\x00\x00\x00\xef\xc8\x00\x009\xc9\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe9\x98\x00\x00\x00\x00\x00\x00\xf4\xdc\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe9\x98\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\x98\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9f\xd6\x00\x006\xf3\x00\x00hl\x01\x00\x1b\x00\x00\x00\xa5\x14\x01\x00+\x12\x01\x00\xd4l\x01\x00\x06\x00\x00\x00\xb1\x84\x00\x00\xdb\x11\x01\x00\xecl\x01\x00\x19\x00\x00\x00\x997\x00\x00\x89\x11\x01\x00Pm\x01\x00'\x00\x00\x00/\x04\x00\x00}\x12\x01\x00\xecm\x01\x00\x02\x00\x00\x00\x01-\x00\x00\xa6\x12\x01\x00\xf4m\x01\x00\r\x00\x00\x00&J\x01\x00N\x13\x01\x00(n\x01\x00\x1e\x00\x00\x00\xda&\x00\x00\xcf\x12\x01\x00\xa0n\x01\x00%\x00\x00\x00J\x83\x00\x00\r\xf3\x00\x004o\x01\x00\b\x00\x00\x00\xb5t\x00\x00x\xd1\x00\x00To\x01\x00\v\x00\x00\x00\xbd\x15\x01\x00\xf8\x12\x01\x00\x80o\x01\x00\n\x00\x00\x00w\xb7\x00\x00\xf6\xf4\x00\x00\xa8o\x01\x00\x1e\x00\x00\x00sv\x00\x00\xcd\xf4\x00\x00 p\x01\x00O\x00\x00\x00v\x17\x00\x00\xb2\x11\x01\x00\\q\x01\x00`\x00\x00\x00\x06\x17\x01\x00%\x13\x01\x00\xdcr\x01\x00\x11\x00\x00\x00\x80\x1a\x01\x00\x95\xf4\x00\x00 s\x01\x00+\x00\x00\x00S\xe6\x00\x00\xd7\x19\x01\x00\xccs\x01\x00\x05\x00\x00\x00m-\x01\x00w\x13\x01\x00\xe0s\x01\x00'\x00\x00\x00\xde4\x00\x00T\x12\x01\x00|t\x01\x00\v\x00\x00\x00\xd5/\x00\x00\xe4\xf2\x00\x00\xa8t\x01\x00\x1b\x00\x00\x00an error without a message\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00, with args beginning with\x00run the '\x00user_script:\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbb\x00\x00\x00\xbc\x00\x00\x00\xbd\x00\x00\x00\xbe\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9$\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf0\"\x01\x00\x01\x00\x00\x00\x00\x00\x00\x00\xb4\"\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc6\"\x01\x00\x01\x00\x00\x00\x00\x00\x00\x00\xbe\"\x01\x00\x02\x00\x00\x00\x00\x00\x00\x00\xb9%\x01\x00\x00\x00\x00\x00\x01\x00\x00\x00\xa6%\x01\x00\x01\x00\x00\x00\x01\x00\x00\x00n%\x01\x00\x00\x00\x00\x00\x02\x00\x00\x00\xf7$\x01\x00\x01\x00\x00\x00\x02\x00\x00\x00\x7f%\x01\x00\x00\x00\x00\x00\x01\x00\x00\x00\x92%\x01\x00\x01\x00\x00\x00\x01\x00\x00\x00\xd2$\x01\x00\x00\x00\x00\x00\x02\x00\x00\x00\xe4$\x01\x00\x01\x00\x00\x00\x02\x00\x00\x00password=\x00\x00\x004Y\x01\x00\x00\x00\x00\x00\x10\x00\x00\x00@\x00\x00\x00 \x00\x00\x00@\x00\x00\x00@\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00expected a duration: 500ms, 10s, 1m30s, 2h, 1d or plain seconds\x00the duration is too long\x00\x00\x00\x00\x00\x00\x00\x00,\xa4\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00&\xb7\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\xe0\xf2\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00L\xe6\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\xde\xca\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00V\xc8\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\xfe\xd2\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\xcf\xcf\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00(\xb7\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00\x91\xf2\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00@\x8e\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00:... (a URL, not a path)\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00password=\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00m\x03\x01\x00\xa9\x03\x01\x00o\x8c\x00\x00[\xdc\x00\x00B\xc9\x00\x00\x84\xbf\x00\x00c\x96\x00\x00\x9c\x96\x00\x00V\xd5\x00\x00\xa4\x92\x00\x00:\xa4\x00\x00\xf4\x8b\x00\x00\x05\x91\x00\x00\x00\x0f\x01\x00\xf8\xd3\x00\x00\x95\xdc\x00\x00_\xc7\x00\x00\xea\x02\x01\x00ء\x00\x001\xdf\x00\x00m\xdf\x00\x00/\xf8\x00\x00\t\x04\x01\x00\xa9\xfe\x00\x00JR\x01\x00R\xa0\x00\x00@\x97\x00\x00+\x04\x01\x00\x9f\x04\x01\x00\x8e\x04\x01\x00\x01\xf1\x00\x00\xab\xea\x00\x00\xa0\x8b\x00\x00\xcf\xc3\x00\x00g\x9f\x00\x00\xe7\x8a\x00\x00S\xa1\x00\x00;\xf4\x00\x00D\xbf\x00\x00\xd1\xcf\x00\x00\xf5\x89\x00\x00\xc5!\x01\x00\x00\x00\x00\x00r\xe8\x00\x00\xe0\x03\x01\x00\xaa\xe8\x00\x00\xaa\xe8\x00\x00\xaa\xe8\x00\x00\xaa\xe8\x00\x00y\x8d\x00\x00y\x8d\x00\x00y\x8d\x00\x00y\x8d\x00\x00\\\x8d\x00\x00\x1f\xbd\x00\x00\x18\xe9\x00\x00\f\xa0\x00\x00x\xbe\x00\x00=\xc1\x00\x00*S\x01\x00y\x8d\x00\x00\xf0\xa5\x00\x00\x19\xc3\x00\x00\xbf\xc6\x00\x00Y\x9b\x00\x00͠\x00\x00\xac\xe3\x00\x00REDLOCK_NODES\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xae\x99\x00\x00\xb9\x99\x00\x00\x05\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00#\xde\x00\x00\xc6\xf4\x00\x00\x06\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x04\xde\x00\x00ޒ\x00\x00\x06\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf7\xdd\x00\x00\xec\x8b\x00\x00\x06\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\xde\x00\x00b\xde\x00\x00\a\x00\x00\x00p\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00â\x00\x00\xf2\xca\x00\x00\x01\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00i\x1a\x01\x00\x01\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Ǣ\x00\x00\xf6\xca\x00\x00\x02\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\xb2\xa2\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x84\xa2\x00\x00\x0e\x90\x00\x00\x02\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00r\xdd\x00\x00\x00\x00\x00\x00\x05\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x98\xd4\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xc9\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00Q\x1a\x01\x00\x00\x00\x00\x00 \xa1\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8c\x95\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00\\\x11\x01\x00\x00\x00\x00\x00c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x94\xa2\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x001\xa2\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00B\xa2\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa1\xa2\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00O\xa2\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00`\xa2\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00q\xa2\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00\x91\x14\x01\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb7\x97\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00\x91\x14\x01\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00j\x8e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\\\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\r\xe6\x00\x00\x00\x00\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\x98\xd2\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00M\xc8\x00\x00t\xd1\x00\x00}\xe0\x00\x00\x00\x00\x00\x00i\xe0\x00\x00\xc4S\x01\x00\x02\xe2\x00\x00\x12\xe2\x00\x00\x03\x00\x00\x00T\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ԥ\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00X\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00>\x9f\x00\x00V\x9f\x00\x00\x03\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00N\x93\x00\x00*\xd4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\xd4\x00\x00\x92S\x01\x00&\x9f\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x80\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa7\xce\x00\x00\xa7\xce\x00\x00\x04\x00\x00\x00|\x00\x00\x00\x04\x00\x00\x00u\xd2\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x05\xcb\x00\x00*\xd4\x00\x00\r\xd5\x00\x00\x00\x00\x00\x00\xf4\xd4\x00\x00\xa7S\x01\x00\x00\x00\x00\x00\x10'\x00\x00`\xea\x00\x00\x10'\x00\x00\x00\x00\x00\x00\xd0\a\x00\x00\x14\x00\x00\x00\x05\x00\x00\x00\xfa\x00\x00\x002\x00\x00\x00\x88\x13\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\xf5\xb6\x00\x00\x1b\xcd\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00]\xc5\x00\x00\x16\xa5\x00\x00\xbd\xd4\x00\x00\xc9\xd1\x00\x00t\xd1\x00\x00M\xc8\x00\x00\x9b\"\x01\x00\xd5\x19\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789ABCDEF\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00$\xd6\x00\x00q\xec\x00\x00\x99\xeb\x00\x00r\xd0\x00\x00M\xb7\x00\x00r\x90\x00\x00E\xe1\x00\x00\"\xeb\x00\x00\xa9\x06\x01\x00\xc8\r\x01\x00\x19\x0e\x01\x00\xed\r\x01\x00r\xf7\x00\x00\x92\r\x01\x00\xa7\r\x01\x00\xdb\r\x01\x00\xae\xf7\x00\x00\xb7\r\x01\x00\x9c\xf7\x00\x00\x1a\x00\x01\x00~\r\x01\x00d\xf7\x00\x00\xef\x00\x01\x00Z\x05\x01\x00r\x05\x01\x00L\x01\x01\x00\xc7I\x01\x00\xf0\xae\x00\x00\x7fI\x01\x00\xf7\xc8\x00\x00\xbd\x9e\x00\x00?\xed\x00\x00\xb1\xee\x00\x00\xc3\xd4\x00\x00s\xeb\x00\x00H\x90\x00\x00\x13\xd3\x00\x00\xb9\xc1\x00\x00\xfb\x8c\x00\x00:\x8a\x00\x00\xb4\x93\x00\x00\x11\xcd\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa2\x9a\x00\x00\x03\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00_\xe0\x00\x00\x03\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00C\xe0\x00\x00\x03\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x008\xe0\x00\x00\x03\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00O\xe0\x00\x00\x03\x00\x00\x00p\x00\x00\x00\x04\x00\x00\x00\xfa\xca\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\xf6\xca\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00*\x90\x00\x00\x01\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\xd8\xdd\x00\x00\x03\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\x98\xd4\x00\x00\x03\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\t\xca\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\xa1\x95\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00\x96\xc8\x00\x00\x00\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00s\x8e\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\x9f\xc8\x00\x00\x00\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00|\x8e\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x1b\x90\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00ԗ\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00\x89\x8e\x00\x00\x00\x00\x00\x00\\\x00\x00\x00\x04\x00\x00\x00\r\xe6\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\x99\xe2\x00\x00\x02\x00\x00\x00T\x00\x00\x00\x04\x00\x00\x00\xe3\xa5\x00\x00\x02\x00\x00\x00X\x00\x00\x00\x01\x00\x00\x00\xf6\x9f\x00\x00\x02\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\xe0\x9f\x00\x00\x02\x00\x00\x00\x80\x00\x00\x00\x04\x00\x00\x00\xa7\xce\x00\x00\x04\x00\x00\x00|\x00\x00\x00\x04\x00\x00\x006\xa4\x00\x00\x02\x00\x00\x00\x8f\x00\x00\x00\x01\x00\x00\x00\x8e\xa4\x00\x00\x05\x00\x00\x00\x8c\x00\x00\x00\x01\x00\x00\x00\xca\xe4\x00\x00\x05\x00\x00\x00\x8d\x00\x00\x00\x01\x00\x00\x00\xb0\xc9\x00\x00\x05\x00\x00\x00\x8e\x00\x00\x00\x01\x00\x00\x00#\x96\x00\x00\x00\x00\x00\x00\xe0\x00\x00\x00\b\x00\x00\x00\xf6\xca\x00\x00\x01\x00\x00\x00\x94\x00\x00\x00\x04\x00\x00\x00\xfb\xcc\x00\x00\x01\x00\x00\x00\x98\x00\x00\x00\x04\x00\x00\x00\x1a\xeb\x00\x00\x01\x00\x00\x00\xa0\x00\x00\x00\b\x00\x00\x00\xbf\x8e\x00\x00\x02\x00\x00\x00\xa8\x00\x00\x00\x01\x00\x00\x00\x06\xe4\x00\x00\x02\x00\x00\x00\xa9\x00\x00\x00\x01\x00\x00\x00.\xc9\x00\x00\x03\x00\x00\x00\xb0\x00\x00\x00\x04\x00\x00\x004\xee\x00\x00\x02\x00\x00\x00\xc4\x00\x00\x00\x01\x00\x00\x00\x9e\xeb\x00\x00\x02\x00\x00\x00\xd1\x00\x00\x00\x01\x00\x00\x00(\x96\x00\x00\x01\x00\x00\x00\xd8\x00\x00\x00\b\x00\x00\x00\x95\x9c\x00\x00\x01\x00\x00\x00\xac\x00\x00\x00\x04\x00\x00\x00G\xd0\x00\x00\x05\x00\x00\x00\xe8\x00\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00`\x00\x00\x00 \x00\x00\x00@\x00\x00\x00\x80\x00\x00\x00\xc0\x00\x00\x00\xc0\x00\x00\x00\xa0\x00\x00Success\x00Illegal byte sequence\x00Domain error\x00Result not representable\x00Not a tty\x00Permission denied\x00Operation not permitted\x00No such file or directory\x00No such process\x00File exists\x00Value too large for data type\x00No space left on device\x00Out of memory\x00Resource busy\x00Interrupted system call\x00Resource temporarily unavailable\x00Invalid seek\x00Cross-device link\x00Read-only file system\x00Directory not empty\x00Connection reset by peer\x00Operation timed out\x00Connection refused\x00Host is unreachable\x00Address in use\x00Broken pipe\x00I/O error\x00No such device or address\x00No such device\x00Not a directory\x00Is a directory\x00Text file busy\x00Exec format error\x00Invalid argument\x00Argument list too long\x00Symbolic link loop\x00Filename too long\x00Too many open files in system\x00No file descriptors available\x00Bad file descriptor\x00No child process\x00Bad address\x00File too large\x00Too many links\x00No locks available\x00Resource deadlock would occur\x00State not recoverable\x00Previous owner died\x00Operation canceled\x00Function not implemented\x00No message of desired type\x00Identifier removed\x00Link has been severed\x00Protocol error\x00Bad message\x00Not a socket\x00Destination address required\x00Message too large\x00Protocol wrong type for socket\x00Protocol not available\x00Protocol not supported\x00Not supported\x00Address family not supported by protocol\x00Address not available\x00Network is down\x00Network unreachable\x00Connection reset by network\x00Connection aborted\x00No buffer space available\x00Socket is connected\x00Socket not connected\x00Operation already in progress\x00Operation in progress\x00Stale file handle\x00Quota exceeded\x00Multihop attempted\x00Capabilities insufficient\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\x02N\x00\xd6\x01\xe2\x04\xb9\x04\x18\x01\x8e\x05\xed\x02\x16\x04\xf2\x00\x97\x03\x01\x038\x05\xaf\x01\x82\x01O\x03/\x04\x1e\x00\xd4\x05\xa2\x00\x12\x03\x1e\x03\xc2\x01\xde\x03\b\x00\xac\x05\x00\x01d\x02\xf1\x01e\x054\x02\x8c\x02\xcf\x02-\x03L\x04\xe3\x05\x9f\x02\xf8\x04\x1c\x05\b\x05\xb1\x02K\x05\x15\x02x\x00R\x02<\x03\xf1\x03\xe4\x00\xc3\x03}\x04\xcc\x00\xaa\x03y\x05$\x02n\x01m\x03\"\x04\xab\x04D\x00\xfb\x01\xae\x00\x83\x03`\x00\xe5\x01\a\x04\x94\x04^\x04+\x00X\x019\x01\x92\x00\xc2\x05\x9b\x01C\x02F\x01\xf6\x05\x00\x00\x00\x00\x00\x00\x19\x00\n\x00\x19\x19\x19\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\v\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\x11\n\x19\x19\x19\x03\n\a\x00\x01\x1b\t\v\x18\x00\x00\t\x06\v\x00\x00\v\x00\x06\x19\x00\x00\x00\x19\x19\x19\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\n\r\x19\x19\x19\x00\r\x00\x00\x02\x00\t\x0e\x00\x00\x00\t\x00\x0e\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x13\x00\x00\x00\x00\x13\x00\x00\x00\x00\t\f\x00\x00\x00\x00\x00\f\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0f\x00\x00\x00\x04\x0f\x00\x00\x00\x00\t\x10\x00\x00\x00\x00\x00\x10\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11\x00\x00\x00\x00\x11\x00\x00\x00\x00\t\x12\x00\x00\x00\x00\x00\x12\x00\x00\x12\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\x00\x00\x00\x00\x17\x00\x00\x00\x00\t\x14\x00\x00\x00\x00\x00\x14\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15\x00\x00\x00\x00\x15\x00\x00\x00\x00\t\x16\x00\x00\x00\x00\x00\x16\x00\x00\x16\x00\x000123456789ABCDEF\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x03\x04\x05\x06\a\b\t\xff\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x04\a\x03\x06\x05\x00\x00\x00\x00\x00\x00\x00\n\x00\x00\x00d\x00\x00\x00\xe8\x03\x00\x00\x10'\x00\x00\xa0\x86\x01\x00@B\x0f\x00\x80\x96\x98\x00\x00\xe1\xf5\x05\x02\x00\x00\xc0\x03\x00\x00\xc0\x04\x00\x00\xc0\x05\x00\x00\xc0\x06\x00\x00\xc0\a\x00\x00\xc0\b\x00\x00\xc0\t\x00\x00\xc0\n\x00\x00\xc0\v\x00\x00\xc0\f\x00\x00\xc0\r\x00\x00\xc0\x0e\x00\x00\xc0\x0f\x00\x00\xc0\x10\x00\x00\xc0\x11\x00\x00\xc0\x12\x00\x00\xc0\x13\x00\x00\xc0\x14\x00\x00\xc0\x15\x00\x00\xc0\x16\x00\x00\xc0\x17\x00\x00\xc0\x18\x00\x00\xc0\x19\x00\x00\xc0\x1a\x00\x00\xc0\x1b\x00\x00\xc0\x1c\x00\x00\xc0\x1d\x00\x00\xc0\x1e\x00\x00\xc0\x1f\x00\x00\xc0\x00\x00\x00\xb3\x01\x00\x00\xc3\x02\x00\x00\xc3\x03\x00\x00\xc3\x04\x00\x00\xc3\x05\x00\x00\xc3\x06\x00\x00\xc3\a\x00\x00\xc3\b\x00\x00\xc3\t\x00\x00\xc3\n\x00\x00\xc3\v\x00\x00\xc3\f\x00\x00\xc3\r\x00\x00\xd3\x0e\x00\x00\xc3\x0f\x00\x00\xc3\x00\x00\f\xbb\x01\x00\f\xc3\x02\x00\f\xc3\x03\x00\f\xc3\x04\x00\f\xdb\x00\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x03\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\b\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\x0f\x00\x00\x00\x10\x00\x00\x00\x11\x00\x00\x00\x12\x00\x00\x00\x13\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x15\x00\x00\x00\x16\x00\x00\x00\x17\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xcf\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd1\x00\x00\x00\xd0\x00\x00\x00P\x9c\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00p\x90\x01\x00"

@@ -74,17 +74,28 @@ local function read_text(key)
   return type(text) == 'string' and text or ''
 end
 
+-- A recent line is not refreshed, so that most exchanges write nothing.
+local function is_recent(mine, settings)
+  return mine and mine.ago <= max_ttl_us(settings) / 8
+end
+
+-- Returns the notices that this client's line should have, and whether it has them already.
+local function notices_for(mine, settings, notice)
+  local old = mine and mine.notices or ''
+  if not notice.id or notice.kind == 'n' then return old, true end
+  local notices = post(old, notice, 3000 - #settings)
+  return notices, notices == old
+end
+
 local function exchange_in(key, client, notice)
   local text, withdrawn = read_text(key), (notice.kind == 'n' or notice.is_last) and notice.id
   local mine, kept, busy_until = read_records(text, client.settings, withdrawn)
   local others = table.concat(kept, '\n')
   if client.settings == '' then return shown, others, busy_until end
 
-  local came, old = since(mine, client.settings), mine and mine.notices or ''
-  local notices = notice.id and notice.kind ~= 'n' and post(old, notice, 3000 - #client.settings)
-    or old
-  -- A recent line is not refreshed, so that most exchanges write nothing.
-  local is_current = mine and mine.ago <= max_ttl_us(client.settings) / 8 and notices == old
+  local came = since(mine, client.settings)
+  local notices, is_posted = notices_for(mine, client.settings, notice)
+  local is_current = is_posted and is_recent(mine, client.settings)
     and not (withdrawn and string.find(text, '=' .. withdrawn, 1, true))
   local line = table.concat({came, shown, client.settings, client.name .. notices}, ' ')
   if is_current or write_records(key, line, kept, client.evicts) then
