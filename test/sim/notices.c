@@ -20,7 +20,8 @@ static struct sim_notice profile_of(const struct sim_client *client)
 
 static uint64_t digest_of(const struct sim_notice *notice)
 {
-	return (uint64_t)notice->max_ttl_ms << 16 | notice->lists[0] << 8 | notice->lists[1];
+	return (uint64_t)notice->max_ttl_ms << 16 | (uint64_t)notice->lists[0] << 8 |
+	       notice->lists[1];
 }
 
 bool sim_notices_exchange(void *world, unsigned node, const struct rlk_own_notice *notice)
