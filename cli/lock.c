@@ -194,6 +194,7 @@ int verb_lock(struct args *args)
 	}
 	redlock_lock_options_init(&options);
 	options.ttl_ms = args->client.ttl_ms;
+	options.auto_renew = false;
 	options.ttl_in_token = true;
 	options.quorum_wait_ms = args->wait.quorum_ms;
 	options.on_waiting = progress_on_waiting;

@@ -45,7 +45,8 @@ enum redlock_operation {
 	 * receive (REDLOCK_EEXPIRED, REDLOCK_ELOST or REDLOCK_ECLOSED), or REDLOCK_ECANCELED if the
 	 * program released the lock or called redlock_mutex_leave(). If there is no lease to watch,
 	 * it completes immediately with REDLOCK_EEXPIRED or REDLOCK_ELOST. */
-	REDLOCK_UNTIL_LOST = 4
+	REDLOCK_UNTIL_LOST = 4,
+	REDLOCK_KEEP = 5 /* Gives up the lock but not its keys, like redlock_mutex_keep(). */
 };
 
 /* The result of a completed operation. */

@@ -1,8 +1,8 @@
 // redlock.hpp - the blocking API for C++11 and later, with RAII, exceptions and std::chrono.
 //
 // This is a header-only wrapper around redlock_blocking(3), whose rules for threads, callbacks and
-// fork() also apply here. A lock is a lease, which can expire before it is released, so call
-// owns_lock() immediately before each step that needs the lock.
+// fork() also apply here. A lock is a lease, which renews itself until it is released. Because
+// renewal can fail, call owns_lock() immediately before each step that needs the lock.
 //
 // try_lock(), try_lock_for() and try_lock_until() return false if another owner holds the lock. The
 // corresponding constructors then create a lock that converts to false, and so does the constructor
@@ -32,9 +32,8 @@
 // redlock::unique_lock, and "options" is the lock's redlock::lock_options.
 //
 //   Stop the work when the lock is lost
-//       Set options.auto_renew, and set options.when_lost to a lambda. The lambda runs on the
-//       client's thread, so it must not block. If it throws, job.extend() or job.unlock() rethrows
-//       the exception.
+//       Set options.when_lost to a lambda. The lambda runs on the client's thread, so it must not
+//       block. If it throws, job.extend() or job.unlock() rethrows the exception.
 //   Allow up to four holders at a time
 //       Create a permit with redlock::unique_lock permit(nodes, redlock::semaphore("convert", 4)).
 //       permit.slot() returns its number, from 0 to 3. A permit takes redlock::semaphore_options,
@@ -45,7 +44,7 @@
 //       Set options.when_waiting to a lambda.
 //   Prevent other machines from repeating a job right away
 //       Call job.leave() instead of job.unlock(). No client can acquire the lock until the lease
-//       expires, so set options.ttl_ms accordingly.
+//       expires, so set options.ttl_ms accordingly, and set options.auto_renew to false.
 //   Finish the work in progress before the program exits
 //       Call nodes.drain(std::chrono::seconds(30)). Threads that are waiting for a lock get an
 //       exception with the status REDLOCK_ECLOSED.

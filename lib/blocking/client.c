@@ -199,7 +199,7 @@ int redlock_blocking_open(struct redlock_blocking **out, const char *const *urls
 
 static void begin_close(struct rlk_call *call)
 {
-	rlk_mutexes_revoke_adoptions(call->client->client);
+	rlk_mutexes_before_close(call->client->client, call->client->closer);
 	redlock_client_close(call->client->client, on_gone, call->client);
 }
 
@@ -224,6 +224,7 @@ int redlock_blocking_close(struct redlock_blocking *client)
 	}
 	pthread_mutex_lock(&client->guard);
 	late = client->closing;
+	client->closer = late ? client->closer : rlk_thread_id();
 	client->closing = client->closing || !rlk_blocking_is_inside(client);
 	pthread_mutex_unlock(&client->guard);
 	if (late) {

@@ -83,8 +83,10 @@ struct redlock_mutex {
 	struct rlk_watch *watches;
 	bool risk_unreported; /* on_at_risk was called while no watch was waiting for it. */
 	char *risk_text;      /* The explanation of the last on_at_risk, or NULL. */
-	int loss;	      /* The status of on_lost for the last lease, or 0. */
+	_Atomic int loss;     /* The status of on_lost for the last lease, or 0. */
 	char *loss_text;      /* Its explanation, or NULL. */
+	bool has_scope;	      /* The option scope is set. */
+	bool loss_untold;     /* No operation that ends the lease has returned that loss yet. */
 
 	/* See mutex_postpone.c. */
 	bool releasing;		       /* A release is in progress. */
@@ -129,6 +131,9 @@ struct rlk_operation {
 	struct redlock_mutex *mutex;
 	uint64_t wait_ms;
 	struct redlock_error *error; /* May be NULL. */
+	uintptr_t thread;	     /* The thread that asks for it. */
+	bool gives_up;		     /* It would have ended the lease, if there had been one. */
+	bool warns;		     /* Its caller may be unable to return a loss. */
 	bool cancellable;	     /* The operation locks or extends. */
 	bool adopts;		     /* It extends a lease that the mutex does not hold. */
 	unsigned adoption;	     /* The adoption that its success would report, or 0. */
@@ -193,8 +198,14 @@ void rlk_mutex_forget_lease(struct redlock_mutex *mutex);
 /* Give up an adoption that has not been reported to the program, without deleting its keys. Returns
  * true if there was one. */
 bool rlk_mutex_revoke_adoption(struct redlock_mutex *mutex);
-/* Call rlk_mutex_revoke_adoption() for all mutexes of a client that is about to close. */
-void rlk_mutexes_revoke_adoptions(struct redlock_client *client);
+/* Prepare the mutexes of a client that @thread is about to close: revoke their adoptions, and do
+ * not let the client wait for a scope of that thread. */
+void rlk_mutexes_before_close(struct redlock_client *client, uintptr_t thread);
+/* Before a release: allow no more reads of the token, and report any earlier one to the core.
+ * Returns the previous state. */
+int rlk_mutex_seal_token(struct redlock_mutex *mutex);
+/* Warn if the lease of a scope has expired or was lost, and the program has not been told. */
+void rlk_mutex_warn_of_loss(struct redlock_mutex *mutex);
 /* On the client's thread: move a DETACHING mutex that keeps a lease to DETACHED, and return true.
  * Move any other mutex to FREED, which releases its lease. */
 bool rlk_mutex_finish_free(struct redlock_mutex *mutex);

@@ -81,10 +81,12 @@ static bool free_in_background(struct redlock_mutex *mutex)
 {
 	bool held = redlock_lock_held(mutex->lock);
 	bool keeps_lease = held && rlk_mutex_may_keep_lease(mutex);
+	/* The scope may have a loss to warn of, or keys that a closing client waits for. */
+	bool is_in_scope = mutex->has_scope && (mutex->has_lease || mutex->loss != 0);
 	int status;
 
 	/* Do not wake the client's thread only to free memory. */
-	mutex->free_call.can_wait = !held && atomic_load(&mutex->refs) == 1;
+	mutex->free_call.can_wait = !held && !is_in_scope && atomic_load(&mutex->refs) == 1;
 	if (!keeps_lease) {
 		mutex->state = RLK_MUTEX_FREEING;
 		/* The program may call redlock_blocking_close_unused() next. */

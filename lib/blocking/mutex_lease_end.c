@@ -9,6 +9,7 @@
 #include "../client/client.h"
 #include "../client/explain.h"
 #include "../client/lock_handle.h"
+#include "../lock/lock.h"
 #include "call.h"
 #include "mutex.h"
 
@@ -47,7 +48,7 @@ static bool complete_watches(struct redlock_mutex *mutex, bool all, int status)
 void rlk_mutex_forget_lease(struct redlock_mutex *mutex)
 {
 	mutex->has_lease = false;
-	mutex->risk_unreported = false;
+	mutex->risk_unreported = mutex->loss_untold = false;
 	if (mutex->loss != 0) {
 		free(mutex->loss_text);
 		mutex->loss_text = NULL;
@@ -95,6 +96,7 @@ static void on_lost(struct redlock_lock *lock, int status, const struct redlock_
 	bool detached = mutex->state == RLK_MUTEX_DETACHED;
 
 	mutex->has_lease = false;
+	mutex->loss_untold = status == REDLOCK_EEXPIRED || status == REDLOCK_ELOST;
 	save_loss(mutex, status, report);
 	complete_watches(mutex, true, status);
 	rlk_calls_run_all(rlk_mutex_pop_postponed(mutex));
@@ -148,13 +150,13 @@ bool rlk_mutex_revoke_adoption(struct redlock_mutex *mutex)
 	if (!rlk_adoption_revoke(mutex)) {
 		return false;
 	}
-	if (redlock_leave(mutex->lock) == 0) { /* If it fails, there is no lease to release. */
+	if (rlk_lock_disown(mutex->lock) == 0) { /* If it fails, there is no lease to release. */
 		rlk_mutex_forget_lease(mutex);
 	}
 	return true;
 }
 
-void rlk_mutexes_revoke_adoptions(struct redlock_client *client)
+void rlk_mutexes_before_close(struct redlock_client *client, uintptr_t thread)
 {
 	struct rlk_lock *core;
 
@@ -166,10 +168,59 @@ void rlk_mutexes_revoke_adoptions(struct redlock_client *client)
 			complete_watches(mutex, true, REDLOCK_ECLOSED);
 			rlk_mutex_revoke_adoption(mutex);
 		}
+		if (rlk_lock_of(core)->locker == thread) {
+			rlk_lock_outlast_client(rlk_lock_of(core));
+		}
 	}
 }
 
 /* ---- Freeing the lock ------------------------------------------------------------------------ */
+
+int rlk_mutex_seal_token(struct redlock_mutex *mutex)
+{
+	int state = atomic_exchange(&mutex->token_state, RLK_TOKEN_SEALED);
+	const struct rlk_lock *core = state == RLK_TOKEN_READ ? rlk_mutex_core(mutex) : NULL;
+
+	if (core != NULL) {
+		rlk_lock_disclose_token(core);
+	}
+	return state;
+}
+
+void rlk_mutex_warn_of_loss(struct redlock_mutex *mutex)
+{
+	if (mutex->has_scope && mutex->loss_untold) {
+		rlk_plain_warn(mutex->lock, REDLOCK_WARNING_LOST);
+	}
+}
+
+static void on_scope_released(struct redlock_lock *lock, int status,
+			      const struct redlock_report *report, void *data)
+{
+	(void)report, (void)data;
+	if (status == REDLOCK_ELOST) {
+		rlk_plain_warn(lock, REDLOCK_WARNING_LOST);
+	}
+	redlock_lock_free(lock);
+}
+
+/* Only the replies to a release show whether a scope had its lease to the end. Returns true if the
+ * lock outlives the mutex to read them. */
+static bool release_scope(struct redlock_mutex *mutex)
+{
+	int status;
+
+	if (!mutex->has_scope || !mutex->has_lease) {
+		return false;
+	}
+	rlk_mutex_seal_token(mutex);
+	/* With a supplied token, a release would be sent even after the expiry. */
+	status = redlock_lock_held(mutex->lock)
+			 ? redlock_release(mutex->lock, on_scope_released, NULL)
+			 : REDLOCK_EEXPIRED;
+	mutex->loss_untold = status == REDLOCK_EEXPIRED && rlk_client_end(mutex->lock->client) == 0;
+	return status == 0;
+}
 
 void rlk_mutex_free_lock(void *data)
 {
@@ -181,13 +232,23 @@ void rlk_mutex_free_lock(void *data)
 
 bool rlk_mutex_finish_free(struct redlock_mutex *mutex)
 {
+	bool is_releasing;
+
 	rlk_mutex_revoke_adoption(mutex);
 	if (rlk_mutex_may_keep_lease(mutex)) {
+		rlk_lock_forsake(mutex->lock);
 		mutex->state = RLK_MUTEX_DETACHED;
 		return true;
 	}
+	is_releasing = release_scope(mutex);
+	rlk_mutex_warn_of_loss(mutex);
 	rlk_mutex_forget_lease(mutex); /* First, because the watches use the lock. */
-	rlk_mutex_free_lock(mutex);
+	if (is_releasing) {
+		mutex->state = RLK_MUTEX_FREED;
+		mutex->lock->mutex = NULL;
+	} else {
+		rlk_mutex_free_lock(mutex);
+	}
 	rlk_calls_run_all(rlk_mutex_pop_postponed(mutex)); /* They fail with REDLOCK_ECANCELED. */
 	return false;
 }

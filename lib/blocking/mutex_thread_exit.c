@@ -21,8 +21,8 @@ static void run_abandon(struct rlk_call *call)
 
 	if (core != NULL && (core->state == RLK_HELD || core->state == RLK_EXTENDING)) {
 		rlk_lock_of(core)->abandoned = true;
-		core->config.auto_renew = false;
-		core->holding.renew_us = RLK_NEVER;
+		core->config.scope = REDLOCK_SCOPE_NONE; /* It has ended with the thread. */
+		rlk_lock_stop_renewing(core);
 		rlk_trace(core->cluster, "not renewed any more: %s",
 			  redlock_strerror(REDLOCK_EABANDONED));
 	}

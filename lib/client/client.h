@@ -26,6 +26,7 @@ struct redlock_client {
 	struct redlock_options options;
 	char *key_format, *client_name, *incarnation_key;
 	bool has_key_format; /* The program or its settings have chosen one. */
+	bool has_chosen_ttl; /* The program itself has set ttl_ms. */
 
 	struct rlk_cluster cluster;
 	struct rlk_node nodes[REDLOCK_NODES_MAX];

@@ -1,7 +1,8 @@
 /* close.c - redlock_client_close(): shut a client down step by step, and free it.
  *
  * 1. Operations end, and their callbacks run.
- * 2. Leases are released. Pending releases get at most one node timeout.
+ * 2. Leases are released, those of running scopes only when the scope ends. Pending releases then
+ *    get at most one node timeout.
  * 3. Connections and handles are closed.
  * 4. The close callback runs.
  * 5. The memory is freed with the last lock.
@@ -104,10 +105,24 @@ static void stop(struct redlock_client *client)
 	uv_close((uv_handle_t *)&client->loop_state.idle, on_handle_closed);
 }
 
+static void begin_grace(struct redlock_client *client)
+{
+	rlk_timer_set(&client->cluster.timers, &client->closing.grace,
+		      rlk_later(rlk_clock_us(), rlk_us(client->cluster.config.node_timeout_ms)));
+}
+
 void rlk_client_close_when_ready(struct redlock_client *client)
 {
-	bool releasing = client->closing.grace.armed && rlk_cluster_owed(&client->cluster) > 0;
+	bool releasing;
 
+	if (client->closing.awaits_scopes) {
+		if (rlk_cluster_has_scopes(&client->cluster)) {
+			return;
+		}
+		client->closing.awaits_scopes = false;
+		begin_grace(client);
+	}
+	releasing = client->closing.grace.armed && rlk_cluster_owed(&client->cluster) > 0;
 	if (!releasing && !rlk_client_owes_callback(client)) {
 		stop(client);
 	}
@@ -197,8 +212,8 @@ int redlock_client_close(struct redlock_client *client, redlock_close_cb cb, voi
 	client->closing.data = data;
 	rlk_cluster_close(&client->cluster);
 	rlk_surveys_close(&client->cluster);
+	client->closing.awaits_scopes = rlk_cluster_has_scopes(&client->cluster);
 	client->closing.grace.fire = on_grace;
-	rlk_timer_set(&client->cluster.timers, &client->closing.grace,
-		      rlk_later(rlk_clock_us(), rlk_us(client->cluster.config.node_timeout_ms)));
+	begin_grace(client);
 	return 0;
 }

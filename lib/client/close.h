@@ -11,6 +11,7 @@ struct rlk_ios;
 /* The progress of closing a client. */
 struct rlk_closing {
 	bool requested;		/* redlock_client_close() was called. */
+	bool awaits_scopes;	/* Locks may still have keys for their scopes. */
 	bool stopped;		/* The connections and handles are being closed. */
 	bool gone;		/* They are closed, and the program was notified. */
 	bool disowned;		/* Set by rlk_client_disown() in a forked child. */

@@ -21,12 +21,14 @@ struct redlock_lock {
 	struct rlk_unless_held *unless_held; /* NULL without that option. */
 	uint64_t quorum_wait_ms;	     /* 0 if only the overall wait time applies. */
 	struct redlock_mutex *mutex;	     /* The mutex that owns this lock, or NULL. */
-	const char *resource;		     /* Stored after the core. */
+	uintptr_t locker;     /* With a mutex: the thread that asked for the lease. */
+	const char *resource; /* Stored after the core. */
 	size_t resource_len;
 	redlock_lock_cb cb[RLK_EVENT_KINDS];
 	void *data[RLK_EVENT_KINDS - 1]; /* At-risk and lost share one entry. */
 	uint8_t cancelled;		 /* A bit for each cancelled operation. */
 	bool abandoned;			 /* The holding thread has exited without unlocking. */
+	bool has_chosen_ttl;		 /* The program has set a TTL for the lock or its client. */
 	bool dropped;			 /* Freed in a forked child, whose loop has not run yet. */
 	bool is_permit;			 /* This handle is embedded in a struct rlk_permit. */
 	struct rlk_lock core;		 /* Must be last, because it ends in a flexible array. */

@@ -68,7 +68,7 @@ static bool has_release(const struct redlock_client *client)
 static bool is_client_idle(const struct redlock_client *client)
 {
 	return !client->closing.requested && !rlk_client_owes_callback(client) &&
-	       rlk_cluster_is_drained(&client->cluster) && !has_release(client);
+	       rlk_cluster_is_at_rest(&client->cluster) && !has_release(client);
 }
 
 void rlk_client_keep_loop(struct redlock_client *client, bool busy)

@@ -59,7 +59,7 @@ int rlk_lock_acquire(struct rlk_lock *lock, uint64_t wait_ms)
 	lock->asked_us = rlk_now(lock->cluster);
 	lock->attempts = lock->failures = 0;
 	lock->reason = 0;
-	lock->is_hindered = false;
+	lock->is_hindered = lock->has_left = false;
 	lock->way = REDLOCK_WAY_NONE;
 	lock->acquiring = (struct rlk_acquiring){
 		.deadline_us = wait_ms == 0 ? 0 : rlk_later(lock->asked_us, rlk_us(wait_ms)),
@@ -138,7 +138,7 @@ int rlk_lock_release(struct rlk_lock *lock, bool tell)
 	lock->asked_us = rlk_now(lock->cluster);
 	end_if_over(lock, lock->asked_us);
 	release_remains(lock);
-	if (lock->attempt == NULL && lock->config.token_len == 0) {
+	if (lock->attempt == NULL && (lock->config.token_len == 0 || lock->has_left)) {
 		return REDLOCK_EEXPIRED;
 	}
 	if (lock->attempt == NULL && !rlk_lock_adopt(lock)) {
@@ -174,9 +174,30 @@ int rlk_lock_leave(struct rlk_lock *lock)
 	int status = prepare_to_leave(lock);
 
 	if (status == 0) {
+		lock->has_left = true;
 		rlk_lock_run(lock, rlk_step(RLK_LEAVE, 0));
 	}
 	return status;
+}
+
+int rlk_lock_keep(struct rlk_lock *lock)
+{
+	int status = prepare_to_leave(lock);
+
+	if (status == 0) {
+		lock->asked_us = rlk_now(lock->cluster);
+		lock->has_left = lock->user_releases = true;
+		rlk_lock_run(lock, rlk_step(RLK_KEEP, 0));
+	}
+	return status;
+}
+
+void rlk_lock_stop_renewing(struct rlk_lock *lock)
+{
+	lock->config.auto_renew = lock->config.renews_unasked = false;
+	if (lock->state == RLK_HELD || lock->state == RLK_EXTENDING) {
+		lock->holding.renew_us = RLK_NEVER;
+	}
 }
 
 int rlk_lock_remember(struct rlk_lock *lock, uint32_t duration_ms)
@@ -276,15 +297,37 @@ void rlk_cluster_drain(struct rlk_cluster *cluster)
 	}
 }
 
-bool rlk_cluster_is_drained(const struct rlk_cluster *cluster)
+static bool is_any(const struct rlk_cluster *cluster, bool (*test)(const struct rlk_lock *))
 {
 	const struct rlk_lock *lock = cluster->locks;
 
-	while (lock != NULL && lock->state == RLK_IDLE && lock->events == 0 &&
-	       lock->delivered == 0) {
+	while (lock != NULL && !test(lock)) {
 		lock = lock->next;
 	}
-	return lock == NULL;
+	return lock != NULL;
+}
+
+static bool is_in_use(const struct rlk_lock *lock)
+{
+	return lock->state != RLK_IDLE || lock->events != 0 || lock->delivered != 0;
+}
+
+bool rlk_cluster_is_drained(const struct rlk_cluster *cluster)
+{
+	return !is_any(cluster, is_in_use);
+}
+
+static bool is_awaited(const struct rlk_lock *lock)
+{
+	if (rlk_lock_renews_by_default(lock) && atomic_load(&lock->valid_until_us) != 0) {
+		return lock->user_extends || lock->events != 0 || lock->delivered != 0;
+	}
+	return is_in_use(lock);
+}
+
+bool rlk_cluster_is_at_rest(const struct rlk_cluster *cluster)
+{
+	return !is_any(cluster, is_awaited);
 }
 
 void rlk_cluster_close(struct rlk_cluster *cluster)
@@ -293,7 +336,17 @@ void rlk_cluster_close(struct rlk_cluster *cluster)
 
 	cluster->closing = true;
 	for (lock = cluster->locks; lock != NULL; lock = lock->next) {
-		rlk_lock_end(lock, REDLOCK_ECLOSED);
+		rlk_lock_run(lock, rlk_step(RLK_CLOSE, REDLOCK_ECLOSED));
 	}
 	rlk_notices_close(cluster);
+}
+
+static bool has_attempt(const struct rlk_lock *lock)
+{
+	return lock->attempt != NULL;
+}
+
+bool rlk_cluster_has_scopes(const struct rlk_cluster *cluster)
+{
+	return is_any(cluster, has_attempt);
 }

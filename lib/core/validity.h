@@ -27,6 +27,13 @@ static inline uint64_t rlk_until(uint64_t at_us, uint64_t now_us)
 	return at_us > now_us ? at_us - now_us : 0;
 }
 
+/* Returns how much of a lease's remaining time the program may plan with. The lease ends early, and
+ * its keys are then released. */
+static inline uint64_t rlk_usable_ms(uint64_t left_us)
+{
+	return rlk_until(left_us, RLK_EARLY_US) / 1000;
+}
+
 static inline uint64_t rlk_min_us(uint64_t a_us, uint64_t b_us)
 {
 	return a_us < b_us ? a_us : b_us;

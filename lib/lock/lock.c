@@ -17,6 +17,7 @@
 #include "../config/options.h"
 #include "../core/lock_parts.h"
 #include "../core/parts.h"
+#include "../core/renewal.h"
 #include "../core/token_ttl.h"
 #include "../core/unless_held.h"
 #include "../core/validity.h"
@@ -93,6 +94,12 @@ static void call_with_risk(struct redlock_lock *lock, redlock_lock_cb cb, enum r
 	buffer->risk = RLK_RISK_NONE;
 }
 
+void rlk_plain_warn(struct redlock_lock *lock, enum redlock_warning_kind kind)
+{
+	rlk_warn_of_lease(&lock->client->links, kind, lock->resource, lock->resource_len);
+	rlk_client_wake(lock->client);
+}
+
 static void on_event(struct rlk_lock *core, enum rlk_event event, int status)
 {
 	struct redlock_lock *lock = rlk_lock_of(core);
@@ -106,7 +113,7 @@ static void on_event(struct rlk_lock *core, enum rlk_event event, int status)
 			rlk_unless_held_end(lock->unless_held);
 		}
 	} else if (event == RLK_AT_RISK && rlk_lock_is_at_max_hold(core)) {
-		rlk_warn_of_max_hold(&lock->client->links, lock->resource, lock->resource_len);
+		rlk_plain_warn(lock, REDLOCK_WARNING_MAX_HOLD);
 	}
 	if (cb == NULL || (event == RLK_AT_RISK && rlk_is_forked(&lock->client->process))) {
 		return;
@@ -246,14 +253,51 @@ static int begin_release(struct redlock_lock *lock, int status, redlock_lock_cb 
 	return status;
 }
 
+void rlk_plain_end_scope(struct redlock_lock *lock)
+{
+	if (lock->core.attempt != NULL && !rlk_is_elsewhere(lock->client)) {
+		rlk_lock_end(&lock->core, REDLOCK_ECLOSED);
+		rlk_client_wake(lock->client);
+	}
+}
+
 int rlk_plain_release(struct redlock_lock *lock, redlock_lock_cb cb, void *data)
 {
 	int status = refusal(lock);
 
 	if (status == 0) {
 		status = rlk_lock_release(&lock->core, cb != NULL);
+	} else if (status == REDLOCK_ECLOSED) {
+		rlk_plain_end_scope(lock);
 	}
 	return begin_release(lock, status, cb, data);
+}
+
+/* A program that leaves a lease may rely on its expiry at the end of the TTL that it chose. */
+static bool has_outlived_its_ttl(const struct redlock_lock *lock)
+{
+	return lock->has_chosen_ttl && lock->core.config.renews_unasked &&
+	       atomic_load(&lock->core.valid_until_us) != 0 && lock->core.holding.has_renewed;
+}
+
+/* @leave is rlk_lock_leave() or rlk_lock_keep(). */
+static int leave_with(struct redlock_lock *lock, int (*leave)(struct rlk_lock *))
+{
+	int status = refusal(lock);
+	bool warns = status == 0 && has_outlived_its_ttl(lock);
+
+	if (status == 0) {
+		status = leave(&lock->core);
+	}
+	if (status == 0 && warns) {
+		rlk_plain_warn(lock, REDLOCK_WARNING_RENEWED);
+	}
+	return status;
+}
+
+int rlk_plain_keep(struct redlock_lock *lock, redlock_lock_cb cb, void *data)
+{
+	return begin_release(lock, leave_with(lock, rlk_lock_keep), cb, data);
 }
 
 int rlk_plain_remember(struct redlock_lock *lock, uint32_t duration_ms, redlock_lock_cb cb,
@@ -269,11 +313,8 @@ int rlk_plain_remember(struct redlock_lock *lock, uint32_t duration_ms, redlock_
 
 int rlk_plain_leave(struct redlock_lock *lock)
 {
-	int status = refusal(lock);
+	int status = leave_with(lock, rlk_lock_leave);
 
-	if (status == 0) {
-		status = rlk_lock_leave(&lock->core);
-	}
 	if (status == 0) {
 		cancel_pending(lock, RLK_EXTENDED);
 	}
@@ -334,17 +375,26 @@ static uint32_t ttl_of(const struct redlock_client *client,
 	return options->ttl_ms != 0 ? options->ttl_ms : client->options.ttl_ms;
 }
 
+static bool has_chosen_ttl(const struct redlock_client *client,
+			   const struct redlock_lock_options *options)
+{
+	return options->ttl_ms != 0 || client->has_chosen_ttl;
+}
+
 static struct rlk_lock_config config_of(const struct redlock_client *client,
 					const struct redlock_lock_options *options)
 {
 	uint32_t ttl_ms = ttl_of(client, options);
+	bool renews = rlk_renews(options, has_chosen_ttl(client, options));
 	struct rlk_lock_config config = {
 		.ttl_ms = ttl_ms,
 		.at_risk_ms = options->at_risk_ms != 0
 				      ? options->at_risk_ms
 				      : rlk_default_at_risk_ms(ttl_ms, options->max_hold_ms),
 		.max_hold_ms = options->max_hold_ms,
-		.auto_renew = options->auto_renew,
+		.scope = (uint8_t)options->scope,
+		.auto_renew = renews,
+		.renews_unasked = renews && options->auto_renew == REDLOCK_FLAG_NOT_SET,
 		.fence = options->fence,
 		.ttl_in_token = options->ttl_in_token,
 		.shared = options->shared,
@@ -511,6 +561,7 @@ static int create_sorted(struct redlock_lock **out, struct redlock_client *clien
 	lock->cb[RLK_LOST] = options->on_lost;
 	*rlk_data_of(lock, RLK_LOST) = options->data;
 	lock->quorum_wait_ms = options->quorum_wait_ms;
+	lock->has_chosen_ttl = has_chosen_ttl(client, options);
 	rlk_lock_init(&lock->core, &client->cluster, name, &config, &lock_user);
 	*out = lock;
 	return 0;

@@ -20,7 +20,12 @@ int rlk_plain_release(struct redlock_lock *lock, redlock_lock_cb cb, void *data)
 int rlk_plain_remember(struct redlock_lock *lock, uint32_t duration_ms, redlock_lock_cb cb,
 		       void *data);
 int rlk_plain_cancel(struct redlock_lock *lock);
+int rlk_plain_keep(struct redlock_lock *lock, redlock_lock_cb cb, void *data);
 int rlk_plain_leave(struct redlock_lock *lock);
+/* While the client is closing: release the keys that the lock has kept for its scope. */
+void rlk_plain_end_scope(struct redlock_lock *lock);
+/* Issue a warning about the lease. This also takes the handle of a permit. */
+void rlk_plain_warn(struct redlock_lock *lock, enum redlock_warning_kind kind);
 /* Returns the error with which rlk_lock_time_out() fails the acquire, or 0 to cancel it instead. */
 int rlk_plain_timeout_status(struct redlock_lock *lock);
 

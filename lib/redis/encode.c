@@ -512,6 +512,7 @@ enum rlk_script_id rlk_encode(struct rlk_wire *wire, const struct rlk_command *c
  *   acquire  SET key token NX PX ttl             +OK: granted; nil: held
  *   extend   SET key token IFEQ token PX ms GET  the token: extended; other text: another owner;
  *                                                nil: no key
+ *   verify   GET key                             as for extend
  *   release  SET key token IFEQ token PXAT 1     +OK: deleted; nil: the key lacks this token
  *
  * Each is one command, with a right that the user needs anyway. DELIFEQ and DELEX would delete too,
@@ -540,6 +541,11 @@ bool rlk_encode_native(struct rlk_wire *wire, const struct rlk_command *command)
 	if (command->shared || command->several ||
 	    (rlk_is_vote(command->op) && command->fence != 0)) {
 		return false;
+	}
+	if (command->op == RLK_OP_EXTEND && ttl_ms == RLK_TTL_UNCHANGED) {
+		rlk_encode_args(wire, 2, (const char *[]){"GET", command->name->bytes},
+				(size_t[]){3, command->name->len});
+		return true;
 	}
 	switch (command->op) {
 	case RLK_OP_ACQUIRE:

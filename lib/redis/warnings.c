@@ -158,15 +158,31 @@ void rlk_warn_of_type(struct rlk_link *link, const char *key, size_t key_len, co
 		 known ? "" : " (to see its type, grant +type to the ACL user)");
 }
 
-void rlk_warn_of_max_hold(struct rlk_links *all, const char *name, size_t len)
+static const char *describe_lease(enum redlock_warning_kind kind)
+{
+	switch (kind) {
+	case REDLOCK_WARNING_MAX_HOLD:
+		return "expires soon, because max_hold_ms allows no further renewal";
+	case REDLOCK_WARNING_RENEWED:
+		return "was renewed before it was left, so it lasts longer than its TTL: if the "
+		       "TTL "
+		       "is meant to count from the start, turn renewal off";
+	default:
+		return "expired or was lost before its scope ended, so another client may have "
+		       "held "
+		       "the lock during the work";
+	}
+}
+
+void rlk_warn_of_lease(struct rlk_links *all, enum redlock_warning_kind kind, const char *name,
+		       size_t len)
 {
 	char shown[RLK_KEY_SHOWN_MAX + 1] = "";
 
 	len = len < RLK_KEY_SHOWN_MAX ? len : RLK_KEY_SHOWN_MAX;
 	make_printable(memcpy(shown, name, len), len);
-	rlk_warn(all, REDLOCK_WARNING_MAX_HOLD, rlk_digest(name, len), shown,
-		 "the lease of '%s' expires soon, because max_hold_ms allows no further renewal",
-		 shown);
+	rlk_warn(all, kind, rlk_digest(name, len), shown, "the lease of '%s' %s", shown,
+		 describe_lease(kind));
 }
 
 /* ---- TLS files ------------------------------------------------------------------------------- */

@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define RLK_WARNING_KINDS (REDLOCK_WARNING_WITNESSES + 1)
+#define RLK_WARNING_KINDS (REDLOCK_WARNING_LOST + 1)
 /* The highest limit that any kind has. */
 #define RLK_WARNINGS_MAX 64
 
@@ -50,7 +50,9 @@ void rlk_warnings_close(struct rlk_links *all);
 void rlk_warn_of_type(struct rlk_link *link, const char *key, size_t key_len, const char *type);
 /* Warns that the TLS files cannot be reloaded, once for each reason until a reload succeeds. */
 void rlk_warn_of_tls_files(struct rlk_links *all, const char *why);
-/* Warns that a lease of the resource @name has reached max_hold_ms, once for each name. */
-void rlk_warn_of_max_hold(struct rlk_links *all, const char *name, size_t len);
+/* Warns about a lease of the resource @name, once for each name. @kind is REDLOCK_WARNING_MAX_HOLD,
+ * REDLOCK_WARNING_RENEWED or REDLOCK_WARNING_LOST. */
+void rlk_warn_of_lease(struct rlk_links *all, enum redlock_warning_kind kind, const char *name,
+		       size_t len);
 
 #endif

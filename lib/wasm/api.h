@@ -5,7 +5,7 @@
 #include "../client/client.h"
 
 /* The Node.js and Go packages have copies of these two enums. */
-enum rlk_operation { ACQUIRE, EXTEND, RELEASE };
+enum rlk_operation { ACQUIRE, EXTEND, RELEASE, KEEP };
 enum rlk_notice {
 	/* Events of a lease. */
 	ACQUIRED,

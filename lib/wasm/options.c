@@ -64,6 +64,7 @@ static const struct member {
 	MEMBER("unlessHeld", FLAG, lock.options.unless_held),
 	MEMBER("quorumWait", POSITIVE, lock.options.quorum_wait_ms),
 	MEMBER("permits", POSITIVE, lock.options.permits),
+	MEMBER("scope", NUMBER, lock.options.scope),
 	MEMBER("onWaiting", FUNCTION, lock.on_waiting),
 };
 #define MEMBERS (sizeof members / sizeof *members)

@@ -19,7 +19,7 @@ from generate_options import camel_case, struct_members  # noqa: E402
 
 NOT_PASSED = {
     # The packages set these themselves.
-    "size", "token_len", "data", "error",
+    "size", "token_len", "data", "error", "scope",
     # Each package has its own form of these callbacks, which the conformance suite tests.
     "on_at_risk", "on_lost", "on_waiting",
     # No package offers these.
@@ -43,7 +43,8 @@ def js_name(member):
 def by_type(member, duration, number, flag, text):
     if member.name.endswith("_ms"):
         return duration
-    return {"uint32_t": number, "uint64_t": number, "bool": flag, "const void *": text}[member.type]
+    return {"uint32_t": number, "uint64_t": number, "bool": flag, "int": flag,
+            "const void *": text}[member.type]
 
 
 def declarations(path, opening, pattern):
