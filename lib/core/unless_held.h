@@ -27,6 +27,7 @@ struct rlk_unless_held {
 	struct rlk_lock *lock;
 	struct rlk_name *key;		   /* The first resource that the program has named. */
 	struct rlk_unless_held_look *look; /* The look in progress, or NULL. */
+	uint64_t once_ms;		   /* The lock's option; the caller sets it. */
 	uint64_t pause_us;
 	uint32_t doubtful;	    /* The doubtful nodes. Any of them puts the lock in doubt. */
 	uint64_t asked_us, seen_us; /* The start and the end of the look that raised the doubt. */
