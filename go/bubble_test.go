@@ -104,3 +104,21 @@ func TestAClientWorksInTheBubbleThatOpenedIt(t *testing.T) {
 	})
 	runtime.GC() // A finalizer would now touch the channels of the bubble.
 }
+
+func TestWorkMaySleepWhileCloseWaitsInItsBubble(t *testing.T) {
+	client := connected(t)
+	synctest.Test(t, func(t *testing.T) {
+		begun := make(chan struct{})
+		go client.Do(t.Context(), "bubble:close", longLease, func(ctx context.Context, _ *Lock) error {
+			close(begun)
+			<-ctx.Done()
+			time.Sleep(time.Minute)
+			return nil
+		})
+		<-begun
+		client.Close()
+	})
+	if !isFree(t, connected(t), "bubble:close") {
+		t.Error("not released")
+	}
+}

@@ -12,8 +12,8 @@ import (
 // context.Cause returns the reason: [ErrAtRisk], [ErrExpired], [ErrLost], [ErrClosed], or context.Canceled after
 // Unlock. A canceled context stays canceled even if a later renewal succeeds; call Context again to get a new one.
 //
-// Each context uses memory until it is canceled. If you run many short jobs under one lock, give each of them a parent
-// that is canceled when the job finishes.
+// Each context uses memory, and keeps the lock from being garbage collected, until it is canceled. If you run many
+// short jobs under one lock, give each of them a parent that is canceled when the job finishes.
 func (lock *Lock) Context(parent context.Context) context.Context { return lock.context(parent) }
 
 func (lock *Lock) context(parent context.Context) *leaseContext {
@@ -40,7 +40,7 @@ func (lock *Lock) context(parent context.Context) *leaseContext {
 
 type leaseContext struct {
 	context.Context
-	lock  *Lock
+	lock  *Lock // The program may have kept only the channel from Done, so watch keeps this alive too.
 	alarm *alarm
 	end   func(cause error)
 }
@@ -63,7 +63,7 @@ func (ctx *leaseContext) poll() {
 }
 
 // endPolled cancels the polling contexts after a release. Otherwise their goroutines could outlive the bubble.
-func (lock *Lock) endPolled() {
+func (lock *lockState) endPolled() {
 	var polled []*leaseContext
 	lock.guard.Lock()
 	if lock.alarm != nil && lock.over != nil {
@@ -115,7 +115,7 @@ func (a *alarm) ring(why error) {
 }
 
 // ring cancels the contexts of the lease, including future ones. The caller holds lock.guard.
-func (lock *Lock) ring(why error) {
+func (lock *lockState) ring(why error) {
 	if lock.rung == nil {
 		lock.rung = why
 	}
@@ -139,7 +139,7 @@ const renewedMin = 5 * time.Millisecond
 
 // currentAlarm returns the alarm for a new context. It replaces the alarm if the lease was at risk and has since been
 // renewed.
-func (lock *Lock) currentAlarm() *alarm {
+func (lock *lockState) currentAlarm() *alarm {
 	if errors.Is(lock.cancelCause(), ErrAtRisk) {
 		lock.engine.ask(func() { lock.engine.refresh(lock) })
 	}
@@ -159,14 +159,14 @@ func (lock *Lock) currentAlarm() *alarm {
 }
 
 // cancelCause returns why the contexts of the lease were canceled, or nil if they were not.
-func (lock *Lock) cancelCause() error {
+func (lock *lockState) cancelCause() error {
 	lock.guard.Lock()
 	defer lock.guard.Unlock()
 	return lock.rung
 }
 
 // hasEnded reports whether the program has released or left the lock.
-func (lock *Lock) hasEnded() bool {
+func (lock *lockState) hasEnded() bool {
 	lock.guard.Lock()
 	defer lock.guard.Unlock()
 	return lock.over == errReleased

@@ -38,19 +38,19 @@ type engine struct {
 	module   *core.Module
 	options  *Options
 	settings struct{ client, lock []setting }
-	numbers  struct{ wait, renew, fence int32 } // The library's indexes for these options.
-	leases   map[uint32]*Lock
+	numbers  struct{ wait, renew, fence, scope int32 } // The library's indexes for these options.
+	leases   map[uint32]*lockState
 	last     uint32
 	asked    map[uint32]*question
-	doing    []task  // Swapped with tasks, so that both keep their capacity.
-	releases []*Lock // Taken from the tasks, and not started yet.
+	doing    []task       // Swapped with tasks, so that both keep their capacity.
+	releases []*lockState // Taken from the tasks, and not started yet.
 	events   []event
 	reported []event  // Swapped with events.
 	answers  []Answer // The servers' answers, collected for the next event.
 	lists    []ServerList
 	hosted
 	scheduling
-	over bool
+	closeBegun, over bool
 }
 
 const (
@@ -68,7 +68,7 @@ func open(urls []string, options *Options) (*engine, error) {
 		wake:       make(chan struct{}, 1),
 		ended:      make(chan struct{}),
 		options:    options.ofClient(),
-		leases:     map[uint32]*Lock{},
+		leases:     map[uint32]*lockState{},
 		asked:      map[uint32]*question{},
 		hosted:     newHosted(),
 		bubbles:    newBubbles(),
@@ -140,8 +140,15 @@ func nudge(waiter chan<- struct{}) {
 	}
 }
 
-func (e *engine) close() {
-	e.do(e.closeClient)
+// close closes the client, and waits until the engine has stopped. stack is the stack trace of the caller.
+func (e *engine) close(stack string) {
+	canWait := true
+	if e.ask(func() { canWait = e.closeClient(stack) }); !canWait {
+		return
+	}
+	if e.foreign() { // A scope may be asleep in the same bubble.
+		new(poller).await(e, nil, func() bool { return false })
+	}
 	<-e.ended
 	e.warnings.await()
 }

@@ -23,6 +23,7 @@ const (
 	ErrUnsupported Status = -11 // The options are incompatible with each other or with these servers.
 	ErrEntropy     Status = -12 // The system could not provide random bytes.
 	ErrMismatch    Status = -16 // Other clients use different servers, KeyFormat or MaxTTL. See Options.Mismatch.
+	ErrOtherData   Status = -17 // A key that the lock needs holds other data. Use another name or KeyFormat.
 
 	// ErrAtRisk means that the lease is about to expire, because it was not renewed or because of Options.MaxHold. It is
 	// the cause with which Lock.Context is canceled, and Do may return it.
@@ -45,6 +46,7 @@ var texts = map[Status]string{
 	ErrUnsupported: "not supported",
 	ErrEntropy:     "the system could not provide random bytes",
 	ErrMismatch:    "other clients use different servers, a different KeyFormat or a different MaxTTL",
+	ErrOtherData:   "a key that the lock needs holds other data",
 	ErrAtRisk:      "the lease was not renewed and is about to expire",
 }
 

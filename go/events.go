@@ -10,6 +10,7 @@ const (
 	opAcquire int32 = iota
 	opExtend
 	opRelease
+	opKeep
 )
 
 const (
@@ -26,6 +27,14 @@ const (
 	changed
 	warning
 )
+
+// eventOf returns the event that has the result of an operation.
+func eventOf(operation int32) int32 {
+	if operation == opKeep {
+		return released
+	}
+	return operation
+}
 
 // event is a notification from the library. It is queued, and delivered after the library has returned.
 type event struct {

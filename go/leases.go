@@ -6,7 +6,7 @@ import (
 
 // The engine's operations on the library's leases.
 
-func (e *engine) begin(lock *Lock, at time.Duration) {
+func (e *engine) begin(lock *lockState, at time.Duration) {
 	if why := e.lease(lock); why != nil {
 		lock.handle(lock.first, why)
 		return
@@ -16,7 +16,7 @@ func (e *engine) begin(lock *Lock, at time.Duration) {
 }
 
 // lease creates the lock in the library, without contacting any server.
-func (e *engine) lease(lock *Lock) *Error {
+func (e *engine) lease(lock *lockState) *Error {
 	if given := lock.given; given == nil {
 		e.module.Xbegin()
 	} else {
@@ -33,6 +33,9 @@ func (e *engine) lease(lock *Lock) *Error {
 	}
 	if lock.renew {
 		e.module.XsetFlag(e.numbers.renew, 1)
+	}
+	if lock.scope != noScope {
+		e.module.XsetNumber(e.numbers.scope, float64(lock.scope))
 	}
 	if lock.fenced {
 		e.module.XsetFlag(e.numbers.fence, 1)
@@ -56,7 +59,7 @@ func (e *engine) lease(lock *Lock) *Error {
 }
 
 // waitLeft returns the milliseconds that the library may wait.
-func (lock *Lock) waitLeft() int64 {
+func (lock *lockState) waitLeft() int64 {
 	left := lock.limit
 	if left == 0 {
 		return 0
@@ -88,38 +91,46 @@ func (e *engine) copyNames(all []string) (lens, names int32) {
 	return lens, names
 }
 
-func (e *engine) start(lock *Lock, operation int32) {
+func (e *engine) start(lock *lockState, operation int32) {
 	if lock.lease == 0 { // The lease was dropped while this task was queued.
-		lock.answer(operation, lock.loss())
+		lock.answer(eventOf(operation), lock.loss())
 		return
 	}
 	if e.module.Xstart(lock.lease, operation) != 0 {
-		lock.handle(operation, e.refusal())
+		lock.handle(eventOf(operation), e.refusal())
 	}
 }
 
-// closeClient releases all leases and closes the client, after which the engine stops.
-func (e *engine) closeClient() {
+// closeClient closes the client. The engine stops once all leases are released, which includes waiting for scopes.
+// stack is the stack trace of the caller of Close. closeClient returns false if the engine is waiting for that caller.
+func (e *engine) closeClient(stack string) bool {
+	inside, first := false, !e.closeBegun
+	e.closeBegun = true
 	for _, lock := range e.leases {
+		if lock.encloses(stack) {
+			inside = true
+			e.module.Xoutlast(lock.lease) // This has no effect if the client is already closing.
+		}
 		lock.finish(lock.failure(errorOf(ErrClosed))) // Do this before the release lets another client acquire the lock.
 	}
 	e.module.Xclose()
+	return first || !inside
 }
 
-func (e *engine) giveUp(lock *Lock) {
+func (e *engine) giveUp(lock *lockState) {
 	if lock.lease != 0 && !lock.begun { // After the grant, this would cancel a later operation instead.
 		e.module.Xcancel(lock.lease)
 	}
 }
 
 // expire times out a wait whose deadline has passed.
-func (e *engine) expire(lock *Lock) {
+func (e *engine) expire(lock *lockState) {
 	if lock.lease != 0 && !lock.begun {
 		e.module.Xexpire(lock.lease)
 	}
 }
 
-func (e *engine) leave(lock *Lock) error {
+func (e *engine) leave(lock *lockState) error {
 	if lock.lease == 0 {
 		return lock.loss()
 	}
@@ -132,7 +143,7 @@ func (e *engine) leave(lock *Lock) error {
 }
 
 // refresh updates the lock's expiry time, fencing token and permit from the library.
-func (e *engine) refresh(lock *Lock) {
+func (e *engine) refresh(lock *lockState) {
 	if lock.lease == 0 {
 		return
 	}
@@ -152,7 +163,7 @@ func (e *engine) refresh(lock *Lock) {
 	lock.permit = int(e.module.Xpermit(lock.lease))
 }
 
-func (e *engine) drop(lock *Lock) {
+func (e *engine) drop(lock *lockState) {
 	if lock.lease != 0 {
 		e.module.Xdrop(lock.lease)
 		lock.lease = 0

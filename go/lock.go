@@ -7,9 +7,16 @@ import (
 	"time"
 )
 
-// Lock is a lock that this process has acquired. It stays held until Unlock is called or its lease expires, even if it
-// is no longer referenced. It is safe for concurrent use.
+// Lock is a lock that this process has acquired. It stays held until Unlock is called or its lease expires. It is safe
+// for concurrent use.
 type Lock struct {
+	*lockState
+	anchor *anchor // Nil unless the lease is renewed only by default.
+}
+
+// lockState is the part of a Lock that the engine refers to, so that the garbage collector can tell when the program has
+// dropped the Lock itself. It has no exported methods, because "defer lock.Unlock()" would then refer only to this part.
+type lockState struct {
 	engine     *engine
 	names      []string
 	name       [1]string     // Backs names in the usual case of a single name.
@@ -18,7 +25,9 @@ type Lock struct {
 	onWaiting  func(why error)
 	reasons    chan *Error // The latest reason for the wait, for onWaiting.
 	first      int32       // The first operation: opAcquire, or opExtend to adopt another process's lease.
-	renew      bool
+	renew      bool        // The program has asked for renewal. Otherwise the library decides.
+	scope      scope
+	goroutine  string // For a Locker: how the stack trace of the goroutine that locked it begins.
 	fenced     bool
 	unlessHeld bool
 	sleeper    sleeper
@@ -30,6 +39,8 @@ type Lock struct {
 	lease  int32
 	since  time.Duration // When the wait began, or 0 if that is unknown.
 
+	renewal int32 // Set before the program learns of the grant, and constant afterward.
+
 	guard  sync.Mutex
 	waits  [released + 1]chan *Error
 	spare  chan *Error   // An empty channel to reuse in waits, or nil.
@@ -40,6 +51,8 @@ type Lock struct {
 	alarm  *alarm        // Created for the first context.
 	rung   error         // Why the contexts of the lease were canceled, or nil.
 	risked time.Duration // The value of until when the lease was last at risk.
+
+	running bool // Its scope has begun and has not ended, so the keys stay even if the lock is over.
 }
 
 const noLimit = -1
@@ -51,8 +64,8 @@ var errReleased = &Error{Words: "already released", cause: ErrExpired}
 var errOverdue = &Error{Words: "the lease has expired while this process was paused or busy", cause: ErrExpired}
 
 // newLock copies its arguments, which the program may change later.
-func newLock(e *engine, names []string, options *Options) *Lock {
-	lock := &Lock{engine: e, first: opAcquire, limit: noLimit, permit: -1, renew: e.options.Renew, fenced: e.options.Fence}
+func newLock(e *engine, names []string, options *Options) *lockState {
+	lock := &lockState{engine: e, first: opAcquire, limit: noLimit, permit: -1, renew: e.options.Renew, fenced: e.options.Fence}
 	lock.names = append(lock.name[:0], names...)
 	if options == nil {
 		return lock
@@ -72,22 +85,24 @@ func newLock(e *engine, names []string, options *Options) *Lock {
 }
 
 // String returns a description that contains the name of the lock, but never its owner token.
-func (lock *Lock) String() string { return "lock " + quoted(strings.Join(lock.names, ", ")) }
+func (lock *Lock) String() string { return lock.describe() }
 
 // GoString returns the same as String, for the %#v verb.
 func (lock *Lock) GoString() string { return lock.String() }
 
+func (lock *lockState) describe() string { return "lock " + quoted(strings.Join(lock.names, ", ")) }
+
 // failure returns a copy of why whose message starts with the name of the lock.
-func (lock *Lock) failure(why *Error) *Error {
-	return &Error{Words: lock.String() + ": " + why.Words, Answers: why.Answers, Lists: why.Lists, cause: why.cause, details: why.details}
+func (lock *lockState) failure(why *Error) *Error {
+	return &Error{Words: lock.describe() + ": " + why.Words, Answers: why.Answers, Lists: why.Lists, cause: why.cause, details: why.details}
 }
 
-func (lock *Lock) closedFailure() *Error {
+func (lock *lockState) closedFailure() *Error {
 	return lock.failure(lock.engine.closed)
 }
 
 // named turns the value of lock.over into an error for the program.
-func (lock *Lock) named(over *Error) *Error {
+func (lock *lockState) named(over *Error) *Error {
 	if over == errReleased {
 		return lock.failure(over)
 	}
@@ -100,7 +115,7 @@ func (lock *Lock) named(over *Error) *Error {
 const limitStep = 2 * time.Millisecond
 
 // begin waits until the lock is held, the context is done or Options.Wait has passed.
-func (lock *Lock) begin(ctx context.Context) (*Lock, error) {
+func (lock *lockState) begin(ctx context.Context) (*Lock, error) {
 	if ctx == nil {
 		return nil, lock.failure(noContext())
 	}
@@ -134,11 +149,11 @@ func (lock *Lock) begin(ctx context.Context) (*Lock, error) {
 	lock.guard.Lock()
 	lock.spare = result
 	lock.guard.Unlock()
-	return lock, nil
+	return lock.forProgram(), nil
 }
 
 // takeDeadline limits the wait to the context's deadline. It returns an error if the context is already done.
-func (lock *Lock) takeDeadline(ctx context.Context) error {
+func (lock *lockState) takeDeadline(ctx context.Context) error {
 	deadline, limited := ctx.Deadline()
 	if err := ctx.Err(); err != nil || !limited {
 		return err
@@ -154,7 +169,7 @@ func (lock *Lock) takeDeadline(ctx context.Context) error {
 
 // confirm notifies the library that the program has received an adopted lock. Until then, the library does not delete
 // its keys.
-func (lock *Lock) confirm() *Error {
+func (lock *lockState) confirm() *Error {
 	inTime := false
 	lock.engine.ask(func() {
 		if inTime = lock.lease != 0 && lock.over == nil; inTime {
@@ -168,7 +183,7 @@ func (lock *Lock) confirm() *Error {
 }
 
 // loss returns why the lock is no longer held.
-func (lock *Lock) loss() *Error {
+func (lock *lockState) loss() *Error {
 	lock.guard.Lock()
 	defer lock.guard.Unlock()
 	switch {
@@ -181,7 +196,7 @@ func (lock *Lock) loss() *Error {
 }
 
 // wait returns the result of the first operation. Meanwhile, it calls OnWaiting and watches the context.
-func (lock *Lock) wait(ctx context.Context, result <-chan *Error, foreign bool) *Error {
+func (lock *lockState) wait(ctx context.Context, result <-chan *Error, foreign bool) *Error {
 	var poll poller
 	for {
 		if foreign {
@@ -205,7 +220,7 @@ func (lock *Lock) wait(ctx context.Context, result <-chan *Error, foreign bool) 
 }
 
 // stopWaiting asks the engine to stop the wait, because the context is done.
-func (lock *Lock) stopWaiting(why error) {
+func (lock *lockState) stopWaiting(why error) {
 	e := lock.engine
 	if lock.limit == noLimit || why != context.DeadlineExceeded {
 		e.do(func() { e.giveUp(lock) })
@@ -221,7 +236,7 @@ func (lock *Lock) stopWaiting(why error) {
 
 // callOnWaiting runs OnWaiting in the waiting goroutine. If the callback panics or exits the goroutine, the lock is
 // dropped.
-func (lock *Lock) callOnWaiting(why error) {
+func (lock *lockState) callOnWaiting(why error) {
 	returned := false
 	defer func() {
 		if !returned {
@@ -233,7 +248,7 @@ func (lock *Lock) callOnWaiting(why error) {
 }
 
 // await returns the result of an operation. submit guarantees a result even if the engine stops.
-func (lock *Lock) await(result <-chan *Error) *Error {
+func (lock *lockState) await(result <-chan *Error) *Error {
 	lock.sleeper.fallAsleep()
 	why := <-result
 	lock.sleeper.rise(lock.engine)
@@ -242,12 +257,12 @@ func (lock *Lock) await(result <-chan *Error) *Error {
 
 // ofContext translates the library's timeout or cancellation into the context's error, and returns other errors
 // unchanged.
-func (lock *Lock) ofContext(ctx context.Context, why *Error) *Error {
+func (lock *lockState) ofContext(ctx context.Context, why *Error) *Error {
 	ended, held := &Error{Words: why.Words, Answers: why.Answers, Lists: why.Lists, cause: context.DeadlineExceeded}, true
 	switch why.cause {
 	case errTimedOut: // The library has found the lock held until the end.
 	case errCanceled:
-		ended.Words, ended.cause = lock.String()+": "+ctx.Err().Error()+why.details, ctx.Err()
+		ended.Words, ended.cause = lock.describe()+": "+ctx.Err().Error()+why.details, ctx.Err()
 		held = ended.cause == context.DeadlineExceeded && anyHeld(why.Answers)
 	default:
 		return why
@@ -269,40 +284,47 @@ func anyHeld(answers []Answer) bool {
 	return false
 }
 
-// claim returns the channel for the result of an operation, or the reason why it cannot start. For a release, it marks
-// the lock as not held immediately, before any other client can acquire it.
-func (lock *Lock) claim(operation int32) (chan *Error, *Error) {
+// claim returns the channel for the result of an operation, or the reason why it cannot succeed. It returns both at the
+// end of a scope whose lock is over, because the library may still have its keys. For a release, it marks the lock as
+// not held immediately, before any other client can acquire it.
+func (lock *lockState) claim(operation int32) (chan *Error, *Error) {
+	kind := eventOf(operation)
 	lock.guard.Lock()
 	defer lock.guard.Unlock()
 	result := lock.spare
-	if lock.spare = nil; result == nil && lock.over == nil {
+	if lock.spare = nil; result == nil && (lock.over == nil || lock.running) {
 		lock.guard.Unlock() // newChannel may wait for the engine, which may need the mutex.
 		result = lock.engine.newChannel()
 		lock.guard.Lock()
 	}
+	var why *Error
 	switch {
+	case kind == released && lock.running:
+		why = lock.over
 	case lock.over != nil:
 		return nil, lock.named(lock.over)
 	case lock.engine.closing.Load():
 		return nil, lock.failure(errorOf(ErrClosed))
-	case lock.waits[operation] != nil:
+	case lock.waits[kind] != nil:
 		return nil, lock.failure(errorOf(ErrBusy))
 	}
-	lock.waits[operation] = result
-	if operation == opRelease {
+	lock.waits[kind] = result
+	if kind == released {
 		lock.end(nil)
 	}
-	return result, nil
+	return result, why
 }
 
 // act submits an operation to the engine, and waits for its result.
-func (lock *Lock) act(operation int32) error {
-	result, why := lock.claim(operation)
-	if why != nil {
-		return why
+func (lock *lockState) act(operation int32) error {
+	result, over := lock.claim(operation)
+	if result == nil {
+		return over
 	}
 	lock.engine.submit(task{lock: lock, operation: operation})
 	switch why := lock.await(result); {
+	case over != nil:
+		return over
 	case why == nil:
 		return nil
 	case why.cause == errCanceled: // Another goroutine has released it meanwhile.
@@ -319,6 +341,7 @@ func (lock *Lock) act(operation int32) error {
 // nothing and returns ErrExpired.
 func (lock *Lock) Unlock() error {
 	defer lock.endPolled()
+	lock.stopWatchingForDrop()
 	return lock.act(opRelease)
 }
 
@@ -326,8 +349,9 @@ func (lock *Lock) Unlock() error {
 func (lock *Lock) Extend() error { return lock.act(opExtend) }
 
 // Leave gives up the lock without releasing it on the servers. No other client can acquire the lock until its lease
-// expires, but another process can take it over with [Client.Adopt]. Call Leave at the end of a job that every machine
-// starts, to keep the other machines from repeating it.
+// expires, but another process can take it over with [Client.Adopt]. Leave contacts no server, so it does not notice a
+// lock that was deleted since the last renewal. For a job that other machines must not repeat, prefer Options.Keep,
+// which does.
 //
 // To pass the lease on, read [Lock.Token] (and [Lock.Fence]), call Leave, and only if it succeeds, send them to one
 // process, once. Any other way can give the lock two holders: see "Passing a lease to another process" in
@@ -335,7 +359,7 @@ func (lock *Lock) Extend() error { return lock.act(opExtend) }
 func (lock *Lock) Leave() error {
 	defer lock.endPolled()
 	var err error
-	if !lock.engine.ask(func() { err = lock.engine.leave(lock) }) {
+	if !lock.engine.ask(func() { err = lock.engine.leave(lock.lockState) }) {
 		return lock.closedFailure()
 	}
 	return err
@@ -346,10 +370,12 @@ func (lock *Lock) Leave() error {
 func (lock *Lock) Held() bool { return lock.left(false, lock.engine.foreign()) > 0 }
 
 // Validity returns the time until the lease expires unless it is renewed, or 0 if the lock is not held.
-func (lock *Lock) Validity() time.Duration { return lock.left(lock.renew, lock.engine.foreign()) }
+func (lock *Lock) Validity() time.Duration {
+	return lock.left(lock.renewal != notRenewed, lock.engine.foreign())
+}
 
 // left returns the remaining validity. It asks the engine if necessary, because a renewal makes the cached value stale.
-func (lock *Lock) left(exactly, foreign bool) time.Duration {
+func (lock *lockState) left(exactly, foreign bool) time.Duration {
 	lock.guard.Lock()
 	until := lock.until
 	lock.guard.Unlock()
@@ -359,7 +385,7 @@ func (lock *Lock) left(exactly, foreign bool) time.Duration {
 	if foreign {
 		return lock.leftByEngine()
 	}
-	if exactly || lock.renew && until <= now() {
+	if exactly || lock.renewal != notRenewed && until <= now() {
 		lock.engine.ask(func() { lock.engine.refresh(lock) })
 		lock.guard.Lock()
 		until = lock.until
@@ -372,7 +398,7 @@ func (lock *Lock) left(exactly, foreign bool) time.Duration {
 }
 
 // leftByEngine replaces left for a caller in a bubble, which has no real clock.
-func (lock *Lock) leftByEngine() time.Duration {
+func (lock *lockState) leftByEngine() time.Duration {
 	var left time.Duration
 	refresh := func() {
 		lock.engine.refresh(lock)
@@ -430,7 +456,7 @@ func (lock *Lock) Token() string {
 // ---- In the goroutine of the engine ----
 
 // handle processes the events that the library reports.
-func (lock *Lock) handle(kind int32, why *Error) {
+func (lock *lockState) handle(kind int32, why *Error) {
 	if why != nil {
 		why = lock.failure(why)
 	}
@@ -450,14 +476,22 @@ func (lock *Lock) handle(kind int32, why *Error) {
 		lock.finish(why)
 	case kind == released:
 		lock.finish(nil)
-	case why == nil:
-		lock.begun = true
+	case why == nil && !lock.begun:
+		lock.grant()
 	}
 	lock.answer(kind, why)
 }
 
+// grant records that the lock has been acquired or adopted.
+func (lock *lockState) grant() {
+	lock.begun, lock.renewal = true, lock.engine.module.Xrenewal(lock.lease)
+	lock.guard.Lock()
+	defer lock.guard.Unlock()
+	lock.running = lock.scope != noScope
+}
+
 // answer passes an event on to the goroutines that wait for it.
-func (lock *Lock) answer(kind int32, why *Error) {
+func (lock *lockState) answer(kind int32, why *Error) {
 	lock.guard.Lock()
 	defer lock.guard.Unlock()
 	if kind == atRisk {
@@ -469,26 +503,26 @@ func (lock *Lock) answer(kind int32, why *Error) {
 		lock.waits[kind] <- why
 		lock.waits[kind] = nil
 	}
-	if lock.over != nil && lock.waits == [released + 1]chan *Error{} {
+	if lock.over != nil && !lock.running && lock.waits == [released + 1]chan *Error{} {
 		lock.engine.drop(lock)
 	}
 }
 
 // finish marks the lock as no longer held. why is nil if the program has released or left it.
-func (lock *Lock) finish(why *Error) {
+func (lock *lockState) finish(why *Error) {
 	lock.guard.Lock()
 	defer lock.guard.Unlock()
 	lock.end(why)
 }
 
 // end is like finish, for a caller that holds lock.guard.
-func (lock *Lock) end(why *Error) {
+func (lock *lockState) end(why *Error) {
 	lock.until = 0
 	if why != nil {
 		lock.ring(why)
 	} else {
 		lock.ring(context.Canceled)
-		why = errReleased
+		why, lock.running = errReleased, false
 	}
 	if lock.over == nil {
 		lock.over = why
@@ -496,7 +530,7 @@ func (lock *Lock) end(why *Error) {
 }
 
 // abort fails the lock and its pending operations after the engine has stopped.
-func (lock *Lock) abort(why *Error) {
+func (lock *lockState) abort(why *Error) {
 	why = lock.failure(why)
 	lock.finish(why)
 	lock.guard.Lock()

@@ -85,9 +85,9 @@ func TestALockIsBusyOnlyWithTheSame(t *testing.T) {
 func TestALeaseDoesNotSeemToLastLongerAfterAPause(t *testing.T) {
 	t.Parallel()
 	client := connected(t)
-	lock := taken(t, client, "pause", nil)
+	lock := taken(t, client, "pause", &Options{TTL: 10 * time.Second}) // Not renewed, so Validity does not ask the engine.
 	lock.guard.Lock()
-	client.engine.do(func() { client.engine.refresh(lock) })
+	client.engine.do(func() { client.engine.refresh(lock.lockState) })
 	time.Sleep(200 * time.Millisecond) // It pauses in the middle of that.
 	lock.guard.Unlock()
 	client.engine.ask(func() {

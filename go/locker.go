@@ -7,7 +7,7 @@ import (
 )
 
 // Locker adapts a lock to the sync.Locker interface. It is safe for concurrent use, and renews its lease until Unlock
-// is called. Its Lock method cannot time out, and its Unlock method cannot report a lost lease; if you need either, use
+// is called. Its Lock method cannot time out, and its Unlock method can only log a lost lease; if you need more, use
 // [Client.Lock].
 type Locker struct {
 	client   *Client
@@ -24,7 +24,6 @@ func (client *Client) Locker(resource string, options *Options) (*Locker, error)
 	if options != nil {
 		*locker.options = *options
 	}
-	locker.options.Renew = true
 	trial := newLock(client.engine, []string{resource}, locker.options)
 	if locker.options.UnlessHeld || locker.options.QuorumWait != 0 || locker.options.Wait != 0 {
 		return nil, trial.failure(badArgument("UnlessHeld, QuorumWait, Wait: cannot be used with a Locker, which always waits"))
@@ -56,20 +55,27 @@ func (locker *Locker) Lock() {
 	}()
 	err := error(ErrExpired)
 	for errors.Is(err, ErrExpired) { // This process was paused for longer than the lease.
-		locker.lock, err = locker.client.Lock(context.Background(), locker.resource, locker.options)
+		lock := newLock(locker.client.engine, []string{locker.resource}, locker.options)
+		lock.scope, lock.goroutine = scopeReleases, currentGoroutine()
+		locker.lock, err = lock.begin(context.Background())
 	}
 	if err != nil {
 		panic(err)
 	}
 }
 
-// Unlock releases the lock. As with a sync.Mutex, it is a fatal error to unlock a Locker that is not locked.
+// Unlock releases the lock. If the lease has expired or was lost, or the client was closed, it writes a warning to
+// Options.Logger. As with a sync.Mutex, it is a fatal error to unlock a Locker that is not locked.
 func (locker *Locker) Unlock() {
+	var err error
 	if locker.lock != nil {
-		_ = locker.lock.Unlock()
+		err = locker.lock.Unlock()
 		locker.lock = nil
 	}
 	locker.local.Unlock()
+	if err != nil && !errors.Is(err, ErrNoQuorum) {
+		locker.client.engine.warnings.logNow("a Locker did not hold its lock until Unlock: " + err.Error())
+	}
 }
 
 // Held reports whether the lease is still valid. Only the goroutine that holds the lock may call it, and should do so

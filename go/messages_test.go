@@ -27,7 +27,7 @@ func TestNoVerbPrintsASecret(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, value := range []interface{}{client, *client, options, *options, locker, newLock(client.engine, nil, options)} {
+	for _, value := range []interface{}{client, *client, options, *options, locker, newLock(client.engine, nil, options).forProgram()} {
 		if text := fmt.Sprintf("%v %+[1]v %#[1]v %[1]s %[1]q", value); strings.Contains(text, "secret") {
 			t.Error(text)
 		}

@@ -119,15 +119,17 @@ type Options struct {
 	//
 	// The client logs a warning if a lock without OnWaiting has waited for two seconds because of the startup delay, or
 	// for three seconds because too few servers can vote for another reason. It logs each of the two at most once a
-	// minute. It also warns once about clients with different settings, and about settings that have no effect.
+	// minute. It also warns once about clients with different settings, and about settings that have no effect. Finally,
+	// it warns if a Locker has lost its lock, and if it stops renewing a Lock that the program has dropped.
 	Logger *log.Logger
 	// OnQuorum is for health checks. It is called with nil when enough servers can vote, including the first time, and
 	// with an error that explains why when too few can. A server that hangs is noticed only when a lock sends it a
 	// request. If the state changes several times while the function runs, only the latest state is reported.
 	OnQuorum func(why error)
 
-	// Renew renews the lease automatically until the lock is released. Do always renews. This field and those below it
-	// are lock options.
+	// Renew renews the lease until the lock is released, even if TTL or Token is set or the program drops the Lock.
+	// Other leases are renewed by default, as are those of Do and of a Locker. False does not turn that off; to let a
+	// lease expire, set TTL. This field and those below it are lock options.
 	Renew bool
 	// MaxHold makes the lease expire after this time, even if it is being renewed. The default is no limit.
 	MaxHold time.Duration
@@ -162,7 +164,7 @@ type Options struct {
 	// Keep makes Do leave the lock held until its lease expires, instead of releasing it. Only Do accepts it. Use it
 	// together with UnlessHeld for a job that every machine starts but only one should run; without Keep, a machine
 	// whose clock is behind would repeat a short job. Choose a TTL longer than the clock skew plus the longest wait.
-	// See examples/once.
+	// See examples/once. Do asks the servers whether the lock was held to the end, without lengthening the lease.
 	//
 	// The lock is also kept if the job fails. To let another machine retry a failed job, omit Keep and return
 	// lock.Leave() at the end of a successful one.
@@ -213,6 +215,10 @@ func (e *engine) findSettings() (client, lock []setting) {
 		name := e.text(e.module.XoptionName(which))
 		if name == "" {
 			return client, lock
+		}
+		if name == "scope" { // Only the package sets it.
+			e.numbers.scope = which
+			continue
 		}
 		field := fieldIndex[strings.ToLower(name)]
 		found := setting{optionsType.Field(field).Name, field, which}

@@ -27,7 +27,7 @@ func TestEachOptionOfTheLibraryIsAField(t *testing.T) {
 			if name == "" {
 				break
 			}
-			found := false
+			found := name == "scope" // The package sets it.
 			for field := range known {
 				found = found || strings.EqualFold(reflect.TypeOf(Options{}).Field(field).Name, name)
 			}

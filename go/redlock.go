@@ -14,7 +14,7 @@
 // [Client.Do] waits for the lock, renews it while the function runs, and then releases it. If the work does not fit
 // into one function, use [Client.Lock]:
 //
-//	lock, err := servers.Lock(ctx, "report", &redlock.Options{Renew: true})
+//	lock, err := servers.Lock(ctx, "report", nil)
 //	if err != nil {
 //		return err
 //	}
@@ -26,13 +26,17 @@
 //
 // # Leases
 //
-// A lock is a lease: unless it is renewed, it expires after its TTL, 10 seconds by default. If the process is paused
-// for too long, or too few servers respond, renewal fails and another client may acquire the lock. Therefore, run your
-// work with the context that Do passes in, or with [Lock.Context]. Both are canceled before the lease expires. Also
-// check [Lock.Held] right before any step that must not happen twice.
+// A lock is a lease: unless it is renewed, it expires after its TTL, 10 seconds by default. Do and a [Locker] always
+// renew their leases. Any other lease is renewed unless the program has set Options.Token, or Options.TTL for the lock
+// or its client. A TTL from the settings file does not count. To renew such a lease anyway, set Options.Renew.
 //
-// Garbage collection never releases a lock. If the program drops all references to a lock or to its Client, the lock
-// stays held until its lease expires or, with Options.Renew, until the process exits.
+// If the process is paused for too long, or too few servers respond, renewal fails and another client may acquire the
+// lock. Therefore, run your work with the context that Do passes in, or with [Lock.Context]. Both are canceled before
+// the lease expires. Also check [Lock.Held] right before any step that must not happen twice.
+//
+// Garbage collection never releases a lock. However, if it finds a Lock that the program can no longer unlock, the
+// client logs a warning and lets the lease expire, unless Options.Renew is set. A deferred Unlock prevents that, and so
+// does a context of the lock that has not been canceled.
 //
 // # Waiting
 //
@@ -74,6 +78,7 @@
 //     and Options.Mismatch is "refuse". Give all clients the same settings.
 //   - [ErrAtRisk], [ErrExpired], [ErrLost]: the lease was about to expire, had expired or was lost before the lock was
 //     released. Stop the work, because another client may be doing it too.
+//   - [ErrOtherData]: a key that the lock needs holds an application's data. Use another name or KeyFormat.
 //   - context.Canceled, [ErrClosed]: the program canceled the wait, or drained or closed the client.
 //   - Other errors usually mean that an argument is invalid or that the lock is busy with another call. Fix the
 //     program.
@@ -116,6 +121,7 @@ package redlock
 import (
 	"context"
 	"runtime"
+	"runtime/debug"
 	"time"
 )
 
@@ -161,19 +167,24 @@ func Open(urls []string, options *Options) (*Client, error) {
 func (client *Client) closeUnused() {
 	client.engine.do(func() {
 		if len(client.engine.leases) == 0 {
-			go client.engine.close()
+			go client.engine.close("")
 		} else { // Check again after the next garbage collection.
 			runtime.SetFinalizer(client, (*Client).closeUnused)
 		}
 	})
 }
 
-// Close releases all locks that the client still holds, cancels all waits, and closes the connections. To keep a lock
+// Close releases the locks that the client still holds, cancels all waits, and closes the connections. To keep a lock
 // held until its lease expires, call [Lock.Leave] first. If Options.Logger is still writing a warning, Close waits up
 // to a second for it.
+//
+// Close never releases the lock of a running Do or of a locked [Locker]. It stops renewing the lease, cancels the
+// context of the work, and waits until the work has returned or the Locker is unlocked, but at most until the lease
+// expires. It does not wait for a Do with Options.Keep, or for a Do or Locker of the calling goroutine; those leases
+// are left to expire.
 func (client *Client) Close() {
 	client.engine.closing.Store(true)
-	client.engine.close()
+	client.engine.close(string(debug.Stack()))
 }
 
 // SetNodes switches the client to other servers without giving up the locks that it holds. Call it when the list of
@@ -212,7 +223,8 @@ func (client *Client) TryLock(resource string, options *Options) (*Lock, error) 
 	return lock.begin(context.Background())
 }
 
-// Lock acquires the lock named resource. The lease is not renewed unless Options.Renew is set. options may be nil.
+// Lock acquires the lock named resource. The lease is renewed until Unlock is called, unless the program has set a TTL
+// or a Token; see "Leases" in the package documentation. options may be nil.
 //
 // Lock waits until ctx is done or Options.Wait has passed, and then returns an error that matches the context's error.
 // After a deadline, the error also matches [ErrHeld] if another client holds the lock. If too few servers could vote,
@@ -240,8 +252,8 @@ func (client *Client) LockAll(ctx context.Context, resources []string, options *
 func (client *Client) Do(ctx context.Context, resource string, options *Options,
 	work func(ctx context.Context, lock *Lock) error) error {
 	defer runtime.KeepAlive(client)
-	lock, end := newLock(client.engine, []string{resource}, options), (*Lock).Unlock
-	lock.renew = true
+	lock := newLock(client.engine, []string{resource}, options)
+	lock.renew, lock.scope = true, scopeReleases
 	if work == nil {
 		return lock.failure(badArgument("work: expected a function, not nil"))
 	}
@@ -250,21 +262,22 @@ func (client *Client) Do(ctx context.Context, resource string, options *Options,
 		if given.Shared || given.Permits != 0 {
 			return lock.failure(badArgument("Keep: cannot be combined with Shared or Permits"))
 		}
-		end, given.Keep = (*Lock).Leave, false
+		lock.scope, given.Keep = scopeKeeps, false
 	}
-	if _, err := lock.begin(ctx); err != nil {
+	held, err := lock.begin(ctx)
+	if err != nil {
 		return err
 	}
-	return lock.run(ctx, work, end)
+	return held.run(ctx, work)
 }
 
-// run calls work, and then releases or leaves the lock by calling end, even if work panics.
-func (lock *Lock) run(ctx context.Context, work func(context.Context, *Lock) error, end func(*Lock) error) (err error) {
+// run calls work, and then releases or keeps the lock, even if work panics.
+func (lock *Lock) run(ctx context.Context, work func(context.Context, *Lock) error) (err error) {
 	lease := lock.context(ctx)
 	defer func() {
 		why, _ := lease.alarm.reason().(*Error) // After a release, the reason is context.Canceled, so why is nil.
 		if !lock.hasEnded() {
-			late, _ := end(lock).(*Error)
+			late, _ := lock.endScope().(*Error)
 			switch {
 			case late == nil || late.cause == ErrNoQuorum: // The library asks the other servers later, so the work has not failed.
 			case why != nil && why.cause != late.cause:
@@ -278,7 +291,7 @@ func (lock *Lock) run(ctx context.Context, work func(context.Context, *Lock) err
 			err = interrupted(why, err, ctx.Err() == nil)
 		}
 	}()
-	return work(lease, lock)
+	return inScope(lock.lockState, func() error { return work(lease, lock) })
 }
 
 // interrupted combines the error of the work with the reason why its lease was at risk or lost.

@@ -6,8 +6,8 @@ import "time"
 // them apart, and because a closure allocates.
 type task struct {
 	run       func()
-	lock      *Lock // If run is nil.
-	operation int32 // opBegin, opExtend or opRelease.
+	lock      *lockState // If run is nil.
+	operation int32      // opBegin, opExtend, opRelease or opKeep.
 }
 
 // opBegin creates the lock in the library, and starts its first operation.

@@ -252,7 +252,7 @@ func TestALimitThatComesWithTheLockLeavesItAlone(t *testing.T) {
 	awaitWaits(t, client, "1")
 	client.engine.do(func() {
 		first.finish(nil)
-		client.engine.start(first, opRelease) // The next one has it now, and does not know yet.
+		client.engine.start(first.lockState, opRelease) // The next one has it now, and does not know yet.
 		cancel()
 		time.Sleep(50 * time.Millisecond)
 	})

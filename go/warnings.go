@@ -15,6 +15,7 @@ const (
 // warnings logs why locks wait for servers, and which settings are unused or dangerous. The engine never waits for the
 // logger, which runs in its own goroutine.
 type warnings struct {
+	logger  *log.Logger
 	lines   chan string
 	written chan struct{} // Closed when the logger's goroutine exits.
 
@@ -28,7 +29,7 @@ func newWarnings(logger *log.Logger) *warnings {
 	if logger == nil {
 		logger = log.Default()
 	}
-	w := &warnings{lines: make(chan string, warningsMax), written: make(chan struct{}), logged: map[string]bool{}}
+	w := &warnings{logger: logger, lines: make(chan string, warningsMax), written: make(chan struct{}), logged: map[string]bool{}}
 	go func() {
 		defer close(w.written)
 		for line := range w.lines {
@@ -69,12 +70,16 @@ func (w *warnings) log(text string) {
 	}
 }
 
-// await waits up to loggerWait for the last warning to be written. Call it after the engine has stopped.
-func (w *warnings) await() {
-	limit := time.NewTimer(loggerWait)
-	defer limit.Stop()
-	select {
-	case <-w.written:
-	case <-limit.C:
-	}
+// logNow is for the program's goroutines, which may call it after the engine has stopped. It waits up to loggerWait,
+// because the program may be about to exit.
+func (w *warnings) logNow(text string) {
+	written := make(chan struct{})
+	go func() {
+		defer close(written)
+		w.logger.Print("redlock: " + text)
+	}()
+	sleepUnless(written, loggerWait)
 }
+
+// await waits up to loggerWait for the last warning to be written. Call it after the engine has stopped.
+func (w *warnings) await() { sleepUnless(w.written, loggerWait) }

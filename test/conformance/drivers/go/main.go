@@ -25,7 +25,7 @@ var (
 	codes                          = map[string]error{
 		"EINVAL": redlock.ErrInvalid, "EBUSY": redlock.ErrBusy, "EHELD": redlock.ErrHeld, "ENOQUORUM": redlock.ErrNoQuorum,
 		"EEXPIRED": redlock.ErrExpired, "ELOST": redlock.ErrLost, "ECLOSED": redlock.ErrClosed, "EATRISK": redlock.ErrAtRisk,
-		"EUNSUPPORTED": redlock.ErrUnsupported, "EMISMATCH": redlock.ErrMismatch,
+		"EUNSUPPORTED": redlock.ErrUnsupported, "EMISMATCH": redlock.ErrMismatch, "EOTHERDATA": redlock.ErrOtherData,
 		"ETIMEDOUT": context.DeadlineExceeded, "ECANCELED": context.Canceled,
 	}
 )
@@ -211,6 +211,8 @@ func (r request) run() error {
 			_ = lock.Unlock()
 		case "leave":
 			_ = lock.Leave()
+		case "close":
+			r.client().Close()
 		}
 		return nil
 	})

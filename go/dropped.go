@@ -1,0 +1,45 @@
+package redlock
+
+import "runtime"
+
+// A lease that is renewed only by default expires once the program has dropped its Lock, so that a forgotten Unlock does
+// not block other processes until this one exits.
+
+// The results of renewal() in lib/wasm/lease.c.
+const (
+	notRenewed       int32 = 0
+	renewedByDefault int32 = 2
+)
+
+// anchor has the finalizer. Only the Lock refers to it.
+type anchor struct{ lock *lockState }
+
+// forProgram returns the Lock that the program gets. Call it once.
+func (lock *lockState) forProgram() *Lock {
+	held := &Lock{lockState: lock}
+	if lock.renewal == renewedByDefault && !lock.engine.bubbles.native { // Finalizers must not touch a bubble's channels.
+		lock.onWaiting = nil // It may refer to the Lock.
+		held.anchor = &anchor{lock}
+		runtime.SetFinalizer(held.anchor, (*anchor).dropped)
+	}
+	return held
+}
+
+// stopWatchingForDrop saves the garbage collector the work of running the finalizer.
+func (lock *Lock) stopWatchingForDrop() {
+	if lock.anchor != nil {
+		runtime.SetFinalizer(lock.anchor, nil)
+	}
+}
+
+func (a *anchor) dropped() {
+	lock := a.lock
+	lock.engine.do(func() { lock.engine.forsake(lock) })
+}
+
+func (e *engine) forsake(lock *lockState) {
+	if lock.lease != 0 && e.module.Xheld(lock.lease) != 0 {
+		e.module.Xforsake(lock.lease)
+		e.warnings.log(lock.describe() + ": the program has dropped it without calling Unlock, so its lease is no longer renewed")
+	}
+}
