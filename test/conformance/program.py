@@ -198,8 +198,7 @@ class Client(Subject):
         return self.start_adopt(name, token, **options).result()
 
     def start_run(self, name, **options):
-        """Begin work under the lock: using(), Do, or a `with` block."""
-        assert self.program.family != "c", "mark this scenario with @only_with_work"
+        """Begin work in a scope: using(), Do, a `with` block, or in C the option `scope`."""
         work = Work(self.program)
         work.request = self.start("run", lock=work.id, name=name, **options)
         return work
@@ -278,7 +277,7 @@ class Work(Lock):
     request = None
 
     def finish(self, how="return"):
-        """Let the work "return", "throw" its own error, or "release" or "leave" the lock itself
-        and then return. Raises Failure if the call that ran the work has failed."""
+        """Let the work "return", "throw" its own error, or "release" or "leave" the lock or "close"
+        its client and then return. Raises Failure if the call that ran the work has failed."""
         self.start("finish", how=how).result()
         self.request.result()

@@ -9,12 +9,12 @@ import pytest
 
 from marks import only_with_work
 from processes import PATIENCE_S, until
-from program import Failure, fails
+from program import Client, Failure, fails
 from project import COMMAND, has
 from releases import await_release
-from servers import count, renewed
+from servers import Server, count, renewed
 
-BY_TOKEN = "a lock with a token of the program extends and releases by that token"
+BY_TOKEN = "a lock with a token of the program adopts the lease again when it is extended"
 FREED = "closing frees the client, which the other thread may not have used yet"
 SENDER_TTL_S = 4
 
@@ -125,6 +125,21 @@ def test_a_lock_that_was_left_cannot_touch_its_lease(client, servers, token):
             operation()
     client.close()
     assert count(servers, "job") == 3
+
+
+@pytest.mark.parametrize("supplied", [None, "own"])
+def test_a_release_after_leave_does_not_delete_the_keys_of_the_receiver(
+    client: Client, rival: Client, servers: list[Server], supplied: str | None
+) -> None:
+    lock = acquire_everywhere(client, servers, token=supplied)
+    token = lock.token
+    lock.leave()
+    adopted = rival.adopt("job", token, ttl=60000)
+    with fails("EEXPIRED"):
+        lock.release()
+    client.close()
+    assert count(servers, "job") == 3
+    adopted.release()
 
 
 def test_a_lease_that_was_left_is_not_renewed(client, rival):

@@ -72,14 +72,6 @@ def test_work_is_interrupted_when_its_lease_runs_out_on_healthy_servers(client: 
         work.finish("return")
 
 
-def test_work_is_interrupted_when_its_client_is_closed(client: Client) -> None:
-    work = client.run("job", ttl=60000)
-    client.close()
-    work.event("interrupted")
-    with fails("ECLOSED", *INTERRUPTED):
-        work.finish("return")
-
-
 @only_with_a_signal
 def test_interrupted_work_fails_though_the_lease_is_renewed_after_all(connect, servers):
     work = connect(node_timeout=200).run("job", ttl=9000, at_risk=5500)
