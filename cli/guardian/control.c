@@ -14,13 +14,6 @@
 #include <sys/prctl.h>
 #endif
 
-/* A shell that executes redlock in its own place leaves its background jobs to it. */
-static bool has_children(void)
-{
-	siginfo_t info;
-	return waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) == 0;
-}
-
 static int fork_guardian(struct control *control, const struct command *command)
 {
 	int ends[2];
@@ -57,7 +50,8 @@ static int fork_guardian(struct control *control, const struct command *command)
 
 int control_fork_guardian(struct control *control, struct command *command)
 {
-	bool has_strangers = has_children();
+	/* A shell that executes redlock in its own place leaves its background jobs to it. */
+	bool has_strangers = process_has_children();
 	*control = (struct control){.socket = -1, .lock_name = command->lock_name};
 	int error = job_init(&control->job);
 	if (error == 0) {
@@ -97,7 +91,6 @@ static void take_over(struct control *control)
 	}
 	/* The guardian's socket closes before its children become ours. */
 	reap_guardian(control);
-	job->beyond_group = true;
 	job_halt(job); /* Nothing renews the lease during the scans. */
 	while (!job_is_gone(job)) {
 		if (job_is_overdue(job)) {

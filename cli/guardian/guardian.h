@@ -17,9 +17,7 @@
 #include <sys/types.h>
 #include <uv.h>
 
-/* Pause between looks while waiting for processes that are not our children. */
-#define LINGER_MS 5
-/* The same when each look is a scan of /proc. */
+/* Pause between scans of /proc while waiting for processes that are not our children. */
 #define SCAN_MS 50
 
 /* ---- If both the tool and the guardian die --------------------------------------------------- */

@@ -32,11 +32,6 @@ void job_signal_group(const struct job *job, int signum)
 	}
 }
 
-static bool scan(struct job *job)
-{
-	return job->beyond_group && members_scan(job);
-}
-
 static void force(const struct process *process, bool whole_group, int signum)
 {
 	if (members_is_guardian(process)) {
@@ -68,7 +63,7 @@ static void signal_recorded(const struct job *job, int signum)
 {
 	struct record *record = job_record(job);
 	job_signal_group(job, signum);
-	for (size_t i = 0; job->beyond_group && i < record->count; i++) {
+	for (size_t i = 0; i < record->count; i++) {
 		struct descendant *one = &record->list[i];
 		if (one->role == ROLE_MEMBER) {
 			signal_outside_group(job, one, signum);
@@ -79,7 +74,7 @@ static void signal_recorded(const struct job *job, int signum)
 
 void job_claim(struct job *job)
 {
-	scan(job);
+	members_scan(job);
 	struct record *record = job_record(job);
 	for (size_t i = 0; i < record->count; i++) {
 		record->list[i].claimed = record->list[i].role == ROLE_MEMBER;
@@ -129,7 +124,7 @@ void job_halt(struct job *job)
 	const struct record *record = job_record(job);
 	job->halted = true;
 	job_signal_group(job, SIGSTOP);
-	for (size_t i = 0; job->beyond_group && i < record->count; i++) {
+	for (size_t i = 0; i < record->count; i++) {
 		const struct descendant *one = &record->list[i];
 		/* Any other process may turn out to be a daemon, which nothing would continue. */
 		if (one->role == ROLE_MEMBER && one->claimed &&
@@ -176,8 +171,11 @@ static bool has_members(const struct record *record)
 bool job_is_gone(struct job *job)
 {
 	job->group_gone = job->group_gone || (kill(-job->group, 0) != 0 && errno == ESRCH);
-	scan(job);
-	return job->group_gone && !(job->beyond_group && has_members(job_record(job)));
+	/* A subreaper without children has no descendants, so most jobs never need a scan. */
+	if (process_has_children() || job_record(job)->count > 0) {
+		members_scan(job);
+	}
+	return job->group_gone && !has_members(job_record(job));
 }
 
 bool job_is_overdue(const struct job *job)

@@ -144,8 +144,7 @@ static void report_survivor(const char *lock_name, const struct process *process
 static bool survives(const struct job *job, const struct descendant *one)
 {
 	return one->role == ROLE_MEMBER && !one->process.exited &&
-	       (process_is_forbidden(one->process.pid) ||
-		(job->beyond_group && job_is_overdue(job)));
+	       (process_is_forbidden(one->process.pid) || job_is_overdue(job));
 }
 
 static bool report_visible(const char *lock_name, struct job *job)

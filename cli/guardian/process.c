@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
 #include <unistd.h>
 #ifdef __linux__
 #include <sys/syscall.h>
@@ -100,6 +101,12 @@ void process_signal(const struct process *process, int signum)
 bool process_is_forbidden(pid_t pid)
 {
 	return kill(pid, 0) != 0 && errno == EPERM;
+}
+
+bool process_has_children(void)
+{
+	siginfo_t info;
+	return waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) == 0;
 }
 
 /* In the /proc of another PID namespace, the same IDs stand for other processes. */

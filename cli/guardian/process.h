@@ -34,6 +34,9 @@ void process_signal(const struct process *process, int signum);
  * process group. */
 bool process_is_forbidden(pid_t pid);
 
+/* Returns true if this process has a child, even one that has exited. */
+bool process_has_children(void);
+
 /* Call @visit for each visible process. Returns false if /proc cannot be used, or if @visit returns
  * false. */
 bool process_each(bool (*visit)(const struct process *process, void *data), void *data);

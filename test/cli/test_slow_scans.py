@@ -5,6 +5,7 @@ import pathlib
 import signal
 import sys
 import time
+from typing import Any, Callable
 
 import pytest
 
@@ -63,6 +64,13 @@ def test_a_leftover_is_halted_during_a_slow_scan(run):
     pathlib.Path("go").touch()
     await_scan()
     assert_halted_in_time(tool, worker)
+
+
+def test_a_job_that_leaves_no_process_needs_no_scan(run: Callable[[str], Any]) -> None:
+    tool, _ = run("timeout 1h true")
+    STARVED.touch()
+    pathlib.Path("go").touch()
+    assert tool.wait().code == 0 and not os.path.exists("scanning")
 
 
 def test_a_known_process_outside_the_group_is_halted_too(run):

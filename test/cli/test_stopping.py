@@ -12,7 +12,7 @@ from jobs import STUBBORN, await_process, guardian_of, kill, run_job, write_scri
 from processes import Program, lives, read, shell, stat, until
 from project import BUILD
 from server_faults import freeze
-from servers import count
+from servers import Servers, count
 
 LONG_GRACE = "--ttl 60s --kill-after 25s"
 NESTED = f'"$REDLOCK_TOOL" run {LONG_GRACE} inner setsid -w'
@@ -119,6 +119,21 @@ def test_killing_the_command_stops_its_descendants_in_the_session(nodes):
     tree.members.pop()  # It is an orphan in another session before redlock can know.
     kill(tree.members[0])
     tree.expect_stopped(137)
+
+
+@pytest.mark.parametrize(
+    "background", ["timeout 1h {} &", "bash -c 'set -m; {} &'", "timeout 1h setsid -w {} &"]
+)
+def test_a_normal_exit_stops_background_work_outside_the_group(
+    nodes: Servers, background: str
+) -> None:
+    tool = run_job(f"setsid ./stubborn daemon & {background.format('./stubborn work')}\n{IDLE}")
+    work, daemon = await_process("work"), await_process("daemon")
+    finish()
+    until(lambda: count(nodes, "job") < 3)
+    assert not lives(work)
+    assert tool.wait().code == 0 and work in named_as_killed(tool) and "'setsid'" in tool.err
+    assert is_undisturbed(daemon)
 
 
 def test_the_job_is_remembered_if_the_guardian_is_killed_while_stopping_it(nodes):
@@ -250,9 +265,9 @@ def test_a_daemon_that_a_cleanup_starts_keeps_running(nodes, number, command, cl
     assert is_undisturbed(await_process("daemon"))
 
 
-def test_a_normal_exit_leaves_other_process_groups_running(nodes):
-    tool = run_job(f"timeout 1h ./stubborn group & setsid ./stubborn session & {IDLE}")
-    others = [await_process("group"), await_process("session")]
+def test_a_normal_exit_leaves_daemons_running(nodes):
+    tool = run_job(f"setsid ./stubborn daemon & setsid timeout 1h ./stubborn child & {IDLE}")
+    others = [await_process("daemon"), await_process("child")]
     finish()
     assert (tool.wait().code, tool.err) == (0, "")
     assert all(map(is_undisturbed, others))
