@@ -83,7 +83,7 @@ struct news {
 	bool for_lease; /* GONE: COMMAND was stopped as the lease ran out. */
 	bool by_signal; /* GONE: COMMAND was still running when it was asked to exit. */
 	bool goes_on;	/* GONE: a process of the job could not be stopped. */
-	bool no_status; /* GONE: COMMAND is such a process, so value is not its status. */
+	bool no_status; /* GONE: the job was given up, so value is not its status. */
 	/* GONE: COMMAND's group was in the foreground at the end. */
 	bool had_terminal;
 };
@@ -173,6 +173,10 @@ void orphans_report(const char *lock_name, struct job *job);
 
 /* Name the processes that the first job_kill() has just reached. @reason follows "because". */
 void orphans_report_killed(const char *lock_name, const struct job *job, const char *reason);
+
+/* Returns true if the last scan found a process that this user may not stop, and announces that the
+ * lock is kept for it. */
+bool orphans_report_awaited(const char *lock_name, const struct job *job);
 
 /* After KILL, name the processes of the job that cannot be stopped, each only once, and return true
  * if there are any. For example, only root can stop a command that was started by sudo. */

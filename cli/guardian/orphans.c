@@ -2,8 +2,8 @@
  *
  * An application that a deploy script starts in the background is terminated when the script exits,
  * because nothing may keep running without the lock. Without a message, the user would look for the
- * cause elsewhere. A process that this user lacks permission to terminate does keep running without
- * the lock, which must be reported too.
+ * cause elsewhere. A process that this user lacks permission to terminate must be reported too,
+ * because it either keeps the lock taken or runs without it.
  *
  * Nothing here may block on the network, because the guardian has a lease to watch. */
 #include "guardian.h"
@@ -93,6 +93,37 @@ void orphans_report_killed(const char *lock_name, const struct job *job, const c
 
 /* ---- Processes that cannot be stopped -------------------------------------------------------- */
 
+static bool is_forbidden(const struct descendant *member)
+{
+	return process_is_forbidden(member->process.pid);
+}
+
+/* This needs no /proc, which may hide other users' processes. */
+static bool is_group_forbidden(const struct job *job)
+{
+	return !job->group_gone && process_is_forbidden(-job->group);
+}
+
+bool orphans_report_awaited(const char *lock_name, const struct job *job)
+{
+	struct names names;
+	if (!name_members(&names, job, is_forbidden)) {
+		if (!is_group_forbidden(job)) {
+			return false;
+		}
+		snprintf(names.text, sizeof names.text, "process group %d", (int)job->group);
+	}
+	if (can_print()) {
+		out_error(
+			lock_name,
+			"this user may not stop %s, so the lock is kept until the job has exited. "
+			"To let it expire instead, send INT or TERM. Next time, use 'sudo redlock "
+			"run'",
+			names.text);
+	}
+	return true;
+}
+
 /* Read /etc/passwd directly, because the name service may query a server that does not answer. */
 static void name_user(char *user, size_t size, uid_t uid)
 {
@@ -172,7 +203,7 @@ static bool report_visible(const char *lock_name, struct job *job)
 
 static bool report_hidden(const char *lock_name, struct job *job)
 {
-	bool found = !job->group_gone && process_is_forbidden(-job->group);
+	bool found = is_group_forbidden(job);
 	if (found && !job->hidden_reported) {
 		job->hidden_reported = true;
 		report_forbidden(lock_name, 0, "?");

@@ -9,9 +9,9 @@ import signal
 import pytest
 
 from jobs import await_process, kill
-from processes import Program, Terminal, lives, parent, read
+from processes import Program, Terminal, lives, parent, read, until
 from server_faults import freeze
-from servers import count
+from servers import count, renewed
 
 # sudo is what people use for that. Here a copy of setpriv(1) that belongs to root does it, so that
 # nothing of the machine has to be set up.
@@ -54,6 +54,11 @@ def expect_told(tool, code):
     assert "command stopped" not in tool.err
 
 
+def await_keeping(tool: Program) -> None:
+    until(lambda: "the lock is kept" in tool.err)
+    assert f"may not stop a) Z\\x1b\\x0a ({int(read('job'))})" in tool.err
+
+
 def test_a_job_of_root_that_outlives_its_lease_is_named(nodes, user):
     tool = user("--ttl 8s a", '"$0" "$@" & wait')
     await_process("job")
@@ -61,12 +66,30 @@ def test_a_job_of_root_that_outlives_its_lease_is_named(nodes, user):
     expect_told(tool.wait(), 79)
 
 
-def test_a_job_of_root_that_is_left_behind_is_named(nodes, user):
-    script = '"$0" "$@" & until [ -s job ]; do sleep 0.01; done'
-    tool = user("--ttl 60s --kill-after 50ms b", script)
+LEAVE_BEHIND = '"$0" "$@" & until [ -s job ]; do sleep 0.01; done'
+
+
+def test_a_job_of_root_that_is_left_behind_keeps_the_lock(nodes, user):
+    tool = user("--ttl 4s --kill-after 50ms b", LEAVE_BEHIND)
+    job = await_process("job")
+    await_keeping(tool)
+    # Together, these outlast the wait for a process that has received KILL.
+    assert all(renewed(nodes[0], "b") for _ in range(3)) and tool.runs_on()
+    kill(job)
+    assert tool.wait().code == 0 and "without the lock, because" not in tool.err
+    until(lambda: count(nodes, "b") == 0)
+
+
+@pytest.mark.parametrize("code", [79, 143])
+def test_a_job_of_root_that_is_left_without_the_lock_is_no_success(nodes, user, code):
+    tool = user("--ttl 4s --kill-after 50ms b", LEAVE_BEHIND)
     await_process("job")
-    expect_told(tool.wait(), 0)
-    assert count(nodes, "b") >= 3
+    await_keeping(tool)
+    if code == 143:
+        kill(tool.pid, signal.SIGTERM)
+    else:
+        freeze(nodes)
+    expect_told(tool.wait(), code)
 
 
 # Then the tool itself ends the command.
@@ -81,6 +104,8 @@ def test_a_job_of_root_whose_guardian_was_killed_is_named(nodes, user):
 def test_term_does_not_release_the_lock_of_a_job_of_root(nodes, user, wrapper):
     tool = user("--ttl 60s --kill-after 50ms d", f'{wrapper} "$0" "$@" & wait')
     await_process("job")
+    kill(tool.pid, signal.SIGTERM)
+    await_keeping(tool)
     expect_told(tool.end(), 143)
     assert count(nodes, "d") >= 3 and "left to expire" in tool.err
 
@@ -90,6 +115,8 @@ def test_ctrl_c_stops_the_script_and_leaves_the_lock_of_a_job_of_root(nodes, use
     job = [*BECOME_ROOT, "sh", "-c", JOB]
     script = Terminal("bash", "-c", '"$@"; echo went on', "bash", *tool, *job)
     await_process("job")
+    script.type("\003")
+    script.expect("the lock is kept")
     script.type("\003")
     script.expect("left to expire")
     kill(int(read("job")))
@@ -102,6 +129,8 @@ def test_the_wait_is_bounded_if_the_command_itself_became_root(nodes, user, code
     tool = user("--json --ttl 6s --kill-after 50ms e", 'exec "$0" "$@"')
     await_process("job")
     if code == 143:
+        kill(tool.pid, signal.SIGTERM)
+        await_keeping(tool)
         kill(tool.pid, signal.SIGTERM)
     else:
         for server in nodes:
