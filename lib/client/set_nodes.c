@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-#include "../config/key_format.h"
+#include "../config/own_urls.h"
 #include "../config/settings.h"
 #include "../core/node_change.h"
 #include "../redis/connect.h"

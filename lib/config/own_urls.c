@@ -1,10 +1,14 @@
-/* key_format.c - refuses a client that would miss the key format of this machine.
+/* own_urls.c - what the settings of this machine mean for a client with its own URLs.
  *
- * A client with its own URLs takes no option from the settings file, and no client takes one from
- * the environment. If it fell back on the default format, it would not exclude the clients that use
- * the intended one. It does not adopt that format either, because older instances of the same
- * program would then lock different keys. */
-#include "key_format.h"
+ * Such a client does not use the settings file, but it must not miss two things that the file may
+ * say about its servers:
+ *
+ * - The key format, which no client takes from the environment either. With the default format, the
+ *   client would not exclude those that use the intended one. It is refused instead of adopting
+ * that format, because older instances of the same program would then lock different keys.
+ * - That the servers deserve less trust than usual. The client adopts that, since it changes no
+ * key. */
+#include "own_urls.h"
 
 #include <string.h>
 #include <strings.h>
@@ -78,7 +82,7 @@ static bool lists_any(const struct rlk_node_list *list, const struct rlk_url *ur
 	return found;
 }
 
-/* ---- The check ------------------------------------------------------------------------------- */
+/* ---- The checks ------------------------------------------------------------------------------ */
 
 /* A file without nodes is meant for those in REDLOCK_NODES. If this process lacks that variable, as
  * a cron job does, they could be any servers. */
@@ -110,6 +114,25 @@ int rlk_key_format_check(const struct rlk_url *urls, unsigned count, struct redl
 				  machine.settings.lines[RLK_OPTION_key_format]);
 	} else if (status == 0 && rlk_key_format_is_disputed(usual)) {
 		status = rlk_key_format_refuse_variable(error);
+	}
+	rlk_machine_clear(&machine);
+	return status;
+}
+
+int rlk_adopt_distrust(struct redlock_options *options, const struct redlock_options *given,
+		       const struct rlk_url *urls, unsigned count, struct redlock_error *error)
+{
+	bool may_change_is_open = given->node_may_change == REDLOCK_FLAG_NOT_SET;
+	bool refusal_is_open = given->refuse_unseen_failovers == REDLOCK_FLAG_NOT_SET &&
+			       !options->accept_unseen_failovers;
+	struct redlock_options filed = rlk_option_defaults;
+	struct rlk_machine machine = {.settings.options = &filed};
+	int status = may_change_is_open || refusal_is_open ? rlk_machine_read(&machine, error) : 0;
+
+	if (status == 0 && applies(&machine, urls, count)) {
+		options->node_may_change |= may_change_is_open && filed.node_may_change;
+		options->refuse_unseen_failovers |=
+			refusal_is_open && filed.refuse_unseen_failovers;
 	}
 	rlk_machine_clear(&machine);
 	return status;
