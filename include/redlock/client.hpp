@@ -5,6 +5,7 @@
 #include <redlock/options.hpp>
 
 #include <chrono>
+#include <cstdio>
 #include <cstdlib>
 #include <initializer_list>
 #include <memory>
@@ -96,6 +97,9 @@ class client
     public:
 	// Creates a client for the nodes in @urls, without waiting for the connections to be
 	// established. See redlock_client_new() for the URL format.
+	//
+	// Unless on_warning is set, the client writes REDLOCK_WARNING_LOST and
+	// REDLOCK_WARNING_RENEWED to standard error, because the program has no other way to learn of them.
 	explicit client(const std::vector<std::string> &urls, const options &given = options())
 	{
 		const std::vector<const char *> list = texts_of(urls);
@@ -103,6 +107,8 @@ class client
 		redlock_error why;
 
 		call_functions(asked);
+		if (asked.on_warning == nullptr)
+			asked.on_warning = log_warning;
 		if (redlock_blocking_open(&handle_, list.data(), list.size(), &asked, &why) != 0)
 			throw error(why);
 	}
@@ -130,6 +136,8 @@ class client
 	}
 	client(const client &) = delete;
 	client &operator=(const client &) = delete;
+	// Closes the client. This waits for the locks that other threads hold, at most until their
+	// leases expire. See redlock_blocking_close().
 	~client()
 	{
 		if (redlock_blocking_close(handle_) != 0)
@@ -237,6 +245,11 @@ class client
 	}
 
     private:
+	static void log_warning(redlock_client *, const redlock_warning *warning, void *)
+	{
+		if (warning->kind == REDLOCK_WARNING_LOST || warning->kind == REDLOCK_WARNING_RENEWED)
+			(void)std::fprintf(stderr, "redlock: warning: %s\n", warning->text);
+	}
 	static void check(int status, const std::string &name = std::string())
 	{
 		if (status != 0)

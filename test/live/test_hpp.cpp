@@ -120,8 +120,10 @@ START_TEST(what_a_lock_held_is_released_when_another_one_moves_in)
 	redlock::unique_lock &same = lock;
 	lock = std::move(same);
 	ck_assert(lock.owns_lock());
-	nodes = opened(); // The first client goes, and its locks with it.
+	nodes = opened(); // The first client goes. Its scopes still run, so their keys stay.
 	ck_assert(!lock.owns_lock());
+	ck_assert_uint_le(rig_count("orders:18", nullptr), 1);
+	rig_do("DEL %s orders:18", resource);
 }
 END_TEST
 
@@ -331,12 +333,7 @@ START_TEST(a_lock_tells_its_name_and_so_does_each_error)
 	} catch (const redlock::error &why) {
 		expect_named(why, REDLOCK_ENOQUORUM);
 	}
-	try {
-		lock.unlock();
-		ck_abort_msg("most nodes hang");
-	} catch (const redlock::error &why) {
-		expect_named(why, REDLOCK_ENOQUORUM);
-	}
+	ck_assert(lock.unlock()); // It was held to the end.
 	// This comes last, because it replaces the connections that carry the release.
 	try {
 		both.try_lock();

@@ -23,6 +23,7 @@ redlock::lock_options brief()
 	redlock::lock_options given;
 
 	given.ttl_ms = 300;
+	given.auto_renew = false;
 	return given;
 }
 
@@ -91,6 +92,7 @@ START_TEST(no_lambda_is_called_after_its_lock_is_gone)
 		std::atomic<int> &count = *calls;
 		redlock::lock_options given;
 		given.ttl_ms = 100;
+		given.auto_renew = false;
 		given.when_lost = [&](const redlock::event &) { ++count; };
 		{
 			redlock::unique_lock lock(nodes, resource, given);
@@ -186,6 +188,7 @@ START_TEST(callbacks_of_c_go_on_but_not_beside_lambdas)
 		}
 	}
 	ck_assert_int_eq(status, REDLOCK_ECLOSED);
+	rig_do("DEL %s", resource); // The lock has outlived its client.
 }
 END_TEST
 

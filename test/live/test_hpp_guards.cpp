@@ -2,12 +2,16 @@
  * program goes on. */
 #include <redlock/redlock.hpp>
 
+#include <cstdio>
+#include <cstring>
+#include <future>
 #include <memory>
 #include <mutex>
 #include <vector>
 
 extern "C" {
 #include "rig.h"
+#include "sandbox.h"
 }
 
 namespace
@@ -15,10 +19,9 @@ namespace
 
 const char *const resource = "orders:17";
 
-redlock::client opened()
+redlock::client opened(redlock::options given = redlock::options())
 {
 	std::vector<std::string> urls;
-	redlock::options given;
 
 	for (size_t i = 0; i < rig.servers.count; i++)
 		urls.push_back(rig.urls[i]);
@@ -44,6 +47,12 @@ class outage
 	outage(const outage &) = delete;
 	outage &operator=(const outage &) = delete;
 };
+
+void lose(const char *key)
+{
+	rig_until_count(key, nullptr, 0);
+	rig_do("DEL %s", key);
+}
 
 } // namespace
 
@@ -147,18 +156,73 @@ START_TEST(names_may_be_string_views)
 }
 END_TEST
 
-START_TEST(unlock_itself_says_that_most_nodes_hang)
+// Behind another mutex, the guard calls the unlock() that returns a result.
+START_TEST(a_scoped_lock_that_begins_with_another_mutex_ends_though_most_nodes_hang)
 {
 	redlock::client nodes = opened();
-	redlock::unique_lock lock(nodes, resource);
-	outage now;
+	redlock::unique_lock lock(nodes, resource, std::defer_lock);
+	std::unique_ptr<outage> now;
+	std::mutex local;
 
-	try {
-		lock.unlock();
-		ck_abort_msg("nothing was thrown");
-	} catch (const redlock::error &why) {
-		ck_assert_int_eq(why.status(), REDLOCK_ENOQUORUM);
+	{
+		std::scoped_lock guard(local, lock);
+		now.reset(new outage);
 	}
+	ck_assert(!lock.owns_lock());
+}
+END_TEST
+
+// The destructor, a guard that never throws, and a guard that ignores the result of unlock().
+START_TEST(a_scope_that_cannot_return_a_loss_warns)
+{
+	std::promise<redlock_warning_kind> warned;
+	redlock::options given;
+	std::mutex local;
+
+	given.on_warning = [](redlock_client *, const redlock_warning *warning, void *promise) {
+		static_cast<decltype(warned) *>(promise)->set_value(warning->kind);
+	};
+	given.on_warning_data = &warned;
+	redlock::client nodes = opened(given);
+	redlock::unique_lock lock(nodes, resource, std::defer_lock);
+
+	if (_i == 0) {
+		redlock::unique_lock scope(nodes, resource);
+		lose(resource);
+	} else if (_i == 1) {
+		std::lock_guard<redlock::unique_lock> guard(lock);
+		lose(resource);
+	} else {
+		std::scoped_lock guard(local, lock);
+		lose(resource);
+	}
+	ck_assert_int_eq(warned.get_future().get(), REDLOCK_WARNING_LOST);
+}
+END_TEST
+
+START_TEST(a_loss_is_written_to_standard_error_by_default_and_leaving_throws_it)
+{
+	char line[256] = "";
+
+	sandbox_enter();
+	ck_assert_ptr_nonnull(std::freopen("log", "w+", stderr));
+	{
+		redlock::client nodes = opened();
+		redlock::unique_lock scope(nodes, resource), left(nodes, "left");
+
+		lose(resource);
+		lose("left");
+		try {
+			left.leave();
+			ck_abort_msg("nothing was thrown");
+		} catch (const redlock::error &why) {
+			ck_assert_int_eq(why.status(), REDLOCK_ELOST);
+		}
+		scope = redlock::unique_lock();
+	}
+	std::rewind(stderr);
+	ck_assert_ptr_nonnull(std::fgets(line, sizeof line, stderr));
+	ck_assert_ptr_nonnull(std::strstr(line, "'orders:17' expired or was lost"));
 }
 END_TEST
 
@@ -191,7 +255,7 @@ START_TEST(unless_held_gives_up_silently_only_for_a_confirmed_holder)
 	job = redlock::unique_lock(nodes, resource, std::defer_lock, options);
 	// A reader keeps the lock out, but is not the job's holder.
 	options.unless_held = false;
-	options.shared = options.auto_renew = true;
+	options.auto_renew = options.shared = true;
 	redlock::client other = opened();
 	redlock::unique_lock reader(other, resource, options);
 	try {
@@ -215,7 +279,10 @@ int main()
 #endif
 	tcase_add_test(tcase, a_guard_does_not_release_what_was_left);
 	tcase_add_test(tcase, names_may_be_string_views);
-	tcase_add_test(tcase, unlock_itself_says_that_most_nodes_hang);
+	tcase_add_test(tcase,
+		       a_scoped_lock_that_begins_with_another_mutex_ends_though_most_nodes_hang);
+	tcase_add_loop_test(tcase, a_scope_that_cannot_return_a_loss_warns, 0, 3);
+	tcase_add_test(tcase, a_loss_is_written_to_standard_error_by_default_and_leaving_throws_it);
 	tcase_add_test(tcase, no_guard_is_entered_when_unless_held_gives_up);
 	tcase_add_loop_test(tcase, unless_held_gives_up_silently_only_for_a_confirmed_holder, 0, 2);
 	return rig_run(suite);
