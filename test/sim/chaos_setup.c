@@ -182,6 +182,7 @@ static void draw_config(struct chaos_slot *slot, bool fences, bool own_tokens)
 		.fence = fences && one && dice_chance(dice, 80),
 		.max_hold_ms = dice_chance(dice, 20) ? dice_between(dice, 20, 4 * ttl_ms) : 0,
 	};
+	slot->config.scope = (uint8_t)((sim->seed + slot->index) % (REDLOCK_SCOPE_KEEPS + 1));
 	slot->config.at_risk_ms = slot->config.ttl_ms / 3;
 	slot->config.shared = chaos->shared && one && !slot->config.fence && dice_chance(dice, 50);
 	if (own_tokens && dice_chance(dice, 60)) {

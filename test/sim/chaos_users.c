@@ -125,6 +125,12 @@ static void adopt(struct chaos_slot *slot, struct sim_dice *dice)
 	}
 }
 
+/* Law of the API: not a reader. A patient schedule shows that no key waits for its expiry. */
+static bool may_keep(const struct chaos_slot *slot)
+{
+	return slot->config.scope == REDLOCK_SCOPE_KEEPS && !slot->config.shared && !chaos->patient;
+}
+
 /* In the order of act(). */
 static unsigned roll_by_habit(enum chaos_habit habit, struct sim_dice *dice)
 {
@@ -152,6 +158,8 @@ static void act(struct chaos_slot *slot, struct sim_dice *dice)
 		sim_acquire(slot->lock, wait_ms(dice));
 	} else if (roll < 58) {
 		sim_extend(slot->lock);
+	} else if (roll >= 73 && roll < 78 && may_keep(slot)) {
+		sim_keep(slot->lock);
 	} else if (roll < 78) {
 		sim_release(slot->lock, dice_chance(dice, 70));
 	} else if (roll < 84) {

@@ -50,6 +50,7 @@ void sim_rules_adopts(struct sim_lock *lock);
 /* The program acquires or releases under the lock's own token, which may delete keys. */
 void sim_rules_use_token(const struct sim_lock *lock);
 void sim_rules_let_go(struct sim_lock *lock);
+void sim_rules_closes(const struct sim_client *client);
 void sim_rules_ended(const struct sim_lock *lock);
 void sim_rules_told(struct sim_lock *lock, enum rlk_event news, int status);
 void sim_rules_sent(const struct sim_client *client, unsigned node,

@@ -11,7 +11,8 @@
  *   6. A lease passes from lock to lock of one client neither often nor long, and a reader's not at
  *      all.
  *   7. An adoption that is not reported as a success deletes no key.
- *   8. A record is no lease, and its key is restored with the time that is left. */
+ *   8. A record is no lease, and its key is restored with the time that is left.
+ *   9. A client that closes deletes no key under a scope that is still running. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -95,6 +96,36 @@ static void check_release(const struct sim_client *client, const struct rlk_atte
 				    has_token(lock, attempt->token, attempt->token_len),
 			    "client %u deletes the keys of %s, which it was never told that it has",
 			    client->index, lock->resource);
+	}
+}
+
+/* ---- Scopes ---------------------------------------------------------------------------------- */
+
+void sim_rules_closes(const struct sim_client *client)
+{
+	for (struct sim_lock *lock = client->locks; lock != NULL; lock = lock->next_live) {
+		if (sim_held(lock) && lock->core->config.scope != REDLOCK_SCOPE_NONE &&
+		    lock->pending[RLK_ACQUIRED] == 0 && lock->rules.adoption == NULL) {
+			lock->rules.scope = lock->core->attempt;
+		}
+		if (lock->core->config.scope == REDLOCK_SCOPE_KEEPS &&
+		    lock->core->attempt != NULL &&
+		    (lock->rules.scope != NULL || lock->core->state == RLK_IDLE)) {
+			memcpy(lock->rules.token, lock->core->attempt->token,
+			       lock->core->attempt->token_len); /* It is left on purpose. */
+		}
+	}
+}
+
+static void check_scopes(const struct sim_client *client, const struct rlk_attempt *attempt)
+{
+	const struct sim_lock *lock = client->closing ? client->locks : NULL;
+
+	for (; lock != NULL; lock = lock->next_live) {
+		sim_fail_if(lock->rules.scope == attempt &&
+				    sim_client_now(client) < lock->last_until_us,
+			    "client %u releases %s under a running scope", client->index,
+			    lock->resource);
 	}
 }
 
@@ -190,6 +221,7 @@ static void note_extension(struct sim_lock *lock)
 void sim_rules_let_go(struct sim_lock *lock)
 {
 	lock->rules.let_go = true;
+	lock->rules.scope = NULL;
 }
 
 /* Law of loss: a server that has lost data without a restart looks as if its keys were deleted. */
@@ -316,6 +348,7 @@ void sim_rules_sent(const struct sim_client *client, unsigned node,
 
 	if (command->op == RLK_OP_RELEASE) {
 		check_release(client, attempt);
+		check_scopes(client, attempt);
 		sim_votes_release(client->links[node].conn, command);
 	}
 	if (command->op == RLK_OP_RELEASE && command->supplied) {

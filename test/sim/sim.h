@@ -161,6 +161,7 @@ struct sim_client {
 	uint64_t wake_us;    /* When its loop will turn; RLK_NEVER: not planned. */
 	uint64_t resumed_us; /* By its clock. */
 	struct rlk_timer grace;
+	bool awaits_scopes;
 	long blocks; /* Allocated and not freed. */
 	unsigned fail_percent;
 	uint64_t no_memory_us; /* When an allocation last failed. */
@@ -275,6 +276,8 @@ struct sim_rules {
 	/* The attempt of its last adoption, unless that was reported as a success. */
 	const struct rlk_attempt *adoption;
 	char token[RLK_TOKEN_MAX]; /* Of that adoption, or of the lease that it has left. */
+	/* The attempt under which its scope was running when the client closed, until that ends. */
+	const struct rlk_attempt *scope;
 };
 
 struct sim_lock {
@@ -327,6 +330,7 @@ int sim_park(struct sim_lock *lock, uint64_t deadline_us);
 int sim_extend(struct sim_lock *lock);
 int sim_release(struct sim_lock *lock, bool tell);
 int sim_leave(struct sim_lock *lock);
+int sim_keep(struct sim_lock *lock);
 int sim_remember(struct sim_lock *lock, uint32_t duration_ms);
 int sim_cancel(struct sim_lock *lock);
 void sim_lock_free(struct sim_lock *lock);

@@ -276,6 +276,20 @@ int sim_leave(struct sim_lock *lock)
 	return started(lock, status);
 }
 
+int sim_keep(struct sim_lock *lock)
+{
+	int status;
+
+	say(lock, "keeps");
+	note_left_token(lock);
+	status = rlk_lock_keep(lock->core);
+	expect(lock, RLK_RELEASED, status);
+	if (status == 0) {
+		sim_rules_let_go(lock);
+	}
+	return started(lock, status);
+}
+
 int sim_remember(struct sim_lock *lock, uint32_t duration_ms)
 {
 	int status;

@@ -247,6 +247,11 @@ static void close_all(void)
 		}
 	}
 	for (client = sim->clients; client != NULL; client = client->next) {
+		if (client->awaits_scopes) { /* They have ended only now. */
+			sim_run(1000000 + 1000 * (uint64_t)sim->config.node_timeout_ms);
+		}
+	}
+	for (client = sim->clients; client != NULL; client = client->next) {
 		sim_client_finish(client);
 		sim_fail_if(!client->gone, "client %u is closed and does not go", client->index);
 	}
