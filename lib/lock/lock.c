@@ -131,7 +131,7 @@ static void on_event(struct rlk_lock *core, enum rlk_event event, int status)
 	if (event == RLK_ACQUIRED) {
 		bool is_unconfirmed = status == REDLOCK_ETIMEDOUT && lock->unless_held != NULL;
 
-		report.reason = is_unconfirmed ? REDLOCK_EHELD : core->reason;
+		report.reason = is_unconfirmed && core->reason == 0 ? REDLOCK_EHELD : core->reason;
 	}
 	if (event != RLK_LOST) {
 		/* Clear this first, because the callback may start the next operation. */
@@ -397,6 +397,7 @@ static struct rlk_lock_config config_of(const struct redlock_client *client,
 		.renews_unasked = renews && options->auto_renew == REDLOCK_FLAG_NOT_SET,
 		.fence = options->fence,
 		.ttl_in_token = options->ttl_in_token,
+		.unless_held = options->unless_held,
 		.shared = options->shared,
 		.token = options->token,
 		.token_len = options->token != NULL ? (uint8_t)options->token_len : 0,
@@ -516,7 +517,8 @@ static struct redlock_lock *allocate(struct redlock_client *client, size_t token
 }
 
 /* Allocate the state of the option unless_held. Returns 0 or REDLOCK_ENOMEM. */
-static int open_unless_held(struct redlock_lock *lock, const struct redlock_resource *first)
+static int open_unless_held(struct redlock_lock *lock, const struct redlock_resource *first,
+			    uint64_t once_ms)
 {
 	lock->unless_held = rlk_calloc(lock->client, sizeof *lock->unless_held);
 	if (lock->unless_held == NULL) {
@@ -524,6 +526,7 @@ static int open_unless_held(struct redlock_lock *lock, const struct redlock_reso
 	}
 	rlk_unless_held_init(lock->unless_held, &lock->core,
 			     rlk_key(lock->client, first->bytes, first->len));
+	lock->unless_held->once_ms = once_ms;
 	return lock->unless_held->key != NULL ? 0 : REDLOCK_ENOMEM;
 }
 
@@ -550,7 +553,7 @@ static int create_sorted(struct redlock_lock **out, struct redlock_client *clien
 		status = rlk_wait_open(lock, options);
 	}
 	if (status == 0 && options->unless_held) {
-		status = open_unless_held(lock, first);
+		status = open_unless_held(lock, first, options->once_ms);
 	}
 	if (status != 0) {
 		discard(client, lock, name);

@@ -23,7 +23,7 @@ NOT_PASSED = {
     # Each package has its own form of these callbacks, which the conformance suite tests.
     "on_at_risk", "on_lost", "on_waiting",
     # No package offers these.
-    "per_thread", "ttl_in_token",
+    "per_thread", "ttl_in_token", "once_ms",
 }
 MEMBERS = [
     member for member in struct_members("options.h", "redlock_lock_options")
