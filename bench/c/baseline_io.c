@@ -15,13 +15,12 @@
 const char baseline_delete_script[] =
 	"if redis.call('get',KEYS[1])==ARGV[1] then return redis.call('del',KEYS[1]) end return 0";
 /* The library's, for a lock without a queue. */
-const char baseline_release_script[] = "local key = KEYS[1]\n"
-				       "local owner = redis.call('GET', key)\n"
-				       "local n = owner == ARGV[1] and "
-				       "redis.pcall('DEL', key, key .. ':line:on')\n"
-				       "if n == 1 then return 1 end\n"
-				       "if not n and not ARGV[2] then "
-				       "return owner and 0 or -1 end\n";
+const char baseline_release_script[] =
+	"local key = KEYS[1]\n"
+	"local owner = redis.call('GET', key)\n"
+	"local line, done = key .. ':line', owner == ARGV[1] and redis.call('DEL', key) or 0\n"
+	"if done == 0 and not ARGV[2] then return owner and 0 or -1 end\n"
+	"if redis.pcall('PTTL', line) == -2 then return done end\n";
 const char baseline_extend_script[] = "if redis.call('get',KEYS[1])==ARGV[1] then "
 				      "return redis.call('pexpire',KEYS[1],ARGV[2]) end return 0";
 

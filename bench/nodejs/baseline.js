@@ -8,9 +8,9 @@ const net = require('node:net');
 // The part of the library's release script that runs for a lock without a queue.
 const RELEASE = `local key = KEYS[1]
 local owner = redis.call('GET', key)
-local n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')
-if n == 1 then return 1 end
-if not n and not ARGV[2] then return owner and 0 or -1 end
+local line, done = key .. ':line', owner == ARGV[1] and redis.call('DEL', key) or 0
+if done == 0 and not ARGV[2] then return owner and 0 or -1 end
+if redis.pcall('PTTL', line) == -2 then return done end
 `;
 const DIGEST = createHash('sha1').update(RELEASE).digest('hex');
 const LINE_FEED = 10;

@@ -36,6 +36,10 @@ extern "C" {
  *                         in the key format. The error text names the client and the difference.
  *                         Give all clients the same settings. Old settings can continue to conflict
  *                         until their maximum TTL has elapsed.
+ *   REDLOCK_EOTHERDATA    A read lock needs the key NAME:readers, and a fenced lock NAME:fence, but
+ *                         that key holds other data on too many nodes. The library leaves the data
+ *                         as it is, and does not wait. The error text names the key. Use another
+ *                         name or key format.
  *   REDLOCK_ECANCELED     The program canceled the operation or freed the lock. No action is
  *                         needed.
  *   REDLOCK_ECLOSED       The client is closing. No action is needed.
@@ -81,7 +85,8 @@ extern "C" {
 	X(EFORKED, -13, "created by the parent process: create a client after fork() or daemon()") \
 	X(ETHREAD, -14, "called from a thread other than the event loop's")                        \
 	X(EABANDONED, -15, "its thread exited without calling redlock_mutex_unlock()")             \
-	X(EMISMATCH, -16, "other clients use a different node list, key format or maximum TTL")
+	X(EMISMATCH, -16, "other clients use a different node list, key format or maximum TTL")    \
+	X(EOTHERDATA, -17, "a key that the lock needs holds other data")
 
 #define REDLOCK_ERROR_ENUM(name, value, text) REDLOCK_##name = (value),
 enum redlock_status { REDLOCK_OK = 0, REDLOCK_ERRORS(REDLOCK_ERROR_ENUM) };

@@ -216,7 +216,8 @@ struct redlock_holder {
 	/* The NUL-terminated owner token, or REDLOCK_OWNER_READERS. A longer token, which another
 	 * library may have set, is truncated. Keep the token secret, because any client that knows
 	 * it can release the lock. A key that expires but is not a string, such as the lock of
-	 * Redisson, has no token and is reported as "redlock:other-type". */
+	 * Redisson, has no token and is reported as "redlock:other-type". The queue of the lock "a"
+	 * has the key of the lock "a:line", and is reported as "redlock:queue". */
 	char owner[REDLOCK_TOKEN_MAX + 1];
 	/* The length of the owner token before that truncation, but at most 256 bytes. */
 	size_t owner_len;

@@ -11,17 +11,18 @@
 
 struct rlk_link;
 
-#define RLK_WITHHELD_MAX 96
+#define RLK_WITHHELD_MAX 128
 
 /* The storage that a report points to. It is lent to one callback at a time. */
 struct rlk_report_buffer {
 	struct redlock_node_report nodes[REDLOCK_NODES_MAX];
 	enum redlock_node_error codes[REDLOCK_NODES_MAX];
-	char withheld[REDLOCK_NODES_MAX][RLK_WITHHELD_MAX]; /* Why a node does not vote yet. */
+	char withheld[REDLOCK_NODES_MAX][RLK_WITHHELD_MAX]; /* Why a node does not vote. */
 	struct redlock_list lists[RLK_LISTS_MAX];
 	uint32_t list_nodes[RLK_LISTS_MAX]; /* The node masks for which lists was computed. */
 	uint32_t ttl_ms;		    /* The lock's TTL, or 0 if the report has no lock. */
 	uint32_t no_expiry;		    /* From the rlk_name of the last lock reported. */
+	uint64_t name_hash;		    /* The same. */
 	enum rlk_risk risk; /* Set during a callback about a lease that is at risk or lost. */
 };
 

@@ -41,7 +41,13 @@ void rlk_votes_note_refusal(struct rlk_lock *lock, unsigned node, enum redlock_v
 void rlk_votes_note_ours(struct rlk_lock *lock, unsigned node, enum redlock_vote vote,
 			 const struct rlk_request *request);
 
-/* Returns the status of a lost round, which is REDLOCK_EHELD or REDLOCK_ENOQUORUM. */
+/* Returns true if the node has answered that a helper key of the lock holds foreign data. */
+static inline bool rlk_vote_is_other_data(const struct rlk_vote_note *note)
+{
+	return note->vote == REDLOCK_VOTE_ERROR && note->foreign;
+}
+
+/* Returns the status of a lost round: REDLOCK_EHELD, REDLOCK_ENOQUORUM or REDLOCK_EOTHERDATA. */
 int rlk_votes_why_refused(const struct rlk_lock *lock);
 /* Record @status as the reason why the lock, and those queued behind it, have no lease yet. */
 void rlk_votes_note_why(struct rlk_lock *lock, int status);

@@ -21,7 +21,13 @@ struct rlk_key_type {
 	char key[RLK_KEY_SHOWN_MAX];
 	size_t key_len;
 	bool expires;
+	uint64_t queue_hash; /* The hash of the last name whose key was a queue, or 0. */
+	uint64_t asked_hash; /* The hash of the name that is being queried. */
 };
+
+/* Call before an acquire is sent. If its key may be the queue of another lock, this queries the
+ * type first, so that the answer is there when the refusal arrives. Returns whether it may be. */
+bool rlk_key_type_look_ahead(struct rlk_link *link, const struct rlk_command *command);
 
 /* Examines an answer that is neither a yes nor an error, before the core receives it. */
 void rlk_key_type_heard(struct rlk_link *link, const struct rlk_request *request,

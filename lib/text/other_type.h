@@ -6,4 +6,8 @@
  * allowed to see that on only some nodes, and one holder would then look like two. */
 #define RLK_OWNER_OTHER_TYPE "redlock:other-type"
 
+/* The owner and the type that are reported instead if the key is the queue of another lock. */
+#define RLK_OWNER_QUEUE "redlock:queue"
+#define RLK_TYPE_QUEUE "queue"
+
 #endif

@@ -11,13 +11,20 @@
 #define RLK_FENCE_SUFFIX ":fence"
 #define RLK_LINE_ON_SUFFIX ":line:on"
 #define RLK_READERS_SUFFIX ":readers"
-#define RLK_RESERVED_SUFFIXES RLK_FENCE_SUFFIX ", " RLK_LINE_ON_SUFFIX " or " RLK_READERS_SUFFIX
+/* A client's own keys are this name in its key format, alone or with a suffix. */
+#define RLK_INCARNATION "redlock:incarnation"
+#define RLK_RESERVED_SUFFIXES                                                                      \
+	RLK_FENCE_SUFFIX ", " RLK_LINE_ON_SUFFIX " or " RLK_READERS_SUFFIX                         \
+			 ", or in " RLK_INCARNATION " or the name of one of its helper keys"
 
-/* Returns the suffix that makes @key look like a helper key of another lock, or NULL. */
+/* Returns the suffix that makes @key look like one of the library's own keys, or NULL. */
 static inline const char *rlk_reserved_suffix(const void *key, size_t len)
 {
-	static const char *const reserved[] = {RLK_FENCE_SUFFIX, RLK_LINE_ON_SUFFIX,
-					       RLK_READERS_SUFFIX};
+	static const char *const reserved[] = {
+		RLK_FENCE_SUFFIX,	RLK_LINE_ON_SUFFIX,	    RLK_READERS_SUFFIX,
+		RLK_INCARNATION,	RLK_INCARNATION ":clients", RLK_INCARNATION ":lives",
+		RLK_INCARNATION ":ran", RLK_INCARNATION ":term",    RLK_INCARNATION ":trial",
+	};
 	size_t i, n;
 
 	for (i = 0; i < sizeof reserved / sizeof *reserved; i++) {

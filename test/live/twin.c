@@ -158,6 +158,7 @@ struct rlk_command twin_command(const struct twin_kind *kind, enum rlk_op op, un
 		.fence = kind->fenced,
 		.several = kind->several,
 		.shared = kind->shared,
+		.supplied = owner >= TWIN_WAITERS,
 		.caller = callers[owner],
 		.ticket = {TWIN_WAITERS - owner, kind->queued ? owner + 1 : 0, 9000},
 	};

@@ -43,6 +43,7 @@ enum twin_event {
 	TWIN_GETS_STRANGER,  /* Another program sets the key. */
 	TWIN_FORGETS_TOKENS, /* The fencing token is remembered no longer. */
 	TWIN_COMES_BACK,     /* Restarted with its data; all clients have logged in anew. */
+	TWIN_GETS_DATA,	     /* An application uses the name of a helper key, or stops. */
 	TWIN_EVENTS
 };
 
@@ -109,6 +110,10 @@ bool twin_differs(const char *format, ...) __attribute__((format(printf, 1, 2)))
 
 /* twin_keys.c: what is left behind. */
 bool twin_has_same_keys(const char *name);
+/* Give the real server data where the simulated node has some, of one of several kinds. */
+void twin_plant_data(unsigned kind);
+/* Returns whether that data is as it was, and deletes it. */
+bool twin_has_kept_data(void);
 /* All that has an end by the real server's clock gets nearer to it. */
 void twin_grow_older(void);
 

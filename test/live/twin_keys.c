@@ -147,3 +147,76 @@ void twin_grow_older(void)
 	twin.node->clock.base_us += by_us;
 	twin.aged_us += by_us;
 }
+
+/* ---- An application's data ------------------------------------------------------------------- */
+
+/* The data resembles the library's as far as it can be told apart. ARGV suffix, kind. */
+static const char PLANT[] =
+	"local key, kind = KEYS[1] .. ARGV[1], ARGV[2] + 0\n"
+	"local ends = string.format('%.0f', redis.call('TIME')[1] * 1000 + 3600000)\n"
+	"if kind == 0 then\n"
+	"  redis.call('RPUSH', key, 'item')\n"
+	"elseif ARGV[1] == ':line:on' then\n"
+	"  redis.call('SET', key, ({'yes', '', ends, ''})[kind])\n"
+	"elseif ARGV[1] == ':fence' then\n"
+	"  redis.call('SET', key, ({ends .. '000', '250', ends, 'wooden'})[kind])\n"
+	"elseif kind == 4 then\n"
+	"  redis.call('SET', key, string.rep('g', 32))\n"
+	"else\n"
+	"  redis.call('ZADD', key, 1, string.rep('0', 64), kind == 2 and 2 or ends, 'a reader')\n"
+	"end\n"
+	"if kind > 1 then redis.call('PEXPIREAT', key, ends) end\n"
+	"return 1";
+
+/* A digest of the value, and the expiry in minutes. */
+static const char DESCRIBE[] = "local key = KEYS[1] .. ARGV[1]\n"
+			       "return redis.sha1hex(redis.call('DUMP', key) or '') .. ' ' ..\n"
+			       "  math.floor(redis.call('PTTL', key) / 60000 + 0.5)";
+
+/* In the order of enum sim_helper. */
+static const char *const suffixes[] = {":line", ":line:on", ":readers", ":fence"};
+static char planted[TWIN_NAMES][COUNT(suffixes)][64];
+
+static void describe(const char *name, const char *suffix, char text[64])
+{
+	redisReply *reply = server_command(twin.server, "EVAL %s 1 %s %s", DESCRIBE, name, suffix);
+
+	(void)snprintf(text, 64, "%s", reply->str);
+	freeReplyObject(reply);
+}
+
+void twin_plant_data(unsigned kind)
+{
+	memset(planted, 0, sizeof planted);
+	for (unsigned i = 0; i < TWIN_NAMES * COUNT(suffixes); i++) {
+		unsigned at = i % COUNT(suffixes);
+		const char *name = twin_names[i / COUNT(suffixes)];
+
+		if (sim_key_has_data(sim_key_find_or_make(twin.node, name, strlen(name)),
+				     (enum sim_helper)(1U << at))) {
+			server_do(twin.server, "EVAL %s 1 %s %s %u", PLANT, name, suffixes[at],
+				  kind);
+			describe(name, suffixes[at], planted[i / COUNT(suffixes)][at]);
+		}
+	}
+}
+
+bool twin_has_kept_data(void)
+{
+	for (unsigned i = 0; i < TWIN_NAMES * COUNT(suffixes); i++) {
+		const char *name = twin_names[i / COUNT(suffixes)];
+		const char *suffix = suffixes[i % COUNT(suffixes)];
+		const char *before = planted[i / COUNT(suffixes)][i % COUNT(suffixes)];
+		char after[64];
+
+		if (before[0] == '\0') {
+			continue;
+		}
+		describe(name, suffix, after);
+		server_do(twin.server, "DEL %s%s", name, suffix);
+		if (strcmp(before, after) != 0) {
+			return twin_differs("the server changes the data in %s%s", name, suffix);
+		}
+	}
+	return true;
+}

@@ -231,10 +231,14 @@ static bool answer_alike(const struct twin_step *step, bool native)
 	move_on();
 	sim_server_execute(twin.node, &asked, &expected);
 	expected.fence -= expected.fence > 0 ? twin.aged_us : 0;
+	twin_plant_data(step->ttl + step->beside);
 	reply = twin_ask(&command, native, &answer);
 	twin.login.born_us = born_us;
 	alike = are_alike(&answer, &expected, command.op);
 	freeReplyObject(reply);
+	if (!twin_has_kept_data()) {
+		return false;
+	}
 	if (alike && answer.kind == RLK_YES && kind->fenced && rlk_is_vote(command.op)) {
 		return is_remembered_for_long(twin_names[step->name]);
 	}
@@ -268,6 +272,9 @@ static void happen(const struct twin_step *step)
 	case TWIN_FORGETS_TOKENS:
 		server_do(twin.server, "DEL %s:fence", name);
 		key->fence = 0;
+		break;
+	case TWIN_GETS_DATA:
+		sim_plant_data(0, name, 1U << step->fence, step->ttl > 0 ? RLK_NEVER : 0);
 		break;
 	default: /* TWIN_COMES_BACK */
 		log_in(wall_us());

@@ -212,9 +212,10 @@ static void report(const struct chaos_sum *sum, const struct chaos_work *work)
 	       tally->fences, tally->reads, tally->together, tally->foreign, tally->changes);
 	printf("%" PRIu64 " jobs run, %" PRIu64 " recorded, %" PRIu64 " skipped; %" PRIu64
 	       " failed adoptions; %" PRIu64 " locks reported free; %" PRIu64 " drains; %" PRIu64
-	       " early grants and extends; %" PRIu64 " reviews\n",
+	       " early grants and extends; %" PRIu64 " reviews; %" PRIu64
+	       " refusals for other data\n",
 	       tally->jobs, tally->records, tally->skips, tally->adoptions, tally->frees,
-	       tally->drains, tally->early, tally->reviews);
+	       tally->drains, tally->early, tally->reviews, tally->other_data);
 	if (chaos_mode == CHAOS_WITH_GROUPS) {
 		report_groups(tally);
 	}

@@ -87,7 +87,8 @@ enum chaos_actors {
 	CHAOS_JOBS,
 	CHAOS_RIVAL,
 	CHAOS_GROUPS,
-	CHAOS_PERMITS
+	CHAOS_PERMITS,
+	CHAOS_OTHER_DATA
 };
 
 /* What a user does most. */
@@ -258,6 +259,9 @@ void chaos_jobs_start(void);
 void chaos_permits_start(void);
 void chaos_permits_end(void);
 unsigned chaos_permits_waiting(void);
+
+/* chaos_other_data.c */
+void chaos_other_data_start(void);
 
 /* chaos_foreign.c */
 void chaos_foreigner_start(void);

@@ -72,6 +72,7 @@ void chaos_play(uint64_t seed)
 	if (chaos->foreign) {
 		chaos_foreigner_start();
 	}
+	chaos_other_data_start();
 	sim_run(chaos->end_us - sim->now_us);
 	chaos_recover();
 }

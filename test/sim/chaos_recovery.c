@@ -97,7 +97,8 @@ void chaos_recovery_told(struct sim_lock *lock, enum rlk_event news, int status)
 	}
 	/* What went wrong before may be told now. */
 	sim_fail_if(lock->endless && status != 0 && status != REDLOCK_ECANCELED &&
-			    status != REDLOCK_ENOMEM && status != REDLOCK_EENTROPY,
+			    status != REDLOCK_ENOMEM && status != REDLOCK_EENTROPY &&
+			    status != REDLOCK_EOTHERDATA,
 		    "client %u gives up its endless wait for %s: %s", lock->client->index,
 		    lock->resource, redlock_strerror(status));
 	if (status == 0) {

@@ -134,6 +134,7 @@ static void tally_add(struct sim_tally *tally, const struct sim_tally *more)
 	tally->repairs += more->repairs;
 	tally->fences += more->fences;
 	tally->foreign += more->foreign;
+	tally->other_data += more->other_data;
 	tally->reads += more->reads;
 	tally->together += more->together;
 	tally->changes += more->changes;

@@ -347,6 +347,8 @@ void sim_judge_told(struct sim_lock *lock, enum rlk_event news, int status)
 	sim_rules_told(lock, news, status);
 	if (status == REDLOCK_ENOQUORUM) {
 		sim_outage_told(lock, news);
+	} else if (status == REDLOCK_EOTHERDATA) {
+		sim_judge_data_told(lock);
 	}
 	sim_fail_if(news == RLK_ACQUIRED && status == 0 && !lock->held_since_asked,
 		    "client %u is told that it has %s, which it has not", lock->client->index,

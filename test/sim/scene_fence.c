@@ -363,8 +363,8 @@ TEST(a_fencing_token_beyond_all_counting_is_believed_of_no_node)
 
 /* ---- Leases of other kinds ------------------------------------------------------------------- */
 
-/* Bob has the owner token that Alice had before she died. That gives him her key, but not her
- * fencing token. */
+/* Bob has the owner token that Alice had before she died, and her keys are gone. That does not
+ * give him her fencing token. */
 TEST(a_client_that_comes_back_under_an_own_token_gets_another_fencing_token)
 {
 	uint64_t fence;
@@ -372,7 +372,8 @@ TEST(a_client_that_comes_back_under_an_own_token_gets_another_fencing_token)
 	scene(3);
 	fence = sim_fence(scene_holding(fenced_ours(alice)));
 	sim_client_kill(alice);
-	sim->loose = true;
+	sim->loose = sim->forgot = true;
+	scene_taken(0, 3, 0);
 	bob->wall.base_us -= 600 * S;
 	bob->cluster.proposed_fence = fence - 1; /* So that he proposes the same. */
 	ck_assert_uint_gt(sim_fence(scene_holding(fenced_ours(bob))), fence);
@@ -546,4 +547,14 @@ TEST(a_handover_ignores_the_clocks_of_nodes_in_their_guard)
 	scene_until(next->core->attempts == 2);
 	hold_once(sim_lock_new(alice, "jobs:43",
 			       &(struct rlk_lock_config){.ttl_ms = 10000, .fence = true}));
+}
+
+/* ---- Supplied tokens ------------------------------------------------------------------------- */
+
+TEST(a_fenced_lock_is_refused_while_another_client_holds_it_with_the_same_token)
+{
+	struct sim_lock *holder = alice_holds(3, fenced_ours);
+
+	ck_assert_int_eq(sim_acquired(fenced_ours(bob), 0), REDLOCK_EHELD);
+	ck_assert_int_eq(sim_extended(holder), REDLOCK_OK);
 }

@@ -34,6 +34,7 @@ static const char *answer_name(enum rlk_answer_kind kind)
 		[RLK_MISSING] = "there is no key",
 		[RLK_FENCE_LOW] = "the fencing token is too low",
 		[RLK_FENCE_HIGH] = "the fencing token is too high",
+		[RLK_OTHER_DATA] = "a helper key has other data",
 		[RLK_VALUE] = "here it is",
 	};
 	return kind > RLK_VALUE ? "an error" : names[kind];
@@ -198,8 +199,7 @@ static void release(struct sim_server *server, struct sim_key *key,
 			key->dies_ms = 0;
 		}
 	} else if (command->ticket.seq != 0) { /* Others may wait still. */
-		key->wait_dies_ms = key->places > 0 ? key->line_dies_ms : 0;
-		key->due_ms = 0;
+		sim_line_reset_marker(key);
 	}
 }
 
@@ -309,7 +309,13 @@ static void note_all(struct sim_server *server, const struct sim_command *comman
 	unsigned i;
 
 	for (i = 0; i < sim_command_parts(command); i++) {
-		note_promise(server, sim_command_part(command, i, &one), kind);
+		struct sim_key *key;
+
+		part = sim_command_part(command, i, &one);
+		key = find(server, part->name, part->name_len);
+		sim_line_update_marker(key);
+		sim_judge_data(server, key, part);
+		note_promise(server, part, kind);
 	}
 	for (i = 0; i < sim_command_parts(command); i++) {
 		if (kind == RLK_YES || command->part_count > 0) {

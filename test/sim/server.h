@@ -25,6 +25,15 @@ struct sim_reader {
 
 #define SIM_READERS 12
 
+/* The helper keys of a lock, as bits. */
+enum sim_helper {
+	SIM_LINE = 1,
+	SIM_MARKER = 2,
+	SIM_READER_SET = 4,
+	SIM_FENCE = 8,
+	SIM_HELPERS = 15
+};
+
 struct sim_key {
 	struct sim_place line[SIM_PLACES]; /* First come first. */
 	unsigned places;
@@ -39,6 +48,8 @@ struct sim_key {
 	uint64_t fence;	  /* Highest fencing token of the name; 0: none. Lives on. */
 	unsigned reader_count;
 	struct sim_reader readers[SIM_READERS];
+	unsigned other_data;	 /* The helper keys in which an application has its data... */
+	uint64_t other_until_us; /* ...until it deletes them, by the world's time. */
 };
 
 /* A process, up to its next promotion from replica to master. */
@@ -179,6 +190,7 @@ struct sim_server {
 	uint64_t lag_us;	/* Added to the latency, each way. */
 	unsigned error_percent; /* Of commands that are answered with an error. */
 	uint64_t failed_us;	/* When it last did so. */
+	unsigned had_data;	/* The helper keys in which it has ever had other data. */
 	unsigned asked[RLK_OP_TRY + 1];
 	uint64_t published;  /* Notifications. */
 	uint64_t started_us; /* By its clock. */
@@ -230,6 +242,17 @@ void sim_server_set(struct sim_server *server, struct sim_key *key,
 void sim_native_execute(const struct sim_server *server, struct sim_key *key,
 			const struct sim_command *command, struct rlk_answer *answer);
 
+/* server_other_data.c: an application's data under the names of helper keys. */
+/* Put data into those of @helpers that do not exist, until then. Returns those. */
+unsigned sim_plant_data(unsigned node, const char *resource, unsigned helpers, uint64_t until_us);
+bool sim_key_has_data(const struct sim_key *key, enum sim_helper helper);
+/* Fails if @command has written to a key with such data. */
+void sim_judge_data(const struct sim_server *server, const struct sim_key *key,
+		    const struct sim_command *command);
+/* Fails unless other data can be the reason why @lock was refused. */
+struct sim_lock;
+void sim_judge_data_told(const struct sim_lock *lock);
+
 /* server_several.c: commands for several resources. */
 void sim_several_execute(struct sim_server *server, const struct sim_command *command,
 			 struct rlk_answer *answer);
@@ -254,7 +277,11 @@ const struct sim_place *sim_line_first(const struct sim_server *server, struct s
 /* Reserve the key for all readers in the queue, and notify those that have not sent @command. */
 void sim_line_call_readers(const struct sim_server *server, struct sim_key *key,
 			   const struct sim_command *command);
-/* As sim_line_pass(), for a release: only if the marker of the queue exists. */
+/* Empty the marker, and let it expire with the queue. */
+void sim_line_reset_marker(struct sim_key *key);
+/* Call after each command: the marker does not outlive the queue. */
+void sim_line_update_marker(struct sim_key *key);
+/* As sim_line_pass(), for a release. */
 bool sim_line_release(struct sim_server *server, struct sim_key *key,
 		      const struct sim_command *command);
 void sim_line_join(struct sim_server *server, struct sim_key *key,

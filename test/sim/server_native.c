@@ -22,7 +22,7 @@ void sim_native_execute(const struct sim_server *server, struct sim_key *key,
 		}
 		break;
 	case RLK_OP_EXTEND:
-		if (ours) {
+		if (ours && command->ttl_ms != RLK_TTL_UNCHANGED) { /* That is a GET. */
 			sim_key_set(server, key, command->token, command->token_len, longest_ms);
 		}
 		answer->kind = ours ? RLK_YES : there ? RLK_NO : RLK_MISSING;

@@ -169,24 +169,24 @@ void sim_line_call_readers(const struct sim_server *server, struct sim_key *key,
 	}
 }
 
-/* The marker lives for as long as the queue. */
-static void still_waited_for(struct sim_key *key)
+void sim_line_update_marker(struct sim_key *key)
 {
-	key->wait_dies_ms = key->places > 0 ? key->line_dies_ms : 0;
+	if (key->places == 0) {
+		key->wait_dies_ms = key->due_ms = 0;
+	}
+}
+
+void sim_line_reset_marker(struct sim_key *key)
+{
+	key->wait_dies_ms = sim_key_has_data(key, SIM_MARKER) ? 0 : key->line_dies_ms;
+	key->due_ms = 0;
 }
 
 bool sim_line_release(struct sim_server *server, struct sim_key *key,
 		      const struct sim_command *command)
 {
-	bool waited = key->wait_dies_ms > clock_ms(server), passed;
-
-	key->wait_dies_ms = key->due_ms = 0;
-	if (!waited) {
-		return false;
-	}
-	passed = sim_line_pass(server, key, command);
-	still_waited_for(key);
-	return passed;
+	sim_line_reset_marker(key);
+	return sim_line_pass(server, key, command);
 }
 
 static bool is_foreign(const struct sim_key *key)
@@ -209,7 +209,7 @@ static void wait_beside_readers(const struct sim_server *server, struct sim_key 
 	bool is_writer = !sim_line_first(server, key, overdue)->shared;
 	bool drops = overdue && key->was_notified && is_writer && key->places == places;
 
-	if (overdue || key->due_ms == 0) {
+	if ((overdue || key->due_ms == 0) && !sim_key_has_data(key, SIM_MARKER)) {
 		key->due_ms = key->dies_ms + 1000;
 		key->was_notified = overdue && !drops;
 	}
@@ -221,14 +221,38 @@ static void wait_beside_readers(const struct sim_server *server, struct sim_key 
 	}
 }
 
+/* The key of the queue has other data, so the client polls. */
+static void wait_without_queue(const struct sim_server *server, struct sim_key *key,
+			       const struct sim_command *command, struct rlk_answer *answer)
+{
+	uint64_t left = sim_server_left_ms(server, key);
+
+	if (left == 0) {
+		sim_key_set(server, key, command->token, RLK_TOKEN_LEN, command->ticket.keep_ms);
+	}
+	if (sim_key_is(key, command->token, RLK_TOKEN_LEN) ||
+	    (command->shared && sim_key_is_shared(key))) {
+		answer->kind = RLK_YES;
+		return;
+	}
+	answer->kind = RLK_NO;
+	answer->remaining_ms = (int64_t)left;
+	answer->foreign = true;
+}
+
 /* RLK_SCRIPT_JOIN and RLK_SCRIPT_SHARED_JOIN. */
 void sim_line_join(struct sim_server *server, struct sim_key *key,
 		   const struct sim_command *command, struct rlk_answer *answer)
 {
 	bool beside_readers =
 		command->shared && sim_server_left_ms(server, key) > 0 && sim_key_is_shared(key);
+	bool has_marker = !sim_key_has_data(key, SIM_MARKER);
 	uint64_t left, dies_ms, had_ms;
 
+	if (sim_key_has_data(key, SIM_LINE)) {
+		wait_without_queue(server, key, command, answer);
+		return;
+	}
 	if (!beside_readers || key->wait_dies_ms <= clock_ms(server)) {
 		key->due_ms = 0;
 	}
@@ -242,7 +266,7 @@ void sim_line_join(struct sim_server *server, struct sim_key *key,
 	}
 	left = sim_server_left_ms(server, key);
 	key->line_dies_ms = dies_ms > had_ms ? dies_ms : had_ms;
-	key->wait_dies_ms = key->line_dies_ms; /* Though the only one may leave at once. */
+	key->wait_dies_ms = has_marker ? key->line_dies_ms : 0;
 	if (beside_readers) {
 		wait_beside_readers(server, key, command);
 	}
@@ -254,5 +278,6 @@ void sim_line_join(struct sim_server *server, struct sim_key *key,
 	answer->kind = RLK_NO;
 	answer->remaining_ms = (int64_t)left;
 	answer->rank = find(key, command->token);
-	answer->foreign = sim_key_is_shared(key) ? beside_readers : is_foreign(key);
+	answer->foreign =
+		!has_marker || (sim_key_is_shared(key) ? beside_readers : is_foreign(key));
 }

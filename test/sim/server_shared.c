@@ -150,6 +150,11 @@ void sim_shared_set(struct sim_server *server, struct sim_key *key,
 {
 	bool turn = is_reserved(server, key, command);
 
+	if (sim_key_has_data(key, SIM_READER_SET) &&
+	    (turn || sim_server_left_ms(server, key) == 0 || sim_key_is_shared(key))) {
+		answer->kind = RLK_OTHER_DATA;
+		return;
+	}
 	if (!turn && is_refused(server, key, command, answer, &turn)) {
 		return;
 	}
@@ -193,9 +198,8 @@ void sim_shared_release(struct sim_server *server, struct sim_key *key,
 	bool reserved = is_reserved(server, key, command);
 	struct sim_reader *own;
 
-	if (command->ticket.seq != 0 && sim_line_has(key, command->token)) {
+	if (command->ticket.seq != 0) {
 		sim_line_leave(key, command->token);
-		key->wait_dies_ms = key->places > 0 ? key->wait_dies_ms : 0;
 	}
 	end_those_over(key, clock_ms(server));
 	own = find(key, command->token, command->token_len);

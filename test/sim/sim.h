@@ -356,24 +356,25 @@ void sim_drain_look(struct sim_client *client);
 
 /* What has happened. */
 struct sim_tally {
-	uint64_t grants;    /* Leases begun. */
-	uint64_t sets;	    /* Of these, on several resources. */
-	uint64_t handovers; /* Of these, after another's on the same resource. */
-	uint64_t extends;   /* Leases lengthened. */
-	uint64_t repairs;   /* Keys set again on a node. */
-	uint64_t fences;    /* Fencing tokens granted. */
-	uint64_t foreign;   /* Leases of another library. */
-	uint64_t reads;	    /* Leases of readers... */
-	uint64_t together;  /* ...and of these, begun while another reader had one. */
-	uint64_t changes;   /* Of the lists of a client that runs. */
-	uint64_t jobs;	    /* Runs of jobs that only one machine is to run... */
-	uint64_t skips;	    /* ...and machines that left such a job to another. */
-	uint64_t records;   /* Of finished jobs, stored by a quorum. */
-	uint64_t adoptions; /* That were reported as failures. */
-	uint64_t frees;	    /* Queries that found a lock free. */
-	uint64_t early;	    /* Leases begun or lengthened with early votes. */
-	uint64_t reviews;   /* That have kept their connection. */
-	uint64_t drains;    /* That ended. */
+	uint64_t grants;     /* Leases begun. */
+	uint64_t sets;	     /* Of these, on several resources. */
+	uint64_t handovers;  /* Of these, after another's on the same resource. */
+	uint64_t extends;    /* Leases lengthened. */
+	uint64_t repairs;    /* Keys set again on a node. */
+	uint64_t fences;     /* Fencing tokens granted. */
+	uint64_t foreign;    /* Leases of another library. */
+	uint64_t reads;	     /* Leases of readers... */
+	uint64_t together;   /* ...and of these, begun while another reader had one. */
+	uint64_t changes;    /* Of the lists of a client that runs. */
+	uint64_t jobs;	     /* Runs of jobs that only one machine is to run... */
+	uint64_t skips;	     /* ...and machines that left such a job to another. */
+	uint64_t records;    /* Of finished jobs, stored by a quorum. */
+	uint64_t other_data; /* Acquires that have failed for an application's data. */
+	uint64_t adoptions;  /* That were reported as failures. */
+	uint64_t frees;	     /* Queries that found a lock free. */
+	uint64_t early;	     /* Leases begun or lengthened with early votes. */
+	uint64_t reviews;    /* That have kept their connection. */
+	uint64_t drains;     /* That ended. */
 
 	uint64_t beside;   /* Leases begun beside a neighbor. */
 	uint64_t hindered; /* Acquires that failed because of one. */

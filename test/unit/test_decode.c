@@ -31,10 +31,11 @@ static redisReply *reply_of(const char *text)
 /* The answer in words, such as "no, 700 ms"; "nonsense" is an error that no server would answer. */
 static const char *meaning(unsigned how, enum rlk_op op, const char *text)
 {
-	static const char *const kinds[] = {[RLK_YES] = "yes",		[RLK_NO] = "no",
-					    [RLK_MISSING] = "missing",	[RLK_FENCE_LOW] = "above",
-					    [RLK_FENCE_HIGH] = "below", [RLK_VALUE] = "value",
-					    [RLK_ERROR] = "error"};
+	static const char *const kinds[] = {
+		[RLK_YES] = "yes",	    [RLK_NO] = "no",
+		[RLK_MISSING] = "missing",  [RLK_FENCE_LOW] = "above",
+		[RLK_FENCE_HIGH] = "below", [RLK_VALUE] = "value",
+		[RLK_ERROR] = "error",	    [RLK_OTHER_DATA] = "other data"};
 	const struct rlk_command command = {.op = op,
 					    .token = "tok",
 					    .token_len = 3,
@@ -75,6 +76,7 @@ static const struct {
 	{0, RLK_OP_ACQUIRE, "+OK|", "yes"},
 	{0, RLK_OP_ACQUIRE, "$-1|", "no"},
 	{0, RLK_OP_ACQUIRE, "-WRONGTYPE x|", "no"},
+	{0, RLK_OP_ACQUIRE, "*2|:-5|$0||", "other data"},
 	{0, RLK_OP_ACQUIRE, "+OK@ not|", "nonsense"},
 	{0, RLK_OP_ACQUIRE, ":1|", "nonsense"},
 	{0, RLK_OP_ACQUIRE, "*2|:1|$0||", "yes"},

@@ -22,6 +22,8 @@ OUTPUT = "lib/redis/script.c"
 CONSTANTS = {
     "REDLOCK_OWNER_READERS": "include/redlock/inspect.h",
     "RLK_OWNER_OTHER_TYPE": "lib/text/other_type.h",
+    "RLK_OWNER_QUEUE": "lib/text/other_type.h",
+    "RLK_TYPE_QUEUE": "lib/text/other_type.h",
 }
 STRING = r"""'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*\""""
 MACRO = r"\b[A-Z][A-Z_]+\b(?:\(\))?"

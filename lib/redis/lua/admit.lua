@@ -25,6 +25,7 @@ end
 
 local longest_lease, backdate_by = ARGV[10], ARGV[11]
 local old = read_incarnation()
+if old.err then return old end
 local login = read_login(old)
 -- As in enrol.lua, a client without a run_id does not change an existing incarnation.
 if old.born and login.run_id == '' then return {old.born, shown, ''} end

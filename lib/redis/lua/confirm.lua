@@ -12,7 +12,10 @@ if owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1
 if not owner then
   -- Without a reservation, the ticket may still be in the queue.
   redis.call('PSETEX', KEYS[1], ARGV[2], ARGV[1])
+  --#include parts/own_queue.lua
+  local marker = is_queue(KEYS[2]) and read_marker(KEYS[2])
   redis.pcall('ZREM', KEYS[2], ARGV[3])
+  update_marker(KEYS[2], marker)
 elseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then
   redis.call('PEXPIRE', KEYS[1], ARGV[2])
 end

@@ -70,6 +70,7 @@ if ARGV[10] then
 end
 
 local old = read_incarnation()
+if old.err then return old end
 local login = read_login(old)
 local reply, history, is_new = update_incarnation(login, old)
 if reply.err then return reply end

@@ -12,5 +12,8 @@ if owner ~= ARGV[1] then return 0 end
 
 -- Never shorten the TTL, because the holder relies on what was granted before.
 if redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end
-if ARGV[3] then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end
+if ARGV[3] then
+  --#include parts/own_fence.lua
+  if read_fence(KEYS[2]) then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end
+end
 return 1

@@ -29,7 +29,7 @@ local function look(kind, number, key)
   local owner = owner_of(key)
   if type(owner) ~= 'string' then return owner end
   local line = redis.pcall('ZRANGE', key .. ':line', 0, 999, 'WITHSCORES')
-  if not line.err and #line > #queue then queue = line end
+  if #line > #queue and is_queue(key .. ':line') then queue = line end
   if owner ~= REDLOCK_OWNER_READERS then tell(kind, number, redis.call('PTTL', key), owner) end
   return owner
 end

@@ -13,6 +13,10 @@ local owner, kind = owner_of(KEYS[1])
 if type(owner) == 'table' then owner = redis.call('GET', KEYS[1]) end
 
 local line = redis.pcall('ZRANGE', KEYS[2], 0, 999)
+-- Clients that poll beside other data are not counted, but they have the permissions.
+if line[1] and not is_queue(KEYS[2]) or string.find(line.err or '', 'WRONGTYPE', 1, true) then
+  line = {}
+end
 -- No client subscribes to this channel. The message only tests the permission.
 local call = redis.pcall('PUBLISH', 'redlock:wake:', '')
 return {owner and string.sub(owner, 1, 256), redis.call('PTTL', KEYS[1]),

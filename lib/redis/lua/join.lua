@@ -7,5 +7,6 @@
 --                                        release the lock without notifying anyone
 
 local line = KEYS[2]
+--#define IS_READER false
 --#include parts/add_ticket.lua
 --#include parts/finish_join.lua

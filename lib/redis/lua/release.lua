@@ -10,14 +10,13 @@
 
 local key = KEYS[1]
 local owner = redis.call('GET', key)
+local line, done = key .. ':line', owner == ARGV[1] and redis.call('DEL', key) or 0
+if done == 0 and not ARGV[2] then return owner and 0 or -1 end
 
--- Delete the lock together with the queue's marker. Usually there is no marker, so we are done.
-local n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')
-if n == 1 then return 1 end
-if not n and not ARGV[2] then return owner and 0 or -1 end
+-- Usually there is no queue, so we are done.
+if redis.pcall('PTTL', line) == -2 then return done end
 
-local line, done = key .. ':line', 0
-if ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end
+--#include parts/own_queue.lua
 --#define LOCK_KEY KEYS[1]
 --#include parts/finish_release.lua
 return done

@@ -8,6 +8,8 @@
 --          0   some have another owner
 --          -1  otherwise, if some are missing
 
+--#include parts/own_queue.lua
+
 local answer, fault = 1, nil
 for _, key in ipairs(KEYS) do
   -- An error is returned only after the other keys are released. WRONGTYPE means another owner.
@@ -16,14 +18,15 @@ for _, key in ipairs(KEYS) do
     fault = owner
   end
 
-  -- As in release.lua, n is 1 if no client waits.
-  local n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')
-  if not n and answer ~= 0 then answer = owner and 0 or -1 end
-  if n and n ~= 1 then
-    local line, done = key .. ':line', 0
-    --#define LOCK_KEY key
-    --#include parts/finish_release.lua
+  if owner == ARGV[1] then
+    local line, done = key .. ':line', redis.call('DEL', key)
+    if redis.pcall('PTTL', line) ~= -2 then
+      --#define LOCK_KEY key
+      --#include parts/finish_release.lua
+    end
     if done == 2 and answer == 1 then answer = 2 end
+  elseif answer ~= 0 then
+    answer = owner and 0 or -1
   end
 end
 return fault or answer

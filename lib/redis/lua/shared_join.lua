@@ -5,8 +5,10 @@
 -- Returns  as join.lua does
 
 local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'
-local due = tonumber(redis.pcall('GET', line .. ':on'))
+--#define IS_READER true
 --#include parts/add_ticket.lua
+--#include parts/own_readers.lua
+local due = tonumber(marker or '')
 
 local function wait_beside_readers()
   --#include parts/now_ms.lua
@@ -26,7 +28,7 @@ local function wait_beside_readers()
   elseif overdue then
     due = due + 0.5
   end
-  redis.call('PSETEX', line .. ':on', life, string.format('%.15g', due))
+  update_marker(line, marker, string.format('%.15g', due))
 
   if is_reader(first) then
     call_readers(ARGV[1])
@@ -34,12 +36,13 @@ local function wait_beside_readers()
   end
   if tonumber(redis.call('ZSCORE', set, string.sub(ARGV[1], 1, 32)) or 0) > now then
     redis.call('ZREM', line, ARGV[1])
+    update_marker(line, marker)
     return {1, ''}
   end
 
   -- The writer counts as foreign, because it notifies nobody if it gives up.
   return {0, string.format('%.0f %d 1', left, redis.call('ZRANK', line, ARGV[1]) or 0)}
 end
-if owner == REDLOCK_OWNER_READERS then return wait_beside_readers() end
+if owner == REDLOCK_OWNER_READERS and not has_other_data() then return wait_beside_readers() end
 
 --#include parts/finish_join.lua

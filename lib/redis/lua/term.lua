@@ -18,9 +18,12 @@
 --#include parts/now_us.lua
 local shown = string.format('%.0f', now)
 
-local text, old = redis.call('GET', KEYS[1]) or '', {}
+local text, old = redis.call('GET', KEYS[1]), {}
 old.run_id, old.born, old.epoch, old.since, old.admitted =
-  string.match(text, '^(%S-):(%d+):(%d+) (%d+) ([01])$')
+  string.match(tostring(text), '^(%S-):(%d+):(%d+) (%d+) ([01])$')
+if text and not old.since then
+  return {err = "OTHERDATA the key '" .. KEYS[1] .. "' holds other data"}
+end
 
 -- A time in the future was written while the clock was ahead, and counts as now.
 local is_of_this_data = old.run_id == ARGV[1] and old.born == ARGV[2] and tonumber(old.since) <= now

@@ -1,23 +1,47 @@
 -- Add the caller's ticket to the queue, with the arguments of join.lua.
 --
 -- Needs:     line         the key of the queue
+--            IS_READER    true or false
 -- Declares:  owner, left  the lock's value and pttl
---            life         the queue's pttl
+--            marker       as from read_marker()
+
+--#include parts/own_queue.lua
 
 local owner = redis.pcall('GET', KEYS[1])
 local left = redis.call('PTTL', KEYS[1])
 
 -- A key of another type is a foreign lock, whose queue the caller does not join. Its pttl is
 -- reported as -1 if it never expires, and as -2 otherwise.
-if type(owner) == 'table' then
+local function wait_for_other_type()
   if not string.find(owner.err, 'WRONGTYPE', 1, true) then return owner end
-  if left == -1 then return {0, '-1 0 1'} end
-  return {0, '-2 0 1'}
+  return {0, left == -1 and '-1 0 1' or '-2 0 1'}
 end
+if type(owner) == 'table' then return wait_for_other_type() end
+
+local function is_other_data()
+  if is_queue(line) then return false end
+  -- A user that may not read the queue could not leave it either, so the script has to fail.
+  local err = redis.pcall('ZRANGE', line, 0, 0).err
+  if err and not string.find(err, 'WRONGTYPE', 1, true) then redis.call('ZRANGE', line, 0, 0) end
+  return redis.call('PTTL', line) ~= -2
+end
+
+-- If the key of the queue has other data, the caller polls, as it does behind a foreign owner.
+local function wait_without_queue()
+  local token = string.sub(ARGV[1], 1, 32)
+  if not owner then
+    redis.call('PSETEX', KEYS[1], string.sub(ARGV[1], 45, 48) + 0, token)
+  elseif owner ~= token and not (IS_READER and owner == REDLOCK_OWNER_READERS) then
+    return {0, string.format('%.0f 0 1', left)}
+  end
+  return {1, ''}
+end
+if is_other_data() then return wait_without_queue() end
 
 -- The queue outlives the lock, because waiting clients return when the lock must have expired. Its
 -- TTL is never shortened, because a client that joined earlier may have been given a later time.
+local marker = read_marker(line)
 local life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])
-redis.call('PSETEX', KEYS[1] .. ':line:on', life, '')
+if marker then redis.call('PSETEX', line .. ':on', life, '') end
 redis.call('ZADD', line, ARGV[2], ARGV[1])
 redis.call('PEXPIRE', line, life)

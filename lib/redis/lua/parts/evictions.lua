@@ -30,7 +30,7 @@ local function store_evictions(login, record)
   local text = table.concat(
     {'evicted', login.process, login.evicted, record.noticed, record.harmful}, ' ')
   return is_allowed('GET', key) and is_allowed('SET', key, '')
-    and not redis.pcall('SET', key, text).err
+    and is_own_record(redis.pcall('GET', key)) and not redis.pcall('SET', key, text).err
 end
 
 -- Records that the evictions so far cannot have hit a lock, because born has just been set.

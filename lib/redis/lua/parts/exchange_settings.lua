@@ -69,9 +69,11 @@ local function since(mine, settings)
   return mine and (mine.last or mine.ago < max_ttl_us(settings)) and mine.came or shown
 end
 
+-- Returns the records, and whether the key may be written, because it has no other data.
 local function read_text(key)
   local text = redis.pcall('GET', key)
-  return type(text) == 'string' and text or ''
+  if type(text) ~= 'string' then return '', not text end
+  return text, string.find(text, '%d+ %d+ %d+ %d+ %S+ %S+ %S') ~= nil
 end
 
 -- A recent line is not refreshed, so that most exchanges write nothing.
@@ -88,7 +90,8 @@ local function notices_for(mine, settings, notice)
 end
 
 local function exchange_in(key, client, notice)
-  local text, withdrawn = read_text(key), (notice.kind == 'n' or notice.is_last) and notice.id
+  local text, is_own = read_text(key)
+  local withdrawn = (notice.kind == 'n' or notice.is_last) and notice.id
   local mine, kept, busy_until = read_records(text, client.settings, withdrawn)
   local others = table.concat(kept, '\n')
   if client.settings == '' then return shown, others, busy_until end
@@ -98,7 +101,7 @@ local function exchange_in(key, client, notice)
   local is_current = is_posted and is_recent(mine, client.settings)
     and not (withdrawn and string.find(text, '=' .. withdrawn, 1, true))
   local line = table.concat({came, shown, client.settings, client.name .. notices}, ' ')
-  if is_current or write_records(key, line, kept, client.evicts) then
+  if is_current or is_own and write_records(key, line, kept, client.evicts) then
     return came, others, busy_until
   end
   return came, others .. '\n?', now

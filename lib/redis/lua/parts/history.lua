@@ -105,6 +105,7 @@ local function update_history(login, old, lives, verdict)
   if not is_allowed('SET', key, '') or not is_allowed('GET', key) then return nil end
 
   local stored = redis.pcall('GET', key)
+  if not is_own_record(stored) then return nil end
   local history
   if verdict.kept then
     history = parse_history(stored, head)

@@ -27,6 +27,13 @@ local function is_allowed(...)
   return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true
 end
 
+-- Returns whether a result of GET allows KEYS[1]:ran to be written. parts/history.lua and
+-- parts/evictions.lua have its two forms.
+local function is_own_record(text)
+  return not text or type(text) == 'string'
+    and (string.find(text, '^%S*:%d+ %d') or string.find(text, '^evicted %S* %d+ %d+ %d+'))
+end
+
 -- Returns the run_id, which a script may see although a proxy hides it from the client.
 local function find_run_id()
   local info = is_allowed('INFO') and redis.pcall('INFO', 'server')
@@ -71,20 +78,24 @@ local function read_login(old)
   return login
 end
 
--- Returns the stored incarnation. Its born is nil if the key is missing or unreadable.
+-- Returns the stored incarnation. Its born is nil if the key is missing, or has been set by a trial
+-- (see encode.c). If the key has other data, err is the script's reply.
 local function read_incarnation()
   local text = redis.call('GET', KEYS[1]) or ''
   local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')
+  if not born and text ~= '' and text ~= 'redlock:trial' then
+    return {err = "OTHERDATA the key '" .. KEYS[1] .. "' holds other data"}
+  end
   -- A born in the future was written while the clock was ahead, and counts as now.
   if born and tonumber(born) > now then born = shown end
   return {text = text, run_id = run_id, born = born, synced = synced}
 end
 
 -- Returns the stored lives, which count only together with an incarnation. They are not usable if
--- the user has no permission for their key, or if it has another type.
+-- the user has no permission for their key, or if it has other data.
 local function read_lives(old)
   local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}
-  local usable = type(text) ~= 'table'
+  local usable = not text or type(text) == 'string' and string.find(text, '^%S* %d+ ') ~= nil
   if old.born and usable and text then
     for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end
   end

@@ -1,6 +1,6 @@
 -- Functions for the readers in a queue.
 --
--- Needs:  set, line  the keys of the readers and of the queue
+-- Needs:  set, line  the keys of the readers and of the queue, neither of which has other data
 --         left, now  the lock's pttl, and the time in ms
 
 --#include parts/watchers.lua
