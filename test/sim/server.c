@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/token_run.h"
 #include "judge.h"
 #include "redis/wire.h"
 
@@ -124,7 +125,7 @@ uint64_t sim_server_left_ms(const struct sim_server *server, const struct sim_ke
 
 bool sim_key_is(const struct sim_key *key, const char *token, size_t len)
 {
-	return key->token_len == len && memcmp(key->token, token, len) == 0;
+	return key->token_len == len && rlk_token_is_same(key->token, token, len);
 }
 
 void sim_key_set(const struct sim_server *server, struct sim_key *key, const char *token,
@@ -223,6 +224,10 @@ static void execute(struct sim_server *server, const struct sim_command *command
 {
 	struct sim_key *key;
 
+	if (command->stays) {
+		answer->kind = sim_run_mark_done(server, command);
+		return;
+	}
 	if (command->part_count > 0) {
 		sim_several_execute(server, command, answer);
 		return;
@@ -290,7 +295,7 @@ void sim_server_note_stray(struct sim_server *server, const struct sim_command *
 static void note_promise(struct sim_server *server, const struct sim_command *command,
 			 enum rlk_answer_kind kind)
 {
-	if (command->op == RLK_OP_RELEASE) {
+	if (command->op == RLK_OP_RELEASE && !command->stays) {
 		sim_nodes_released(server, command);
 		sim_nodes_given_back(server, find(server, command->name, command->name_len));
 	} else if (kind == RLK_YES && rlk_is_vote(command->op)) {
@@ -375,6 +380,9 @@ void sim_server_execute(struct sim_server *server, const struct sim_command *com
 		bool had = command->op == RLK_OP_EXTEND && sim_server_has(server, command);
 		bury_dead(server, command);
 		execute(server, command, answer);
+		if (command->finished && rlk_is_vote(command->op)) {
+			sim_run_mark_done(server, command);
+		}
 		sim_fail_if(command->op == RLK_OP_EXTEND && answer->kind == RLK_YES && !had,
 			    "node %u lengthens what is over, or another's", server->index);
 		sim->tally.repairs += command->op == RLK_OP_REPAIR && answer->kind == RLK_YES;

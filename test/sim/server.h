@@ -230,9 +230,14 @@ struct sim_command {
 	struct sim_part parts[SIM_PARTS_MAX]; /* Else these are named, one after the other. */
 	bool stray;			      /* It came when its connection had ended. */
 	bool shared;			      /* Of a reader. */
-	bool is_stale; /* The server has lost data since its connection's login or review. */
-	bool supplied; /* The program may use the token again. */
+	bool is_stale;	      /* The server has lost data since its connection's login or review. */
+	bool supplied;	      /* The program may use the token again. */
+	bool finished, stays; /* As in struct rlk_command. */
 };
+
+/* runs.c: let the keys that have the command's token say that its job is done. */
+enum rlk_answer_kind sim_run_mark_done(struct sim_server *server,
+				       const struct sim_command *command);
 
 /* server_set.c: set the key, if it may be. */
 void sim_server_set(struct sim_server *server, struct sim_key *key,
