@@ -61,6 +61,16 @@ static void on_lost(struct redlock_lock *lock, int status, const struct redlock_
 	finish(data, 79);
 }
 
+static void on_released(struct redlock_lock *lock, int status, const struct redlock_report *report,
+			void *data)
+{
+	if (status == REDLOCK_ELOST) {
+		on_lost(lock, status, report, data);
+	} else { /* Even if too few servers confirm the release, the work ran under the lock. */
+		finish(data, EXIT_SUCCESS);
+	}
+}
+
 /* Handles the program's own event. */
 static void on_timer(struct program *program)
 {
@@ -70,9 +80,12 @@ static void on_timer(struct program *program)
 		return;
 	}
 	printf("step %d\n", ++program->steps);
-	/* If the lease has ended during this step, on_lost() is called next. */
-	if (program->steps == WORK_STEPS && redlock_lock_held(program->lock)) {
-		finish(program, EXIT_SUCCESS);
+	if (program->steps == WORK_STEPS) {
+		int status = redlock_release(program->lock, on_released, program);
+		/* If the lease has expired during this step, on_lost() is called next. */
+		if (status != REDLOCK_OK && status != REDLOCK_EEXPIRED) {
+			finish(program, EXIT_FAILURE);
+		}
 	}
 }
 
@@ -126,7 +139,6 @@ static void open_lock(struct program *program, char **urls, int count)
 		exit(64);
 	}
 	redlock_lock_options_init(&options);
-	options.auto_renew = true; /* The work may take longer than one TTL. */
 	options.on_lost = on_lost;
 	options.data = program;
 	if (redlock_lock_new(&program->lock, program->client, RESOURCE, REDLOCK_TEXT, &options) !=

@@ -15,36 +15,43 @@
 struct account {
 	char name[32];
 	struct redlock_mutex *mutex;
+	bool releasing;
 };
 
 /* Returns true if the acquire was started, in which case a completion will follow. */
 static int begin(struct redlock_blocking *client, struct account *account, int number,
 		 struct redlock_completions *completions)
 {
-	struct redlock_lock_options options;
-
-	redlock_lock_options_init(&options);
-	options.auto_renew = true; /* A lock may be granted long before its account's turn. */
+	account->releasing = false;
 	snprintf(account->name, sizeof account->name, "account:%d", number);
-	return !redlock_mutex_new(&account->mutex, client, account->name, REDLOCK_TEXT, &options) &&
+	return !redlock_mutex_new(&account->mutex, client, account->name, REDLOCK_TEXT, NULL) &&
 	       !redlock_mutex_start(account->mutex, REDLOCK_LOCK, WAIT_MS, completions, account);
 }
 
-/* Returns true if all of the work was done under the account's lock. */
-static bool process(struct account *account, const struct redlock_error *result)
+/* Returns true if the work was done and the release was started, which also has a completion. */
+static bool process(struct account *account, const struct redlock_error *result,
+		    struct redlock_completions *completions)
 {
 	if (result->status != 0) {
 		printf("%s: %s\n", account->name, result->text);
 		return false;
 	}
-	if (redlock_mutex_held(account->mutex)) {
-		printf("%s: %s\n", account->name, "ok"); /* Your work goes here. */
-	}
 	if (!redlock_mutex_held(account->mutex)) {
 		fprintf(stderr, "%s: the lock was lost\n", account->name);
 		return false;
 	}
-	return true;
+	printf("%s: %s\n", account->name, "ok"); /* Your work goes here. */
+	account->releasing = true;
+	return redlock_mutex_start(account->mutex, REDLOCK_UNLOCK, 0, completions, account) == 0;
+}
+
+/* Even if too few servers confirm the release, the work ran under the lock. */
+static bool was_held_to_the_end(const struct redlock_error *release)
+{
+	if (release->status != 0) {
+		fprintf(stderr, "%s\n", release->text);
+	}
+	return release->status == 0 || release->status == REDLOCK_ENOQUORUM;
 }
 
 static int work(struct redlock_completions *completions, int accounts)
@@ -57,8 +64,12 @@ static int work(struct redlock_completions *completions, int accounts)
 		poll(&queue, 1, -1); /* Replace this with your event loop. */
 		while (redlock_completions_take(completions, &result)) {
 			struct account *account = result.data;
-			done += process(account, &result.error);
-			redlock_mutex_free(account->mutex); /* Releases the lock. */
+			if (account->releasing) {
+				done += was_held_to_the_end(&result.error);
+			} else if (process(account, &result.error, completions)) {
+				continue;
+			}
+			redlock_mutex_free(account->mutex);
 			accounts--;
 		}
 	}

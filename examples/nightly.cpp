@@ -23,7 +23,6 @@ int nightly(int steps)
 	redlock::client nodes;
 	redlock::lock_options options;
 
-	options.auto_renew = true;
 	options.quorum_wait_ms = 2000; // Give up sooner if the servers are down.
 	redlock::unique_lock job(nodes, "nightly-report", std::defer_lock, options);
 	if (!job.try_lock_for(patience)) {

@@ -79,9 +79,10 @@ static int sell(redisContext *shop, struct redlock_mutex *mutex)
 			return 69;
 		}
 		left = sell_one(shop, mutex);
-		if (mutex) {
-			/* If this fails, the client keeps retrying the release by itself. */
-			redlock_mutex_unlock(mutex, NULL);
+		/* If too few servers answer, the client keeps retrying the release by itself. */
+		if (mutex && redlock_mutex_unlock(mutex, &error) == REDLOCK_ELOST) {
+			fprintf(stderr, "oversell: %s\n", error.text);
+			return 69;
 		}
 		think(); /* Wait a moment for the next customer. */
 	}

@@ -135,7 +135,7 @@ static void acquire(struct request *request)
 
 	redlock_lock_options_init(&options);
 	options.ttl_ms = TTL_MS;
-	options.auto_renew = true;
+	options.auto_renew = true; /* With a TTL of its own, a lock would otherwise expire. */
 	options.on_at_risk = options.on_lost = on_at_risk_or_lost;
 	options.data = request;
 

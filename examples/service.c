@@ -33,14 +33,17 @@ static void on_quorum(struct redlock_client *client, int status,
 	printf("health: %s\n", redlock_report_text(report, status, &why));
 }
 
-/* Returns true if the lock was still held when the job finished. */
+/* Runs the job and releases its lock. Returns true if the lock was held to the end. */
 static bool do_job(const char *name, struct redlock_mutex *mutex)
 {
 	bool held;
+	int status;
 
 	printf("%s: started\n", name);
 	usleep(JOB_MS * 1000); /* Simulates the work. */
-	held = redlock_mutex_held(mutex);
+	status = redlock_mutex_unlock(mutex, NULL);
+	/* Even if too few servers confirm the release, the job ran under the lock. */
+	held = status == 0 || status == REDLOCK_ENOQUORUM;
 	printf("%s: %s\n", name, held ? "done" : "the lock was lost");
 	return held;
 }
@@ -54,7 +57,6 @@ static void *work(void *data)
 	int status = 0;
 
 	redlock_lock_options_init(&options);
-	options.auto_renew = true;
 	options.quorum_wait_ms = QUORUM_WAIT_MS; /* WAIT_MS applies to other owners. */
 	options.error = &error;
 	for (unsigned long number = 1; status != REDLOCK_ECLOSED; number++) {
@@ -72,7 +74,7 @@ static void *work(void *data)
 			service->jobs_failed++;
 			fprintf(stderr, "service: %s\n", status ? error.text : "a job has failed");
 		}
-		redlock_mutex_free(mutex); /* Also releases the lock. */
+		redlock_mutex_free(mutex);
 	}
 	return NULL;
 }

@@ -74,7 +74,7 @@ static void *work(void *data)
 
 	redlock_lock_options_init(&options);
 	options.ttl_ms = TTL_MS;
-	options.auto_renew = true; /* Keep the lock for as long as the job takes. */
+	options.auto_renew = true; /* With a TTL of its own, a lock would otherwise expire. */
 	options.on_lost = on_lost;
 	options.data = worker;
 	if (redlock_mutex_new(&worker->mutex, worker->client, RESOURCE, REDLOCK_TEXT, &options) !=

@@ -112,6 +112,19 @@ def lose_lock(trial, step):
     trial.assert_reported(trial.sample.loss)
 
 
+def lose_lock_unnoticed(trial, step):
+    """The last step ends before the next renewal, so only the release can find the loss."""
+    slow = trial.place / f"slow.{step}"
+    slow.touch()
+    trial.start()
+    until(lambda: trial.steps() >= step)
+    trial.give_lock_away()
+    slow.unlink()
+    trial.status(WATCH_S)
+    trial.server.ask("DEL", *trial.keys)  # The sample may have other jobs, which are still waiting.
+    assert trial.status() == trial.sample.lost, trial.errors()
+
+
 def fail_work(trial):
     (trial.place / "failing").touch()
     trial.start()
@@ -127,6 +140,8 @@ def try_sample(sample, command):
     run(refuse_lock)
     for step in {1, last}:
         run(lose_lock, step)
+    if sample.language in ("c", "cpp"):
+        run(lose_lock_unnoticed, last)
     if sample.language == "sh":  # Only a shell ignores a failure by default.
         run(fail_work)
 
