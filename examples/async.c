@@ -115,7 +115,6 @@ static void start_job(struct job *job)
 	int status;
 
 	redlock_lock_options_init(&options);
-	options.auto_renew = true;
 	options.on_at_risk = on_at_risk;
 	options.on_lost = on_lost;
 	options.data = job;

@@ -20,7 +20,9 @@ independent masters, so that one failure cannot affect several of them.
 ## Leases and fencing tokens
 
 A lock is held as a _lease_, which expires after its time to live (TTL) unless
-it is renewed. The default TTL is 10 seconds.
+it is renewed. The default TTL is 10 seconds. *redlock run* renews its lease,
+and so does the library by default. For a holder to survive an outage, its TTL
+must be at least three times as long as the outage.
 
 A lock cannot stop a process that was paused from acting after its lease has
 expired. To protect against this, request a _fencing token_, which is a number
