@@ -52,9 +52,9 @@ static inline enum rlk_run rlk_token_run(const char *token, size_t len)
 /* Returns true if two tokens of @len bytes are equal, or the two forms of one token. */
 static inline bool rlk_token_is_same(const char *a, const char *b, size_t len)
 {
-	return memcmp(a, b, len) == 0 || (rlk_token_run(a, len) != RLK_RUN_UNMARKED &&
-					  rlk_token_run(b, len) != RLK_RUN_UNMARKED &&
-					  memcmp(a, b, RLK_RUN_STATE_AT) == 0);
+	return memcmp(a, b, len) == 0 ||
+	       (rlk_token_run(a, len) != RLK_RUN_UNMARKED &&
+		rlk_token_run(b, len) != RLK_RUN_UNMARKED && memcmp(a, b, RLK_RUN_STATE_AT) == 0);
 }
 
 /* Mark a generated @token as that of a job which is running since @wall_us. */

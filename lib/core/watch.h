@@ -33,7 +33,8 @@ struct rlk_watch {
 
 /* Returns true if @survey shows that the job of @holder is done. */
 bool rlk_watch_is_done(const struct rlk_survey *survey, const struct rlk_finding *holder);
-/* @survey has confirmed @holder. After RLK_WATCH_ON, pass each later survey to the next function. */
+/* @survey has confirmed @holder. After RLK_WATCH_ON, pass each later survey to the next function.
+ */
 enum rlk_verdict_on_run rlk_watch_begin(struct rlk_watch *watch, const struct rlk_survey *survey,
 					const struct rlk_finding *holder);
 enum rlk_verdict_on_run rlk_watch_go_on(struct rlk_watch *watch, const struct rlk_survey *survey);

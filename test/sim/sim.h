@@ -161,8 +161,8 @@ struct sim_client {
 	uint64_t wake_us;    /* When its loop will turn; RLK_NEVER: not planned. */
 	uint64_t resumed_us; /* By its clock. */
 	struct rlk_timer grace;
-	bool awaits_scopes;
-	long blocks; /* Allocated and not freed. */
+	bool awaits_scopes, had_scopes; /* While it closes, and when it began to. */
+	long blocks;			/* Allocated and not freed. */
 	unsigned fail_percent;
 	uint64_t no_memory_us; /* When an allocation last failed. */
 	unsigned lock_count;   /* Not gone. */

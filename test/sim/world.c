@@ -247,7 +247,7 @@ static void close_all(void)
 		}
 	}
 	for (client = sim->clients; client != NULL; client = client->next) {
-		if (client->awaits_scopes) { /* They have ended only now. */
+		if (!client->stopped && client->had_scopes) { /* They may have ended only now. */
 			sim_run(1000000 + 1000 * (uint64_t)sim->config.node_timeout_ms);
 		}
 	}
