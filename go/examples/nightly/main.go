@@ -42,7 +42,7 @@ func run() error {
 	defer servers.Close()
 	waitCtx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	lock, err := servers.Lock(waitCtx, "nightly-report", &redlock.Options{Renew: true})
+	lock, err := servers.Lock(waitCtx, "nightly-report", nil)
 	if err != nil {
 		return err
 	}

@@ -33,21 +33,17 @@ func job(ctx context.Context) error {
 }
 
 func once(ctx context.Context, servers *redlock.Client, ttl time.Duration) error {
-	waitCtx, cancel := context.WithTimeout(ctx, ttl/2) // Must be shorter than the TTL.
-	defer cancel()
-	options := &redlock.Options{TTL: ttl, Renew: true, UnlessHeld: true}
-	lock, err := servers.Lock(waitCtx, "nightly", options)
-	if errors.Is(err, redlock.ErrHeld) {
+	// Wait must be shorter than the TTL. Keep holds the lock after the job, until its lease expires.
+	options := &redlock.Options{TTL: ttl, Wait: ttl / 2, UnlessHeld: true, Keep: true}
+	started := false
+	err := servers.Do(ctx, "nightly", options, func(ctx context.Context, _ *redlock.Lock) error {
+		started = true
+		return job(ctx)
+	})
+	if !started && errors.Is(err, redlock.ErrHeld) {
 		return nil // Another machine runs the job.
 	}
-	if err != nil {
-		return err
-	}
-	defer lock.Leave() // Unlike Unlock, this keeps the lock until its lease expires.
-	if err := job(lock.Context(ctx)); err != nil {
-		return err
-	}
-	return lock.Leave() // Returns an error if the lock was lost.
+	return err
 }
 
 func run(headStart, ttl time.Duration) error {
