@@ -31,6 +31,7 @@ struct redlock_blocking {
 	uint64_t batch;	   /* How often the list was taken; never 0. */
 	bool closing;	   /* A thread is closing it. */
 	uintptr_t closer;  /* That thread, or 0. */
+	bool lingers;	   /* That thread has left it to wait for its scopes. */
 	bool unused;	   /* It closes itself, and frees its memory. */
 	bool deaf;	   /* The loop is not to be woken any more. */
 	_Atomic bool over; /* Its thread takes no calls any more, and its id may be another's. */

@@ -209,11 +209,44 @@ static void run_close(struct rlk_call *call)
 	rlk_call_done(call, 0);
 }
 
-int redlock_blocking_close(struct redlock_blocking *client)
+static void run_close_early(struct rlk_call *call)
+{
+	call->client->closer = 0; /* The scopes of that thread can still release their locks. */
+	begin_close(call);
+	rlk_call_done(call, call->client->client->closing.awaits_scopes ? REDLOCK_EHELD : 0);
+}
+
+static void run_close_at_exit(struct rlk_call *call)
+{
+	rlk_mutexes_end_scopes(call->client->client);
+	run_close(call);
+}
+
+static void run_is_releasing(struct rlk_call *call)
+{
+	const struct redlock_client *client = call->client->client;
+	bool is_releasing = client->closing.grace.armed && rlk_cluster_owed(&client->cluster) > 0;
+
+	rlk_call_done(call, is_releasing ? REDLOCK_EBUSY : 0);
+}
+
+/* Wait only for the releases that the close has sent, and leave the rest to the client's thread. */
+static void linger(struct redlock_blocking *client)
+{
+	struct rlk_call call;
+
+	while (rlk_call(client, &call, run_is_releasing) == REDLOCK_EBUSY) {
+		uv_sleep(1);
+	}
+	pthread_mutex_lock(&client->guard);
+	client->lingers = true;
+	pthread_mutex_unlock(&client->guard);
+}
+
+static int close_with(struct redlock_blocking *client, void (*run)(struct rlk_call *))
 {
 	struct rlk_call call;
 	int status, cancelling;
-	bool late;
 
 	if (client == NULL) {
 		return 0;
@@ -223,27 +256,51 @@ int redlock_blocking_close(struct redlock_blocking *client)
 		return REDLOCK_EFORKED;
 	}
 	pthread_mutex_lock(&client->guard);
-	late = client->closing;
-	client->closer = late ? client->closer : rlk_thread_id();
-	client->closing = client->closing || !rlk_blocking_is_inside(client);
-	pthread_mutex_unlock(&client->guard);
-	if (late) {
-		return REDLOCK_ECLOSED;
-	}
-	status = rlk_call(client, &call, run_close);
+	status = client->closing && !client->lingers ? REDLOCK_ECLOSED
+		 : rlk_blocking_is_inside(client)    ? REDLOCK_EBUSY
+						     : 0;
 	if (status == 0) {
-		pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &cancelling);
+		client->closer = rlk_thread_id();
+		client->closing = true;
+		client->lingers = false;
+	}
+	pthread_mutex_unlock(&client->guard);
+	if (status != 0) {
+		return status;
+	}
+	pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &cancelling);
+	/* If the client has lingered, its thread may have ended, and then the call does not run. */
+	if (rlk_call(client, &call, run) == REDLOCK_EHELD) {
+		status = REDLOCK_EHELD;
+		linger(client);
+	} else {
 		pthread_join(client->thread, NULL);
 		client->closed = true;
 		rlk_blocking_drop(client);
-		pthread_setcancelstate(cancelling, NULL);
 	}
+	pthread_setcancelstate(cancelling, NULL);
 	return status;
+}
+
+int redlock_blocking_close(struct redlock_blocking *client)
+{
+	return close_with(client, run_close);
+}
+
+int redlock_blocking_close_early(struct redlock_blocking *client)
+{
+	return close_with(client, run_close_early);
+}
+
+int redlock_blocking_close_at_exit(struct redlock_blocking *client)
+{
+	return close_with(client, run_close_at_exit);
 }
 
 int redlock_blocking_close_unused(struct redlock_blocking *client)
 {
 	int status = 0;
+	bool has_lingered;
 
 	if (client == NULL) {
 		return 0;
@@ -252,8 +309,9 @@ int redlock_blocking_close_unused(struct redlock_blocking *client)
 		return REDLOCK_EFORKED;
 	}
 	pthread_mutex_lock(&client->guard);
+	has_lingered = client->lingers && client->over;
 	if (client->closing) {
-		status = REDLOCK_ECLOSED;
+		status = client->lingers ? REDLOCK_EBUSY : REDLOCK_ECLOSED;
 	} else if (client->users - client->leaving > 1) { /* One is the program. */
 		status = REDLOCK_EBUSY;
 	} else {
@@ -264,5 +322,5 @@ int redlock_blocking_close_unused(struct redlock_blocking *client)
 		rlk_calls_put(client, &client->last_call);
 	}
 	pthread_mutex_unlock(&client->guard);
-	return status;
+	return has_lingered ? redlock_blocking_close(client) : status;
 }

@@ -86,6 +86,7 @@ struct redlock_mutex {
 	_Atomic int loss;     /* The status of on_lost for the last lease, or 0. */
 	char *loss_text;      /* Its explanation, or NULL. */
 	bool has_scope;	      /* The option scope is set. */
+	bool renews;	      /* Its leases are renewed automatically. */
 	bool loss_untold;     /* No operation that ends the lease has returned that loss yet. */
 
 	/* See mutex_postpone.c. */
@@ -201,6 +202,8 @@ bool rlk_mutex_revoke_adoption(struct redlock_mutex *mutex);
 /* Prepare the mutexes of a client that @thread is about to close: revoke their adoptions, and do
  * not let the client wait for a scope of that thread. */
 void rlk_mutexes_before_close(struct redlock_client *client, uintptr_t thread);
+/* Treat all locks of a client as bare ones, because their scopes will never run again. */
+void rlk_mutexes_end_scopes(struct redlock_client *client);
 /* Before a release: allow no more reads of the token, and report any earlier one to the core.
  * Returns the previous state. */
 int rlk_mutex_seal_token(struct redlock_mutex *mutex);

@@ -10,6 +10,7 @@
 #include "../client/explain.h"
 #include "../client/lock_handle.h"
 #include "../lock/lock.h"
+#include "../lock/permit.h"
 #include "call.h"
 #include "mutex.h"
 
@@ -109,11 +110,18 @@ static void on_lost(struct redlock_lock *lock, int status, const struct redlock_
 	}
 }
 
+/* The locks of a permit all have the same options. */
+static const struct rlk_lock *any_core(const struct redlock_lock *lock)
+{
+	return lock->is_permit ? rlk_permit_of(lock)->slots.seat.lock : &lock->core;
+}
+
 void rlk_mutex_listen(struct redlock_mutex *mutex)
 {
 	struct redlock_lock *lock = mutex->lock;
 
 	lock->mutex = mutex;
+	mutex->renews = any_core(lock)->config.auto_renew;
 	mutex->on_at_risk = lock->cb[RLK_AT_RISK];
 	mutex->on_lost = lock->cb[RLK_LOST];
 	lock->cb[RLK_AT_RISK] = on_at_risk;
@@ -174,6 +182,18 @@ void rlk_mutexes_before_close(struct redlock_client *client, uintptr_t thread)
 	}
 }
 
+void rlk_mutexes_end_scopes(struct redlock_client *client)
+{
+	struct rlk_lock *core;
+
+	for (core = client->cluster.locks; core != NULL; core = core->next) {
+		core->config.scope = REDLOCK_SCOPE_NONE;
+		if (client->closing.requested) {
+			rlk_plain_end_scope(rlk_lock_of(core));
+		}
+	}
+}
+
 /* ---- Freeing the lock ------------------------------------------------------------------------ */
 
 int rlk_mutex_seal_token(struct redlock_mutex *mutex)
@@ -230,13 +250,25 @@ void rlk_mutex_free_lock(void *data)
 	redlock_lock_free(mutex->lock);
 }
 
+/* The program can no longer release the lock, so its scope, if any, is over. */
+static void forsake(struct redlock_mutex *mutex)
+{
+	struct rlk_lock *core = rlk_mutex_core(mutex);
+
+	if (core != NULL) {
+		core->config.scope = REDLOCK_SCOPE_NONE;
+	}
+	mutex->has_scope = false;
+	rlk_lock_forsake(mutex->lock);
+}
+
 bool rlk_mutex_finish_free(struct redlock_mutex *mutex)
 {
 	bool is_releasing;
 
 	rlk_mutex_revoke_adoption(mutex);
 	if (rlk_mutex_may_keep_lease(mutex)) {
-		rlk_lock_forsake(mutex->lock);
+		forsake(mutex);
 		mutex->state = RLK_MUTEX_DETACHED;
 		return true;
 	}
