@@ -19,6 +19,7 @@ const DURATIONS = new Set([
   'timeout', 'wait',
 ]);
 const PACKAGE_OPTIONS = ['keep', 'signal', 'timeout', 'worker']; // Options that the package handles without the library.
+const SCOPE = Symbol('scope'); // using() passes this option to acquire(): 'release' or 'keep'.
 const NESTED = ['credentialsFile', 'signal', 'tls']; // Their values may be objects.
 
 const refuse = (message, lock) => { throw new RedlockError('EINVAL', message, lock); };
@@ -138,7 +139,7 @@ function usingArguments(given, work, lock) {
   if (typeof keep !== 'boolean') expected('option keep', 'true or false', keep, lock);
   // Check this now. Otherwise it would fail only after the work is done, and the lock would stay held.
   if (keep && (options.shared || options.permits)) refuse('option keep: cannot be combined with shared or permits', lock);
-  return { options: { renew: true, ...options }, keep, work };
+  return { options: { renew: true, ...options, [SCOPE]: keep ? 'keep' : 'release' }, work };
 }
 
 function checkResult(result, lock) {
@@ -205,4 +206,6 @@ function changeArguments(...all) {
   return { servers, signal, timeout };
 }
 
-module.exports = { changeArguments, checkLabel, checkResult, clientArguments, lockOptions, nameOf, oneNameOf, tokenOf, usingArguments };
+module.exports = {
+  SCOPE, changeArguments, checkLabel, checkResult, clientArguments, lockOptions, nameOf, oneNameOf, tokenOf, usingArguments,
+};

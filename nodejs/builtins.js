@@ -11,7 +11,6 @@ const LOADERS = {
   net: () => require('node:net'),
   os: () => require('node:os'),
   path: () => require('node:path'),
-  perf_hooks: () => require('node:perf_hooks'),
   timers: () => require('node:timers'),
   tls: () => require('node:tls'),
   util: () => require('node:util'),

@@ -8,11 +8,10 @@ import fs from 'node:fs';
 import net from 'node:net';
 import os from 'node:os';
 import path from 'node:path';
-import perf_hooks from 'node:perf_hooks';
 import timers from 'node:timers';
 import tls from 'node:tls';
 import util from 'node:util';
 import worker_threads from 'node:worker_threads';
 import builtins from './builtins.js';
 
-builtins.imported = { async_hooks, crypto, dns, events, fs, net, os, path, perf_hooks, timers, tls, util, worker_threads };
+builtins.imported = { async_hooks, crypto, dns, events, fs, net, os, path, timers, tls, util, worker_threads };

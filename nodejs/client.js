@@ -15,10 +15,13 @@ const { typeOf, unknownOption } = require('./hints.js');
 const { Machine } = require('./machine.js');
 const { respell, respellOptions } = require('./spelling.js');
 
-const OPERATIONS = { acquire: 0, extend: 1, release: 2 }; // enum rlk_operation
+const OPERATIONS = { acquire: 0, extend: 1, release: 2, keep: 3 }; // enum rlk_operation
 const EVENTS = [ // enum rlk_notice
   'acquired', 'extended', 'released', 'atRisk', 'lost', 'waiting', 'closed', 'quorum', 'drained', 'changed', 'warning',
 ];
+const RESULTS = { acquire: 'acquired', extend: 'extended', release: 'released', keep: 'released' };
+const SCOPES = { release: 1, keep: 2 }; // enum redlock_scope
+const CLOSED = { code: 'ECLOSED', text: 'the client is closed', servers: [] };
 const PACKAGE_OPTIONS = { client: ['worker'], lock: ['signal'] }; // Options that the package handles without the library.
 
 let known; // Maps the names of the library's options to their indexes.
@@ -26,7 +29,8 @@ let known; // Maps the names of the library's options to their indexes.
 function readOptionTable(machine) {
   const table = { client: new Map(), lock: new Map() }, { exports } = machine;
   for (let i = 0, name; (name = machine.text(exports.optionName(i))) !== ''; i++) {
-    table[exports.optionOfLock(i) ? 'lock' : 'client'].set(name, i);
+    if (name === 'scope') table.scope = i; // Only the package sets it.
+    else table[exports.optionOfLock(i) ? 'lock' : 'client'].set(name, i);
   }
   return table;
 }
@@ -48,28 +52,33 @@ function misplaced(kind, name) {
 class Client {
   warning; // A warning about options that have no effect, for the caller to print.
   #machine;
-  #files; // Paths that messages may quote.
+  #files = []; // Paths that messages may quote.
   #leases = new Map(); // Maps the caller's IDs to the library's lease pointers.
+  #scopes = new Set(); // The IDs of the leases that belong to a call of using().
 
   /**
-   * Throws { code, text, servers } if something is wrong.
+   * Like open(), this throws { code, text, servers } if something is wrong.
    * @param worked() is called after each turn of the library's event loop.
+   * @param saved what save() has returned in another thread. The client is then open already.
    */
-  constructor(servers, options, report, worked) {
-    this.report = report ?? (() => {});
+  constructor(options, report, worked, saved) {
+    this.report = report;
     const reports = this.#reporters();
-    this.#machine = new Machine(options, (kind, ...values) => reports[kind](...values), worked);
-    this.#files = [options.tlsCaFile, options.tlsCertFile, options.tlsKeyFile].filter(Boolean).map(String);
+    this.#machine = new Machine(options, (kind, ...values) => reports[kind](...values), worked, saved);
+    if (saved) this.#files = saved.files;
     known ??= readOptionTable(this.#machine);
-    this.#open(servers, options);
-    if (report) this.#machine.wake();
   }
 
-  /** Validates the arguments without connecting. Throws like the constructor, and returns any warning. */
-  static check(servers, options) { return new Client(servers, options).warning; }
+  /** Call this between open() and start(). */
+  save() { return { ...this.#machine.save(), files: this.#files }; }
 
-  #open(servers, options) {
+  /** Connects to the servers. */
+  start() { this.#machine.wake(); }
+
+  /** Validates the arguments and reads the files, without connecting. */
+  open(servers, options) {
     const { exports } = this.#machine;
+    this.#files = [options.tlsCaFile, options.tlsCertFile, options.tlsKeyFile].filter(Boolean).map(String);
     const given = { ...options, tls: options.tls !== undefined };
     if (given.credentialsFile !== undefined) {
       given.credentialsFile = given.credentialsFile.map((file) => path.resolve(file)).join('\n');
@@ -124,7 +133,7 @@ class Client {
       expected = exports.setNumber(which, value);
     } else if (typeof value === 'boolean') {
       expected = exports.setFlag(which, value ? 1 : 0);
-    } else if (typeof value === 'function') {
+    } else if (typeof value === 'function' || value?.isFunction) { // See sendable() in remote.js.
       expected = exports.setFunction(which);
     } else if (typeof value === 'string' || isUint8Array(value)) {
       const text = Buffer.from(value);
@@ -135,28 +144,33 @@ class Client {
     }
     if (expected === 0) return undefined;
     const words = this.#machine.text(expected);
-    return typeof value === 'number' ? `expected ${words}` : `expected ${words}, got ${typeOf(value)}`;
+    return typeof value === 'number' ? `expected ${words}` : `expected ${words}, got ${value?.isFunction ? 'a function' : typeOf(value)}`;
   }
 
   // ---- Locks ----
 
-  /** @param what 'acquire', or 'extend' to adopt the lease of another process. */
-  begin(id, what, names, options) {
+  /**
+   * @param what 'acquire', or 'extend' to adopt the lease of another process.
+   * @param scope for using(), how it ends: 'release' or 'keep'.
+   */
+  begin(id, what, names, options, scope) {
     let lease;
     try {
-      lease = this.#lease(id, names, options);
+      lease = this.#lease(id, names, options, scope);
     } catch (error) {
-      this.report(id, EVENTS[OPERATIONS[what]], error);
+      this.report(id, RESULTS[what], error);
       return;
     }
     this.#leases.set(id, lease);
+    if (scope) this.#scopes.add(id);
     this.act(id, what);
   }
 
-  #lease(id, names, options) {
+  #lease(id, names, options, scope) {
     const machine = this.#machine;
     const encoded = (Array.isArray(names) ? names : [names]).map((name) => Buffer.from(name));
     const texts = this.#set('lock', options);
+    if (scope) machine.exports.setNumber(known.scope, SCOPES[scope]);
     const lens = Buffer.allocUnsafe(4 * encoded.length);
     encoded.forEach((each, i) => lens.writeUInt32LE(each.length, 4 * i));
     const at = machine.copy(Buffer.concat([lens, ...encoded]));
@@ -167,52 +181,61 @@ class Client {
     return lease;
   }
 
+  /** Returns undefined if there is no such lease, because it has failed before a request arrived, or the process is exiting. */
+  #call(name, id, value) {
+    const lease = this.#leases.get(id);
+    return lease === undefined ? undefined : this.#machine.call(name, lease, value);
+  }
+
+  #change(name, id, value) {
+    const status = this.#call(name, id, value);
+    this.#machine.wake();
+    return status;
+  }
+
+  #failure(status) { return status === 0 ? undefined : status === undefined ? CLOSED : this.#error(); }
+
   act(id, what) {
-    const status = this.#machine.call('start', this.#leases.get(id), OPERATIONS[what]);
-    if (status !== 0) this.report(id, EVENTS[OPERATIONS[what]], this.#error());
-    this.#machine.wake();
+    const why = this.#failure(this.#change('start', id, OPERATIONS[what]));
+    if (why) this.report(id, RESULTS[what], why);
   }
 
-  leave(id) {
-    this.report(id, 'left', this.#machine.call('leave', this.#leases.get(id)) === 0 ? undefined : this.#error());
-    this.#machine.wake();
-  }
-
-  cancel(id) {
-    if (!this.#leases.has(id)) return; // The lock had already failed when the main thread sent this request.
-    this.#machine.call('cancel', this.#leases.get(id));
-    this.#machine.wake();
-  }
-
+  leave(id) { this.report(id, 'left', this.#failure(this.#change('leave', id))); }
+  cancel(id) { this.#change('cancel', id); }
   /** Confirms that the program has received the lock that it asked to adopt. */
-  confirm(id) {
-    if (this.#leases.has(id)) this.#machine.call('confirm', this.#leases.get(id));
-  }
+  confirm(id) { this.#call('confirm', id); }
+  /** The program has dropped the lock without releasing it. */
+  forsake(id) { this.#change('forsake', id); }
+  /** close() is about to be called from inside the scope of this lock. */
+  outlast(id) { this.#call('outlast', id); }
 
   drop(id) {
-    const lease = this.#leases.get(id);
-    if (lease === undefined) return;
+    this.#change('drop', id);
     this.#leases.delete(id);
-    this.#machine.call('drop', lease);
-    this.#machine.wake();
+    this.#scopes.delete(id);
   }
 
-  held(id) { return this.#machine.call('held', this.#leases.get(id)) === 1; }
+  /** Releases the locks of using(), whose work ends with the process. */
+  endScopes() { for (const id of this.#scopes) this.drop(id); }
+
+  held(id) { return this.#call('held', id) === 1; }
   /** Returns the error code that explains why the lease is no longer held, or undefined if there is none. */
   ending(id) {
-    const status = this.#leases.has(id) ? this.#machine.call('ending', this.#leases.get(id)) : 0;
+    const status = this.#call('ending', id) ?? 0;
     if (status === 0) return undefined;
     return status === -1 ? 'EFAULT' : this.#code(status); // See Machine.call().
   }
-  validity(id) { return this.#machine.call('validity', this.#leases.get(id)); }
-  fence(id) { return this.#machine.call('fence', this.#leases.get(id)); }
-  permit(id) { return this.#machine.call('permit', this.#leases.get(id)); }
+  validity(id) { return this.#call('validity', id) ?? 0; }
+  /** Returns 0 if the lease is not renewed, 2 if it is only by default, and otherwise 1. */
+  renewal(id) { return this.#call('renewal', id) ?? 0; }
+  fence(id) { return this.#call('fence', id) ?? 0; }
+  permit(id) { return this.#call('permit', id) ?? -1; }
   /** Returns the token for the program, and ensures that no later lease reuses it. */
   token(id) { return this.#text('token', id); }
   /** Returns the token for caching. If the program reads the cached copy, call token() before the release. */
   undisclosedToken(id) { return this.#text('undisclosedToken', id); }
   #text(getter, id) {
-    const at = this.#machine.call(getter, this.#leases.get(id));
+    const at = this.#call(getter, id);
     return at > 0 ? this.#machine.text(at) : undefined;
   }
 
@@ -255,7 +278,12 @@ class Client {
     this.#machine.wake();
   }
 
-  closeNow() { this.#machine.closeNow(); }
+  closeNow() {
+    try {
+      this.endScopes();
+    } catch {} // The stack is nearly full, so those leases expire.
+    this.#machine.closeNow();
+  }
 
   // ---- Events from the WebAssembly instance ----
 

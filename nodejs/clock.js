@@ -2,22 +2,20 @@
 // The real clocks and timers of Node.js. They are saved when this file is loaded, because tests may replace them with
 // fakes. Jest may already have done so.
 
-const { os, perf_hooks: { performance }, timers } = require('./builtins.js');
+const { os, timers } = require('./builtins.js');
 
 const { setTimeout, clearTimeout, setInterval, clearInterval, setImmediate } = timers;
 const { now: wall } = Date;
-const { hrtime, uptime } = process;
+const { uptime } = process;
 const isFake = (method) => method.clock !== undefined; // Jest and Sinon add this property to their fakes.
 const nextTick = isFake(process.nextTick) ? setImmediate : process.nextTick;
 const STEP_MS = 50;
 // The resolution of os.uptime(), which counts only whole seconds on some systems.
 const UPTIME_STEP_MS = process.platform === 'linux' ? 10 : 1000;
+const ORIGIN_MS = 2 ** 30; // To the library, the time 0 is long ago.
 
-/** Returns the monotonic time in milliseconds. */
-const now = isFake(hrtime) ? () => performance.now() : () => {
-  const [seconds, nanoseconds] = hrtime();
-  return seconds * 1000 + nanoseconds / 1e6;
-};
+/** Returns the monotonic time in milliseconds. It is the same in all threads, and fake timers do not replace uptime(). */
+const now = () => uptime() * 1000 + ORIGIN_MS;
 
 // now() stops while the machine is suspended, but leases keep running. After a suspension, the wall clock has jumped
 // ahead of now(). Setting the wall clock has the same effect, so the system's uptime is used to distinguish the two.
@@ -37,12 +35,6 @@ function clock() {
   return time + slept[0];
 }
 
-/** Like clock(), but comparable between threads, in which now() may use different clocks. */
-function commonClock() {
-  clock();
-  return uptime() * 1000 + slept[0];
-}
-
 /** Call this in a new thread. @param common the `slept` array of the parent thread. */
 function share(common) {
   slept = common;
@@ -50,5 +42,5 @@ function share(common) {
 }
 
 module.exports = {
-  clock, commonClock, slept, share, wall, now, nextTick, setTimeout, clearTimeout, setInterval, clearInterval, setImmediate,
+  clock, slept, share, wall, now, nextTick, setTimeout, clearTimeout, setInterval, clearInterval, setImmediate,
 };

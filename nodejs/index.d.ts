@@ -65,6 +65,11 @@ export type RedlockErrorCode =
   | 'EINVAL'
   /** The options are incompatible with each other or with these servers. Fix the program. */
   | 'EUNSUPPORTED'
+  /**
+   * A key that a read lock or a fenced lock needs holds other data, which the library leaves
+   * unchanged. The message names the key. Choose another name or `keyFormat`.
+   */
+  | 'EOTHERDATA'
   /** Out of memory. */
   | 'ENOMEM'
   /** The system could not provide random bytes for an owner token. */
@@ -124,8 +129,8 @@ type Pem = string | Uint8Array | readonly (string | Uint8Array)[];
 
 /**
  * Options for `tls.connect()`. Socket options, such as `host`, `port`, `timeout` and `lookup`, are
- * ignored with a `RedlockWarning`. With `worker: true`, the client rejects a `secureContext`, a
- * `signal`, and functions such as `checkServerIdentity`.
+ * ignored with a `RedlockWarning`. A `secureContext`, a `signal` and a `pskCallback` cannot be sent
+ * to the worker thread: see `ClientOptions.worker`.
  *
  * The client also warns if a file such as `tlsCaFile` overrides an option here, or if
  * `secureContext` overrides a file.
@@ -283,12 +288,15 @@ export interface ClientOptions {
    */
   onQuorum?: (why?: RedlockError) => void;
   /**
-   * Runs the client in a worker thread, so that leases are renewed even while JavaScript blocks the
-   * event loop. Set it if your code may block for more than 15% of the TTL per turn, or with
-   * Sentinel or a Cluster, for more than a tenth of the TTL or a second. Signal listeners
-   * still cannot run during that time, so check `lock.held` regularly. Default false.
+   * By default, the client runs in a worker thread that all clients share, so leases are renewed
+   * even while JavaScript blocks the event loop. Signal listeners cannot run during that time, so
+   * check `lock.held` regularly. Where the thread cannot be used, the client runs on the main
+   * thread and prints a `RedlockWarning`.
    *
-   * Both threads read the settings file and the TLS files, so these must not be pipes.
+   * - false: always run on the main thread, which saves latency and memory. A lease is then lost
+   *   if your code blocks for more than 15% of the TTL per turn, or with Sentinel or a Cluster,
+   *   for more than a tenth of the TTL or a second.
+   * - true: make the constructor throw if it can tell that the thread cannot be used.
    */
   worker?: boolean;
 }
@@ -310,7 +318,12 @@ export interface LockOptions {
   quorumWait?: number;
   /** Cancels the wait. The call then rejects with the signal's reason. */
   signal?: AbortSignal;
-  /** Renews the lease until the lock is released. Default false, but true for `using()`. */
+  /**
+   * Whether to renew the lease until the lock is released. By default, `using()` always renews, and
+   * `acquire()` renews unless you have set `token`, or `ttl` for the lock or its client. Unlike
+   * `renew: true`, that default of `acquire()` does not keep the process alive, and stops when the
+   * lock is garbage-collected, unless you have read `lock.signal`.
+   */
   renew?: boolean;
   /** Makes the lease expire after this time, even if it is being renewed. Default: no limit. */
   maxHold?: number;
@@ -327,8 +340,8 @@ export interface LockOptions {
   token?: string | Uint8Array;
   /**
    * Stops waiting, with `EHELD`, as soon as another client is known to hold the lock. Confirming
-   * that takes about `nodeTimeout`, even if `wait` is 0. Skip the work only for `EHELD`. Default
-   * false.
+   * that can take a third of the holder's TTL, even if `wait` is 0. Skip the work only for `EHELD`.
+   * Default false.
    */
   unlessHeld?: boolean;
   /**
@@ -351,7 +364,7 @@ export interface UsingOptions extends LockOptions {
    * Keeps the lock held until its lease expires instead of releasing it, even if the work throws.
    * Use it for a job that several processes start but only one should run. Also set `unlessHeld`
    * and `wait`, and choose a `ttl` longer than `wait` plus the clock skew between the machines.
-   * Default false.
+   * Like a release, it makes `using()` reject if the lock was lost. Default false.
    */
   keep?: boolean;
 }
@@ -415,6 +428,10 @@ export class Lock {
    * lease to another process" in docs/leases.md.
    */
   leave(): Promise<void>;
+  /**
+   * Releases the lock at the end of an `await using` block. In every other respect it is a lock
+   * from `acquire()`: with a `ttl` it needs `renew: true`, and `close()` releases it at once.
+   */
   [Symbol.asyncDispose](): Promise<void>;
 }
 
@@ -455,8 +472,8 @@ export class Redlock {
   /** Creates a client for the servers in REDLOCK_NODES, or else those in the settings file. */
   constructor(options: ClientOptions);
   /**
-   * Waits for the lock, and holds it until it is released or its lease expires. The lease is not
-   * renewed unless `renew` is set.
+   * Waits for the lock, and holds it until it is released or its lease expires. The lease is
+   * renewed unless you have chosen a `ttl` or a `token`: see `LockOptions.renew`.
    * @param names A name, or an array of up to 16 names, which are locked either all together or not
    * at all.
    */
@@ -515,7 +532,7 @@ export class Redlock {
    * Lets the program finish the work for which it holds locks, before it calls `close()`. Once
    * `drain()` has been called, `acquire()` and `using()` reject with `ECLOSED`, including calls
    * that are already waiting. It resolves when the client holds no more locks. If you run out of
-   * time, call `close()` early, which releases the remaining locks and makes `drain()` reject.
+   * time, call `close()` early, which makes `drain()` reject.
    * @example
    * process.once('SIGTERM', async () => { // Also close your HTTP server here.
    *   await redlock.drain();
@@ -524,12 +541,16 @@ export class Redlock {
    */
   drain(): Promise<void>;
   /**
-   * Releases all locks that the client still holds, and closes the connections. To keep a lock held
-   * until its lease expires, call `lock.leave()` first.
+   * Releases the locks from `acquire()` and `adopt()`, and closes the connections. To keep such a
+   * lock held until its lease expires, call `lock.leave()` first.
    *
-   * The same happens automatically when the process exits, unless it is killed by an unhandled
-   * signal or the client is in a worker thread that is terminated. With TLS, await `close()` before
-   * you call `process.exit()`.
+   * For a running `using()`, it aborts the signal and stops renewing. It then waits until the work
+   * has ended and the lock is released, or until the lease has expired. With `keep`, or if the work
+   * itself calls `close()`, it does not wait, and the lock stays held until its lease expires.
+   *
+   * When the process exits, all locks are released without waiting for any work, unless it is
+   * killed by an unhandled signal or the client belongs to a worker thread that is terminated. With
+   * TLS and `worker: false`, await `close()` before you call `process.exit()`.
    */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;

@@ -2,13 +2,13 @@
 // The package's entry point and its Redlock class. index.d.ts documents the API.
 
 const {
-  changeArguments, checkLabel, checkResult, clientArguments, lockOptions, nameOf, oneNameOf, tokenOf, usingArguments,
+  SCOPE, changeArguments, checkLabel, checkResult, clientArguments, lockOptions, nameOf, oneNameOf, tokenOf, usingArguments,
 } = require('./arguments.js');
-const local = require('./client.js');
 const { RedlockError, errorOf, warn, withCause } = require('./errors.js');
 const { clearTimeout, setImmediate, setTimeout } = require('./clock.js');
 const { Lifetime } = require('./lifetime.js');
 const { Holding, Lock, bound, traced, holdingOf, notify } = require('./lock.js');
+const { enclosingScopes, newScopeName, runInScope } = require('./scopes.js');
 const { allowListeners, throwIfAborted } = require('./signals.js');
 const { checkStack } = require('./stack.js');
 const { Watch } = require('./watch.js');
@@ -31,12 +31,13 @@ class Redlock {
   #options; // The client refers to their functions only weakly.
   #listener;
   #holdings = new Map();
+  #awaited = new Set(); // The IDs of the holdings that keep the process alive.
   #questions = new Map();
   #last = 0;
   #owner; // The parts of this object that each Holding needs.
   #trace;
   #onQuorum;
-  #closed; // The promise of close(), and its resolve function.
+  #closed; // The promise of close(), its resolve function, and the holdings that it does not wait for.
 
   constructor(servers, options) {
     checkStack();
@@ -44,14 +45,14 @@ class Redlock {
     this.#listener = (id, event, why, answer) => this.#report(id, event, why, answer);
     try {
       [servers, this.#options] = clientArguments(servers, options);
-      const { Client } = this.#options.worker ? require('./remote.js') : local;
-      this.#lifetime = new Lifetime(Client, servers, this.#options, this.#listener);
+      this.#lifetime = new Lifetime(servers, this.#options, this.#listener);
     } catch (why) {
       throw why.code && why.text ? new RedlockError(why.code, why.text) : why;
     }
     this.#client = this.#lifetime.client;
     this.#owner = {
       over: (id) => this.#over(id),
+      awaits: (id, isAwaited) => this.#awaits(id, isAwaited),
       watch: new Watch(() => this.#holdings.values()),
     };
     if (this.#client.warning) warn(this.#client.warning);
@@ -60,8 +61,17 @@ class Redlock {
     if (onQuorum) this.#onQuorum = bound(onQuorum);
   }
 
-  // A lock that is held, or waited for, keeps the program alive; connections do not.
-  #keep() { this.#lifetime.isBusy = this.#holdings.size + this.#questions.size > 0 || this.#closed !== undefined; }
+  // A lock that is held, or waited for, keeps the program alive; connections do not, and neither does renewal by default.
+  #keep() {
+    const isAwaited = this.#awaited.size + this.#questions.size > 0 || this.#closed !== undefined;
+    this.#lifetime.update(isAwaited || this.#holdings.size > 0, isAwaited);
+  }
+
+  #awaits(id, isAwaited) {
+    if (isAwaited) this.#awaited.add(id);
+    else this.#awaited.delete(id);
+    if (this.#awaited.size <= 1) this.#keep();
+  }
 
   /** Returns an unused ID for a lock or another request. The IDs wrap around in a long-lived client. */
   #number() {
@@ -75,18 +85,18 @@ class Redlock {
   /** @param options as lockOptions() returns them. */
   #begin(what, event, names, name, options) {
     checkStack();
-    const { signal, onWaiting, token } = options;
+    const { signal, onWaiting, token, [SCOPE]: scope } = options;
     throwIfAborted(signal);
     if (this.#closed) throw new RedlockError('ECLOSED', 'the client is closed', name);
     const id = this.#number();
     // Any other value of onWaiting is refused by the library.
     const holding = new Holding(this.#client, this.#owner, id, name, typeof onWaiting === 'function' ? bound(onWaiting) : undefined,
-      tokenOf(token));
+      tokenOf(token), scope);
     const promise = holding.expect(event);
     if (signal !== undefined) this.#cancelOn(signal, holding, promise);
     this.#holdings.set(id, holding);
-    if (this.#holdings.size === 1) this.#keep();
-    this.#client.begin(id, what, names, options);
+    this.#awaits(id, true);
+    this.#client.begin(id, what, names, options, scope);
     return promise;
   }
 
@@ -101,7 +111,7 @@ class Redlock {
   #over(id) {
     this.#holdings.delete(id);
     this.#client.drop(id);
-    if (this.#holdings.size === 0) this.#keep();
+    this.#awaits(id, false);
   }
 
   async acquire(names, options) {
@@ -125,15 +135,15 @@ class Redlock {
   }
 
   async using(names, second, third) {
-    const { options, keep, work } = usingArguments(second, third, nameOf(names));
+    const { options, work } = usingArguments(second, third, nameOf(names));
     const lock = await this.acquire(names, options);
     const holding = holdingOf(lock);
-    const end = () => traced(() => holding.end(keep ? 'leave' : 'release'));
+    const end = () => traced(() => holding.end(options[SCOPE]));
     let result;
-    holding.beginWork();
+    holding.beginWork(newScopeName());
     try {
       throwIfAborted(lock.signal); // Other code may have blocked the event loop since the grant.
-      result = await work(lock.signal, lock);
+      result = await runInScope(holding.scopeName, work, lock.signal, lock);
       checkResult(result, lock.name);
     } catch (error) {
       const alarm = holding.interruption();
@@ -245,10 +255,22 @@ class Redlock {
     await new Promise((resolve) => { setImmediate(resolve); }); // Let code that awaits the last release resume first.
   }
 
+  /** Returns the locks whose work is waiting for the caller, so that the caller must not wait for that work. */
+  #enclosing() {
+    const scoped = [...this.#holdings.values()].filter((holding) => holding.scopeName !== undefined);
+    const names = scoped.length > 0 ? enclosingScopes() : undefined;
+    return scoped.filter((holding) => names.has(holding.scopeName));
+  }
+
   close() {
+    const enclosing = this.#enclosing();
+    if (this.#closed !== undefined && enclosing.some((holding) => !this.#closed.outlasting?.includes(holding))) {
+      return Promise.resolve(); // An earlier call is waiting for the work that has made this one.
+    }
     if (this.#closed === undefined) {
       checkStack();
-      this.#closed = {};
+      for (const { id } of enclosing) this.#client.outlast(id);
+      this.#closed = { outlasting: enclosing };
       this.#closed.promise = new Promise((resolve) => { this.#closed.resolve = resolve; });
       this.#keep();
       this.#client.close();

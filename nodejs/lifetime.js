@@ -9,8 +9,9 @@
 // Nothing that the event loop can reach refers to an idle Redlock, so it is collected when the program drops it, and its client is
 // then closed. While a Redlock is busy, the reference to it is a strong one.
 
-const { clearInterval, setInterval } = require('./clock.js');
+const { clearInterval, now, setInterval } = require('./clock.js');
 const { outside } = require('./outside.js');
+const { openClient } = require('./remote.js');
 
 const TIMER_MAX_MS = 2 ** 31 - 1;
 
@@ -32,7 +33,9 @@ function closeAll() {
   } finally {
     process.reallyExit = reallyExit;
   }
+  const since = now();
   for (const client of open) client.closeNow();
+  for (const client of open) client.awaitEnd?.(since);
   exit?.();
 }
 
@@ -69,18 +72,18 @@ class Lifetime {
   #timer;
 
   /** @param report gets the events of the client. It must refer to the Redlock, and the Redlock to it. */
-  constructor(Client, servers, options, report) {
+  constructor(servers, options, report) {
     this.#report = new WeakRef(report);
     // The context of the caller (AsyncLocalStorage) may refer to the Redlock, too.
-    this.client = outside(Lifetime.#create, this, Client, servers, detached(options));
+    this.client = outside(Lifetime.#create, this, servers, detached(options));
     this.#timer = outside(setInterval, nothing, TIMER_MAX_MS).unref();
     dropped.register(report, this.client, this);
     if (open.size === 0) process.on('exit', closeAll);
     open.add(this.client);
   }
 
-  static #create(lifetime, Client, servers, options) {
-    return new Client(servers, options, (id, event, why, answer) => lifetime.#deliver(id, event, why, answer));
+  static #create(lifetime, servers, options) {
+    return openClient(servers, options, (id, event, why, answer) => lifetime.#deliver(id, event, why, answer));
   }
 
   #deliver(id, event, why, answer) {
@@ -88,9 +91,9 @@ class Lifetime {
     if (event === 'closed' || event === 'broken') this.#end();
   }
 
-  /** A busy client is not collected, and keeps the process alive. */
-  set isBusy(isBusy) {
-    if (isBusy) this.#timer.ref();
+  /** A busy client is not collected. One that the program waits for also keeps the process alive. */
+  update(isBusy, isAwaited) {
+    if (isAwaited) this.#timer.ref();
     else this.#timer.unref();
     this.#kept = isBusy ? this.#report.deref() : undefined;
   }

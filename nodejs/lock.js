@@ -3,7 +3,7 @@
 
 const { AsyncResource } = require('./builtins.js').async_hooks;
 const { nextTick, now } = require('./clock.js');
-const { RedlockError, errorOf, shown } = require('./errors.js');
+const { RedlockError, errorOf, shown, warn } = require('./errors.js');
 const { allowListeners } = require('./signals.js');
 const { checkStack } = require('./stack.js');
 
@@ -11,10 +11,14 @@ const OVER = 'the lease has expired while this process was paused or its event l
 const ENDINGS = { ELOST: 'the lock was deleted on the servers: another client may hold it', ECLOSED: 'the client is closed' };
 const NOT_HELD = 'not held: the lock was released, or its lease has expired';
 const RELEASED = 'the lock was released during this call';
-const EVENT_OF = { extend: 'extended', release: 'released', leave: 'left' };
+const EVENT_OF = { extend: 'extended', release: 'released', keep: 'released', leave: 'left' };
+const DROPPED = 'it was garbage-collected while it was held, so its lease is no longer renewed: keep the lock in a variable, and release it';
+const BY_DEFAULT = 2; // See Client.renewal().
 
 const dispose = Symbol.asyncDispose ?? Symbol('dispose');
 let holdingOf; // Returns the Holding of a Lock.
+// The locks that are renewed only by default. A Holding must not refer to its Lock.
+const droppable = new FinalizationRegistry((holding) => holding.forsake());
 
 /** Calls one of the program's callbacks. An exception is rethrown on the next tick, outside the library. */
 function notify(listener, value) {
@@ -56,12 +60,17 @@ class Holding {
   #onWaiting;
   #since = Math.floor(now());
   #token;
+  #scope;
+  #renewsByDefault = false;
+  scopeName; // For using(), once the work has begun: see scopes.js.
 
   /**
-   * @param owner provides the Watch, and over(id), which is called once the lock is neither held nor pending.
+   * @param owner provides the Watch; awaits(id, isAwaited), which sets whether the lock keeps the process alive; and over(id),
+   * which is called once nothing needs the lock's keys.
    * @param token the caller-supplied owner token, if any.
+   * @param scope is set for using().
    */
-  constructor(client, owner, id, name, onWaiting, token) {
+  constructor(client, owner, id, name, onWaiting, token, scope) {
     this.client = client;
     this.id = id;
     this.name = name;
@@ -69,7 +78,7 @@ class Holding {
     this.#owner = owner;
     this.#onWaiting = onWaiting;
     this.#token = token;
-    this.lock = new Lock(this);
+    this.#scope = scope;
   }
 
   #error(why, code) { return errorOf(why, this.name, code); }
@@ -92,15 +101,28 @@ class Holding {
     if (this.#work && what !== 'extend') this.#work.alarm = this.interruption();
     const event = EVENT_OF[what];
     if (this.#pending[event]) return this.#pending[event].promise;
-    if (this.#ended) return Promise.reject(this.#loss ?? new RedlockError('EEXPIRED', NOT_HELD, this.name));
-    if (what === 'release') this.#isDone = true;
+    if (this.#ended) {
+      if (event === 'released') this.#drop();
+      return Promise.reject(this.#loss ?? new RedlockError('EEXPIRED', NOT_HELD, this.name));
+    }
+    if (event === 'released') this.#isDone = true;
+    if (this.#renewsByDefault) this.#owner.awaits(this.id, true);
     const promise = this.expect(event);
     if (what === 'leave') this.client.leave(this.id);
     else this.client.act(this.id, what);
     return promise;
   }
 
-  beginWork() { this.#work = { alarm: undefined }; }
+  beginWork(scopeName) {
+    this.#work = { alarm: undefined };
+    this.scopeName = scopeName;
+  }
+
+  forsake() {
+    if (this.#isOver) return;
+    warn(`lock '${shown(this.name)}': ${DROPPED}`);
+    this.client.forsake(this.id);
+  }
 
   /**
    * Aborts the work of using() when the process exits, because it may have started child processes. For a lock from
@@ -118,7 +140,7 @@ class Holding {
   }
 
   /**
-   * Releases or leaves the lock after the work is done. ENOQUORUM does not make the work fail, because the library
+   * Releases or keeps the lock after the work is done. ENOQUORUM does not make the work fail, because the library
    * retries the other servers later, or the lease expires.
    */
   async end(what) {
@@ -168,14 +190,23 @@ class Holding {
     // The lock may have been granted just as it was canceled. The library then releases or leaves it when it is
     // dropped.
     const ended = !this.#begun ? error ?? canceled : event === 'released' || (event === 'left' && !error);
-    if (!this.#begun) this.grantedAt = Math.floor(now());
+    const lock = this.#begun || ended ? undefined : this.#grant();
     this.#begun = true;
     this.#isDone ||= event === 'left' && !error;
     this.#canceled = undefined;
     if (ended) this.#finish();
+    else if (this.#renewsByDefault) this.#owner.awaits(this.id, Object.keys(this.#pending).length > 0);
     if (canceled && (!error || error.code === 'ECANCELED')) wait.reject(canceled.reason);
     else if (error) wait.reject(error);
-    else wait.resolve(this.lock);
+    else wait.resolve(lock);
+  }
+
+  #grant() {
+    const lock = new Lock(this);
+    this.grantedAt = Math.floor(now());
+    this.#renewsByDefault = this.client.renewal(this.id) === BY_DEFAULT;
+    if (this.#renewsByDefault) droppable.register(lock, this, this);
+    return lock;
   }
 
   #finish(loss) {
@@ -186,7 +217,14 @@ class Holding {
     // overtake an extend.
     for (const { reject } of Object.values(this.#pending)) reject(loss ?? new RedlockError('ECANCELED', RELEASED, this.name));
     this.#pending = {};
-    this.#owner.over(this.id);
+    if (this.#renewsByDefault) droppable.unregister(this);
+    // The keys that remain after a loss or a close keep other clients out while the work stops. They are released when it ends.
+    if (loss && this.#scope && this.#begun && !this.#isDone) this.#owner.awaits(this.id, false);
+    else this.#drop();
+  }
+
+  #drop() {
+    this.#owner?.over(this.id);
     this.#owner = this.#onWaiting = undefined; // A finished lock must not keep its client from being collected.
   }
 
@@ -245,6 +283,8 @@ class Holding {
       else this.#keepCurrent(controller.signal);
       this.#abort = bound((reason) => controller.abort(reason));
       this.#controller = controller;
+      // The work may depend on the signal alone, through a listener or AbortSignal.any(), which leave no reference to it.
+      if (this.#renewsByDefault) droppable.unregister(this);
     }
     return this.#controller.signal;
   }

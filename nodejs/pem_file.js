@@ -35,37 +35,40 @@ function readFile(file, max) {
       if (sum > max) throw new Error(`larger than ${max / 2 ** 20} MiB`);
       chunks.push(Buffer.from(buffer.subarray(0, size)));
     }
-    return [withoutMarks(Buffer.concat(chunks)), stats];
+    return [withoutMarks(Buffer.concat(chunks)), versionOf(stats)];
   } finally {
     fs.closeSync(fd);
   }
 }
 
-const isSame = (a, b) => ['dev', 'ino', 'size', 'mtimeMs'].every((name) => a[name] === b[name]);
+const versionOf = (stats) => stats.isFile() ? [stats.dev, stats.ino, stats.size, stats.mtimeMs].join() : undefined;
 
 class PemFile {
   bytes;
-  #path;
-  #max;
-  #stats; // The fs.Stats of the file when the bytes were read.
+  path;
+  max;
+  version; // Identifies the state of the file when the bytes were read. It is undefined for a pipe.
 
   /** Reads the file. Throws if that fails, or if it has more than @max bytes. */
-  constructor(file, max) {
-    [this.bytes, this.#stats] = readFile(file, max);
-    this.#path = path.isAbsolute(file) ? file : path.resolve(file); // The program may call chdir().
-    this.#max = max;
+  static read(file, max) {
+    const [bytes, version] = readFile(file, max);
+    // The program may call chdir().
+    return new PemFile({ bytes, version, max, path: path.isAbsolute(file) ? file : path.resolve(file) });
   }
+
+  /** @param members may be a PemFile that another thread has sent. */
+  constructor(members) { Object.assign(this, members, { bytes: Buffer.from(members.bytes) }); }
 
   /** Returns whether the bytes have changed. If it throws, they have not. */
   refresh() {
-    if (!this.#stats.isFile()) return false; // A pipe can be read only once.
-    const stats = fs.statSync(this.#path), before = this.bytes;
+    if (this.version === undefined) return false; // A pipe can be read only once.
+    const stats = fs.statSync(this.path), before = this.bytes;
     if (!stats.isFile()) throw new Error('not a regular file');
     try {
-      [this.bytes, this.#stats] = readFile(this.#path, this.#max);
+      [this.bytes, this.version] = readFile(this.path, this.max);
     } catch (error) {
       // A program that has dropped its privileges still has the current contents.
-      if (!isSame(stats, this.#stats)) throw error;
+      if (versionOf(stats) !== this.version) throw error;
     }
     return !this.bytes.equals(before);
   }

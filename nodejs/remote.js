@@ -1,127 +1,162 @@
 'use strict';
 // A proxy with the interface of client.js. The real client runs in a worker thread (worker.js), where it renews leases
 // even while this thread is busy.
+//
+// Every client is opened in this thread, so that the constructor can throw, and reads each file only once. Before it
+// connects, a copy of its state is offered to the worker thread. The original is kept until that thread has accepted
+// the copy, and takes over if it does not.
+//
+// All operations pass through the worker thread, not only renewals. Node.js cannot share a connection between threads,
+// and new connections that are opened only when this thread is blocked could fail on servers that are healthy.
 
-const { path, worker_threads: { MessageChannel, Worker, receiveMessageOnPort } } = require('./builtins.js');
-const { commonClock, setImmediate, slept } = require('./clock.js');
+const { util: { types: { isUint8Array } }, worker_threads: { MessageChannel, receiveMessageOnPort } } = require('./builtins.js');
+const { OFFERED, RUNNING, ENDED, Outbox, readSettings } = require('./channel.js');
 const local = require('./client.js');
+const { clock, now, setImmediate } = require('./clock.js');
 const { askFor } = require('./credentials.js');
-const { isDenied } = require('./paths.js');
+const { warn } = require('./errors.js');
 const { checkEntry } = require('./stack.js');
+const { join } = require('./thread.js');
+const { checkIdentity } = require('./tls.js');
 
-// The longest that an exit waits for the worker thread. The library limits the wait for the servers, but with many locks or on a busy
-// machine, the thread can need seconds to send the releases.
-const END_MS = 5000;
-const BUNDLED = 'option worker: a worker thread cannot start from a bundle: mark the package libredlock as external in your bundler, ' +
-  'and deploy it in node_modules';
-const NO_WORKERS = 'option worker: the permission model of Node.js denies worker threads: allow them with --allow-worker';
+// The longest that this thread waits for the worker thread. The library limits the wait for the servers, but with many locks or on a
+// busy machine, the thread can need seconds to send the releases.
+const WAIT_MS = 5000;
 
-/**
- * Functions cannot be sent to a worker, so only their options' names are. The same goes for symbols, which no option
- * accepts.
- */
-function split(options) {
-  const values = {}, functions = [];
+const warned = new Set();
+
+function warnOfMainThread(why) {
+  if (warned.has(why)) return;
+  warned.add(why);
+  warn(`leases are renewed on the main thread, and expire if it is blocked (set worker: false to accept that), because ${why}`);
+}
+
+/** Commands are sent later, and the program may reuse its arrays before that. */
+const copyOf = (value) => Array.isArray(value) ? Array.from(value, copyOf) : isUint8Array(value) ? new Uint8Array(value) : value;
+
+/** Returns options that can be sent. The library needs only the type of a function, or of an object, which it rejects. */
+function sendable(options) {
+  const copy = {};
   for (const [name, value] of Object.entries(options)) {
-    if (name === 'signal' || name === 'worker') continue;
-    if (['function', 'symbol'].includes(typeof value)) functions.push(name);
-    else values[name] = value;
+    if (name === 'signal') continue;
+    if (typeof value === 'function') copy[name] = { isFunction: true };
+    else if (typeof value !== 'object' || value === null || isUint8Array(value)) copy[name] = copyOf(value);
+    else copy[name] = Array.isArray(value) ? [] : {};
   }
-  return { values, functions };
+  return copy;
 }
 
-/** Returns an error that names the option that cannot be sent to a worker. */
-function cloneError(options) {
-  const { port1 } = new MessageChannel();
-  const isWrong = ([, value]) => {
-    try {
-      port1.postMessage(value);
-      return false;
-    } catch {
-      return true;
-    }
-  };
-  const [name] = Object.entries(options).find(isWrong) ?? ['worker'];
-  port1.close();
-  // The message of Node.js would quote the value.
-  return { code: 'EINVAL', text: `option ${name}: its value cannot be sent to a worker thread`, servers: [] };
-}
-
-/** Functions and objects of Node.js, such as a SecureContext, cannot be cloned, or arrive empty. */
-function checkTls(options = {}) {
-  for (const [name, value] of Object.entries(options)) {
-    if (typeof value === 'function' || (value && ['secureContext', 'signal'].includes(name))) {
-      throw { code: 'EINVAL', text: `option tls.${name}: cannot be sent to a worker thread: remove either this option or worker`, servers: [] };
-    }
-  }
-}
+/** A message is made of the outermost context's arrays and objects, which Jest does not accept as equal to those of a test. */
+const ownList = (list) => list && Array.from(list, (each) => ({ ...each }));
+const ownReason = (why) => why && { ...why, servers: ownList(why.servers), lists: ownList(why.lists) };
 
 class Client {
   warning;
-  #worker;
+  #options;
   #port;
-  #leases = new Map(); // The cached state of each lease: fence, permit, token, expiry time, and why it was lost.
+  #outbox;
+  #thread;
+  #spare; // Until the worker thread has started the client: the original, and the commands that it has missed.
+  #leases = new Map(); // The cached state of each lease.
   #events = [];
   #isClosed = false; // Once this is set, no lock counts as held, whatever the worker thread has reported.
-  #isOver = false; // Whether the final event, 'closed' or 'broken', has arrived.
-  #ended = new Int32Array(new SharedArrayBuffer(4));
+  #isOver = false; // Whether the worker thread has sent its last message.
+  #phase = new Int32Array(new SharedArrayBuffer(4));
 
-  constructor(servers, options, report) {
-    // In a bundle, a worker.js beside this code would be somebody else's.
-    if (module.filename === undefined) throw { code: 'EUNSUPPORTED', text: BUNDLED, servers: [] };
-    checkTls(options.tls);
-    this.warning = local.Client.check(servers, options);
-    this.report = report;
-    this.credentials = options.credentials;
-    const { port1, port2 } = new MessageChannel();
-    this.#port = port1;
+  /** Throws an Error with the reason if @original cannot move to the worker thread. */
+  constructor(original, options) {
+    const saved = original.save(), { port1, port2 } = new MessageChannel();
+    const offer = {
+      port: port2, phase: this.#phase, saved, settings: readSettings(saved.sockets.tls.isOpen),
+      hasCredentials: options.credentials !== undefined, hasCheck: Boolean(options.tls?.checkServerIdentity),
+    };
     try {
-      this.#worker = new Worker(path.join(__dirname, 'worker.js'), {
-        workerData: { port: port2, servers, options: split(options), ended: this.#ended, slept }, transferList: [port2],
-        // Do not preload the program's modules into this thread.
-        execArgv: [], env: { ...process.env, NODE_OPTIONS: '' },
-      });
+      this.#thread = join(offer, [port2, saved.memory.buffer], (why) => this.#stopped(why));
     } catch (error) {
       port1.close();
-      if (isDenied(error)) throw { code: 'EUNSUPPORTED', text: NO_WORKERS, servers: [] };
-      throw error.name === 'DataCloneError' ? cloneError(split(options).values) : error;
+      throw error;
     }
-    this.#worker.on('error', (error) => this.#break(error.text ?? error.message));
-    this.#worker.on('exit', (status) => this.#break(`it exited with status ${status}`));
-    this.#port.on('message', (message) => {
-      this.#take(message);
+    this.warning = original.warning;
+    this.report = original.report;
+    this.#options = options;
+    this.#spare = { original, commands: [] };
+    this.#outbox = new Outbox(port1);
+    this.#port = port1.on('message', (items) => {
+      this.#take(items);
       this.#deliver();
     });
-    this.#worker.unref();
-    this.#port.unref();
+    port1.unref();
+    if (this.#thread.isLimited) { // The next client may need the address space of the original.
+      Atomics.wait(this.#phase, 0, OFFERED, WAIT_MS);
+      this.#receive();
+    }
   }
 
+  // ---- If the worker thread fails ----
+
   /** Handles the exit of the worker thread, which is an error unless it has sent its final event. */
-  #break(why) {
+  #stopped(why) {
+    const text = `the worker thread has stopped: ${why}`;
     this.#receive();
-    this.#take(['event', undefined, 'broken', { code: 'EFAULT', text: `the worker thread has stopped: ${why}`, servers: [] }]);
+    this.#take([this.#spare && this.#withdraw() ? ['refused', text] : ['event', undefined, 'broken', { code: 'EFAULT', text, servers: [] }]]);
+    Atomics.store(this.#phase, 0, ENDED);
     this.#deliver();
   }
 
-  #post(...command) { this.#port.postMessage(command); }
+  /** Returns true if the worker thread has not started the client, and makes sure that it will not. */
+  #withdraw() { return Atomics.compareExchange(this.#phase, 0, OFFERED, ENDED) !== RUNNING; }
+
+  /** Runs the original after all. From now on, the methods of this object are those of the original. */
+  #fallBack(why) {
+    const { original, commands } = this.#spare;
+    this.#spare = undefined;
+    for (const name of Object.getOwnPropertyNames(local.Client.prototype)) {
+      if (name !== 'constructor') this[name] = original[name].bind(original);
+    }
+    warnOfMainThread(why);
+    original.start();
+    for (const [name, ...values] of commands) original[name](...values);
+  }
 
   // ---- What the worker thread reports ----
 
-  #take([kind, id, ...rest]) {
-    if (this.#isOver) return;
-    this.#isOver = kind === 'event' && (rest[0] === 'closed' || rest[0] === 'broken');
-    if (kind === 'lease') this.#leases.set(id, { ...this.#leases.get(id), ...rest[0] });
-    else this.#events.push([kind, id, ...rest]);
-  }
-
-  #deliver() {
-    for (const [kind, ...values] of this.#events.splice(0)) {
-      if (kind === 'event') this.report(...values);
-      else this.#answer(...values);
+  #take(items) {
+    for (const item of items) {
+      if (this.#isOver) return;
+      const [kind, id] = item;
+      if (kind === 'lease') {
+        const [, , until, renewal, fence, permit, token] = item;
+        this.#leases.set(id, { until, renewal, fence, permit, token, ending: undefined, isDisclosed: false });
+      } else if (kind === 'until') {
+        if (this.#leases.has(id)) Object.assign(this.#leases.get(id), { until: item[2], ending: item[3] });
+      } else if (kind === 'started') {
+        this.#spare = undefined;
+      } else {
+        this.#events.push(item);
+        if (kind === 'refused' || (kind === 'event' && (item[2] === 'closed' || item[2] === 'broken'))) this.#end();
+      }
     }
   }
 
-  async #answer(question, server) { this.#post('answer', question, await askFor(this.credentials, server)); }
+  #end() {
+    this.#isOver = true;
+    this.#port.close();
+    this.#thread.leave();
+  }
+
+  #deliver() {
+    for (const [kind, id, what, why, answer] of this.#events.splice(0)) {
+      if (kind === 'event') this.report(id, what, ownReason(why), typeof answer === 'object' ? { ...answer } : answer);
+      else if (kind === 'ask') this.#answer(id, what, why, answer);
+      else this.#fallBack(id);
+    }
+  }
+
+  async #answer(question, what, server, certificate) {
+    const { credentials, tls } = this.#options;
+    const answer = what === 'credentials' ? await askFor(credentials, server) : checkIdentity(tls, server, certificate);
+    this.#outbox.add(['answer', question, answer]);
+  }
 
   // Reads the messages that have queued up while this thread was busy. Leases are updated now, and events delivered
   // later.
@@ -144,28 +179,29 @@ class Client {
 
   // ---- The interface of client.js ----
 
-  begin(id, what, names, options) {
-    const given = split(options);
-    try {
-      this.#post('begin', id, what, names, given);
-    } catch {
-      this.report(id, what === 'acquire' ? 'acquired' : 'extended', cloneError(given.values));
-    }
+  #post(...command) {
+    this.#spare?.commands.push(command);
+    this.#outbox.add(command);
   }
+
+  begin(id, what, names, options, scope) { this.#post('begin', id, what, copyOf(names), sendable(options), scope); }
   act(id, what) { this.#post('act', id, what); }
   leave(id) { this.#post('leave', id); }
   cancel(id) { this.#post('cancel', id); }
   confirm(id) { this.#post('confirm', id); }
+  forsake(id) { this.#post('forsake', id); }
+  outlast(id) { this.#post('outlast', id); }
   drop(id) {
     this.#leases.delete(id);
-    this.#post('drop', id);
+    this.#outbox.addLater(['drop', id]);
   }
-  held(id) { return (this.#lease(id)?.until ?? 0) > commonClock(); }
+  held(id) { return (this.#lease(id)?.until ?? 0) > clock(); }
   ending(id) {
     if (this.held(id)) return undefined;
     return this.#isClosed ? 'ECLOSED' : this.#leases.get(id)?.ending ?? 'EEXPIRED';
   }
-  validity(id) { return Math.max(0, Math.floor((this.#lease(id)?.until ?? 0) - commonClock())); }
+  validity(id) { return Math.max(0, Math.floor((this.#lease(id)?.until ?? 0) - clock())); }
+  renewal(id) { return this.#leases.get(id)?.renewal ?? 0; }
   fence(id) { return this.#valid(id)?.fence ?? 0; }
   permit(id) { return this.#valid(id)?.permit ?? -1; }
   /**
@@ -180,24 +216,46 @@ class Client {
     }
     return lease?.token;
   }
-  peek(id, name) { this.#post('peek', id, name); }
+  peek(id, name) { this.#post('peek', id, copyOf(name)); }
   metrics(id, label) { this.#post('metrics', id, label); }
   drain(id) { this.#post('drain', id); }
-  setNodes(id, servers) { this.#post('setNodes', id, servers, { ...process.env }); }
+  setNodes(id, servers) {
+    this.#outbox.add(['settings', readSettings(true)]);
+    this.#post('setNodes', id, servers);
+  }
   leaveNodes(id) { this.#post('leaveNodes', id); }
   close() {
     this.#isClosed = true;
     this.#post('close');
   }
 
-  /**
-   * The worker thread ends with this process, so wait until its client is closed. Sending the releases is not enough: a server that
-   * fails to write an earlier reply drops the requests that it has not read.
-   */
   closeNow() {
+    if (this.#withdraw()) return;
+    this.#post('endScopes');
     this.close();
-    Atomics.wait(this.#ended, 0, 0, END_MS);
+    this.#outbox.flush();
   }
+
+  /**
+   * Call this after closeNow(). The worker thread ends with this process, so wait until its client is closed. Sending the releases
+   * is not enough: a server that fails to write an earlier reply drops the requests that it has not read.
+   * @param since when the exit began, so that all clients share one time limit.
+   */
+  awaitEnd(since) { Atomics.wait(this.#phase, 0, RUNNING, since + WAIT_MS - now()); }
 }
 
-module.exports = { Client };
+/** Opens a client, in the worker thread if the options and the process allow that. Throws { code, text }. */
+function openClient(servers, options, report) {
+  const client = new local.Client(options, report);
+  client.open(servers, options);
+  try {
+    if (options.worker !== false) return new Client(client, options);
+  } catch (error) {
+    if (options.worker) throw error.text ? error : { code: 'EUNSUPPORTED', text: `option worker: ${error.message}` };
+    warnOfMainThread(error.text ?? error.message);
+  }
+  client.start();
+  return client;
+}
+
+module.exports = { openClient };

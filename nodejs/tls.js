@@ -1,7 +1,9 @@
 'use strict';
 // TLS through Node.js: loads certificates and keys, and classifies connection failures.
 
-const { crypto: { X509Certificate, createPrivateKey }, net, tls } = require('./builtins.js');
+const {
+  crypto: { X509Certificate, createPrivateKey }, net, tls, util: { types: { isUint8Array } }, worker_threads: { MessageChannel },
+} = require('./builtins.js');
 const { errorText } = require('./errors.js');
 const { DENIED, isDenied, shownPath } = require('./paths.js');
 const { PemFile } = require('./pem_file.js');
@@ -63,16 +65,70 @@ const alsoAccepting = (otherHosts) => (host, certificate) => {
   return error && otherHosts.every((other) => tls.checkServerIdentity(other, certificate)) ? error : undefined;
 };
 
+/** Restores the Buffers of a certificate and its issuers, which arrive from another thread as Uint8Arrays. */
+function restoreBuffers(certificate) {
+  for (let each = certificate; each?.raw && !Buffer.isBuffer(each.raw); each = each.issuerCertificate) {
+    for (const [name, value] of Object.entries(each)) if (isUint8Array(value)) each[name] = Buffer.from(value);
+  }
+  return certificate;
+}
+
+/** Calls the program's checkServerIdentity for a worker thread. Returns the members of its error, or undefined if there is none. */
+function checkIdentity(options, host, certificate) {
+  let error;
+  try {
+    error = options.checkServerIdentity(host, restoreBuffers(certificate));
+  } catch (thrown) {
+    error = thrown || true;
+  }
+  if (!error) return undefined;
+  const texts = ['code', 'host', 'message', 'reason'].filter((name) => typeof error[name] === 'string').map((name) => [name, error[name]]);
+  return { ...Object.fromEntries(texts), hasCertificate: Boolean(error.cert) };
+}
+
+/** Functions and objects of Node.js, such as a SecureContext, cannot be sent to another thread, or arrive empty. */
+function checkSendable(name, value) {
+  const refusal = { code: 'EINVAL', text: `option tls.${name}: cannot be sent to a worker thread`, servers: [] };
+  if (value && (name === 'secureContext' || name === 'signal')) throw refusal;
+  const { port1 } = new MessageChannel();
+  try {
+    port1.postMessage(value);
+  } catch {
+    throw refusal; // The message of Node.js would quote the value.
+  } finally {
+    port1.close();
+  }
+}
+
 class Tls {
   #given;
+  #verify;
   #files = {};
   #contents = {}; // A PemFile for each of the files.
   #isParsed = false;
   #last; // Options for connections, with what was read from the files.
 
-  /** @param given the option `tls`. */
-  constructor(given = {}) {
+  /**
+   * @param given the option `tls`.
+   * @param verify(host, certificate) replaces checkServerIdentity in a worker thread. It resolves to the result of checkIdentity().
+   */
+  constructor(given = {}, verify = undefined) {
+    this.#verify = verify;
     this.#given = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined && value !== null));
+  }
+
+  /** Throws { code, text } if an option cannot be sent to another thread. */
+  save() {
+    const given = Object.entries(this.#given).filter(([name]) => name !== 'checkServerIdentity' && !SOCKET_OPTIONS.includes(name));
+    for (const [name, value] of given) checkSendable(name, value);
+    return { given: Object.fromEntries(given), files: this.#files, contents: this.#contents, isOpen: this.#last !== undefined };
+  }
+
+  restore({ given, files, contents, isOpen }) {
+    this.#given = given;
+    this.#files = files;
+    for (const [name, members] of Object.entries(contents)) this.#contents[name] = new PemFile(members);
+    if (isOpen) this.#parse();
   }
 
   /** @param files the paths { ca, cert, key }. Throws if a file or an option cannot be used. */
@@ -81,7 +137,7 @@ class Tls {
       if (name in this.#given && typeof this.#given[name] !== type) throw new Error(`option tls.${name}: expected a ${type}`);
     }
     this.#files = Object.fromEntries(Object.entries(files).filter(([, file]) => file !== ''));
-    this.#forEachFile((name, file) => { this.#contents[name] = new PemFile(file, fileMax); });
+    this.#forEachFile((name, file) => { this.#contents[name] = PemFile.read(file, fileMax); });
     this.#parse();
   }
 
@@ -143,13 +199,26 @@ class Tls {
     }
   }
 
-  /** Starts TLS on a connected socket. @param otherHosts see host_tls_allow() in lib/wasm/host.h. */
+  /**
+   * Starts TLS on a connected socket. The result emits 'trusted' once the handshake and the check of the certificate have succeeded.
+   * @param otherHosts see host_tls_allow() in lib/wasm/host.h.
+   */
   connect(socket, host, otherHosts) {
     const { servername } = this.#given;
     const name = (servername || host).replace(/%.*|\.$/, '');
     const defaults = otherHosts && !servername ? { checkServerIdentity: alsoAccepting(otherHosts) } : {};
+    let unchecked; // The arguments of checkServerIdentity, which cannot wait for another thread.
+    if (this.#verify) defaults.checkServerIdentity = (...values) => { unchecked = values; };
     // The certificate must match `host`. SNI does not allow IP addresses, and an empty servername turns it off.
-    return tls.connect({ ...defaults, ...this.#last, socket, host: name, servername: servername === '' || net.isIP(name) ? '' : name });
+    const secure = tls.connect({ ...defaults, ...this.#last, socket, host: name, servername: servername === '' || net.isIP(name) ? '' : name });
+    return secure.once('secureConnect', () => unchecked ? this.#checkElsewhere(secure, ...unchecked) : secure.emit('trusted'));
+  }
+
+  async #checkElsewhere(socket, host, certificate) {
+    const error = await this.#verify(host, certificate);
+    const rejects = (this.#given.rejectUnauthorized ?? process.env.NODE_TLS_REJECT_UNAUTHORIZED !== '0') !== false;
+    if (error && rejects) socket.destroy(Object.assign(new Error(), error, { cert: error.hasCertificate && certificate }));
+    else if (!socket.destroyed) socket.emit('trusted');
   }
 }
 
@@ -168,4 +237,4 @@ function failureOf(error) {
   return { cause: CAUSES.get(error.code) ?? OTHER, text: error.reason ?? errorText(error) };
 }
 
-module.exports = { Tls, failureOf };
+module.exports = { Tls, checkIdentity, failureOf };

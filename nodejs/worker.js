@@ -1,111 +1,150 @@
 'use strict';
-// A client in a worker thread: see remote.js for the other side.
+// The worker thread, which runs any number of clients: see remote.js for the other side.
+//
+// It runs from worker_source.js. If it needs another file, add that to the list in tools/package/npm_package.sh.
 
-const { workerData } = require('./builtins.js').worker_threads;
+const { parentPort, workerData } = require('./builtins.js').worker_threads;
+const { OFFERED, RUNNING, ENDED, Outbox, applySettings } = require('./channel.js');
 const { Client } = require('./client.js');
-const { clearTimeout, commonClock, setImmediate, setTimeout, share } = require('./clock.js');
+const { clearTimeout, clock, setImmediate, setTimeout, share } = require('./clock.js');
 const { Described } = require('./credentials.js');
+const { compile } = require('./machine.js');
 
 // The library does not report renewals, so a timer polls each lease that is being renewed. The main thread learns of a
 // renewal within this fraction of the remaining validity, or within POLL_MIN_MS if that is longer.
 const POLL_FRACTION = 1 / 8, POLL_MIN_MS = 4;
 const NEWER_MS = 2;
 
-const { port, ended, slept } = workerData;
+const { compiled, slept } = workerData;
+compile(compiled);
 share(slept);
-const held = new Map(); // The expiry time of each lease, as last sent to the main thread.
-const renewed = new Map(); // The leases with the renew option, each with its polling timer once it is held.
-const questions = new Map();
-let last = 0, [sleptBefore] = slept;
 
-const optionsOf = ({ values, functions }) => ({ ...values, ...Object.fromEntries(functions.map((name) => [name, () => {}])) });
+/** One client, and its connection to the proxy. */
+class Guest {
+  #client;
+  #port;
+  #outbox;
+  #phase;
+  #held = new Map(); // For each lease: its expiry time as last sent, and its polling timer if it is renewed.
+  #questions = new Map();
+  #last = 0;
+  #slept = slept[0];
+  #isOver = false;
 
-function ask(server) {
-  return new Promise((resolve, reject) => {
-    questions.set(++last, { resolve, reject });
-    port.postMessage(['ask', last, server]);
-  });
-}
-
-function sendLease(id, more = {}) {
-  const until = commonClock() + client.validity(id);
-  held.set(id, until);
-  port.postMessage(['lease', id, { until, ...more }]);
-}
-
-function report(id, event, why, answer) {
-  if ((event === 'acquired' || event === 'extended') && why === undefined) {
-    sendLease(id, { fence: client.fence(id), permit: client.permit(id), token: client.undisclosedToken(id) });
-    if (renewed.has(id)) poll(id);
-  } else if (held.has(id) && client.ending(id)) { // Update the cached state before sending the event.
-    forget(id);
-    port.postMessage(['lease', id, { until: 0, token: undefined, fence: 0, permit: -1, ending: client.ending(id) }]);
+  constructor(port, phase) {
+    this.#port = port;
+    this.#outbox = new Outbox(port);
+    this.#phase = phase;
   }
-  port.postMessage(['event', id, event, why, answer]);
-  if (event === 'closed' || event === 'broken') end();
+
+  start({ saved, settings, hasCredentials, hasCheck }) {
+    const options = {
+      credentials: hasCredentials ? (server) => this.#credentials(server) : undefined,
+      verify: hasCheck ? (host, certificate) => this.#ask('identity', host, certificate) : undefined,
+    };
+    try {
+      applySettings(settings);
+      this.#client = new Client(options, (...event) => this.#report(...event), () => this.#pollAfterSuspension(), saved);
+    } catch (error) {
+      this.#outbox.add(['refused', error.text ?? error.message]);
+    }
+    if (!this.#client || Atomics.compareExchange(this.#phase, 0, OFFERED, RUNNING) !== OFFERED) {
+      this.#end();
+      return;
+    }
+    this.#outbox.add(['started']);
+    this.#outbox.flush();
+    Atomics.notify(this.#phase, 0);
+    this.#port.on('message', (commands) => {
+      for (const [name, ...values] of commands) if (!this.#isOver) this.#obey(name, values);
+    });
+    this.#client.start();
+  }
+
+  /** Wakes a program that waits to exit. TLS sends once in each turn of the loop, so the last requests may need another one. */
+  #end() {
+    this.#isOver = true;
+    for (const id of this.#held.keys()) this.#forget(id);
+    this.#outbox.flush();
+    this.#port.close();
+    setImmediate(() => {
+      Atomics.store(this.#phase, 0, ENDED);
+      Atomics.notify(this.#phase, 0);
+    });
+  }
+
+  #obey(name, values) {
+    const [id] = values;
+    if (name === 'answer') {
+      this.#questions.get(id)(values[1]);
+      this.#questions.delete(id);
+    } else if (name === 'settings') {
+      applySettings(...values);
+    } else {
+      if (name === 'drop' || (name === 'act' && values[1] !== 'extend')) this.#forget(id);
+      this.#client[name](...values);
+    }
+  }
+
+  // ---- The program's callbacks, which run in its own thread ----
+
+  #ask(...question) {
+    return new Promise((resolve) => {
+      this.#questions.set(++this.#last, resolve);
+      this.#outbox.add(['ask', this.#last, ...question]);
+    });
+  }
+
+  async #credentials(server) {
+    const secret = await this.#ask('credentials', server);
+    if (secret.why !== undefined) throw new Described(secret.why);
+    return secret;
+  }
+
+  // ---- Events, and the proxy's copy of each lease ----
+
+  #report(id, event, why, answer) {
+    const client = this.#client;
+    if ((event === 'acquired' || event === 'extended') && why === undefined) {
+      const until = clock() + client.validity(id), renewal = client.renewal(id);
+      this.#forget(id);
+      this.#held.set(id, { until, timer: undefined });
+      this.#outbox.add(['lease', id, until, renewal, client.fence(id), client.permit(id), client.undisclosedToken(id)]);
+      if (renewal !== 0) this.#poll(id);
+    } else if (this.#held.has(id) && client.ending(id)) { // Update the copy before sending the event.
+      this.#forget(id);
+      this.#outbox.add(['until', id, 0, client.ending(id)]);
+    }
+    this.#outbox.add(why === undefined && answer === undefined ? ['event', id, event] : ['event', id, event, why, answer]);
+    if (event === 'closed' || event === 'broken') this.#end();
+  }
+
+  #poll(id) {
+    const lease = this.#held.get(id), time = clock(), validity = this.#client.validity(id);
+    if (time + validity > lease.until + NEWER_MS) {
+      lease.until = time + validity;
+      this.#outbox.add(['until', id, lease.until]);
+    }
+    clearTimeout(lease.timer);
+    // Node.js keeps a timer list for each distinct duration, so round to a power of two.
+    const pause = 2 ** Math.floor(Math.log2(Math.max(validity * POLL_FRACTION, POLL_MIN_MS)));
+    lease.timer = setTimeout(() => this.#poll(id), pause);
+  }
+
+  /** Timers stop while the computer is suspended, so they are all late afterwards. */
+  #pollAfterSuspension() {
+    if (slept[0] === this.#slept) return;
+    [this.#slept] = slept;
+    for (const [id, { timer }] of this.#held) if (timer) this.#poll(id);
+  }
+
+  #forget(id) {
+    clearTimeout(this.#held.get(id)?.timer);
+    this.#held.delete(id);
+  }
 }
 
-/** Wakes a program that waits to exit. TLS sends once in each turn of the loop, so the last requests may need another one. */
-function end() {
-  port.close();
-  setImmediate(() => {
-    Atomics.store(ended, 0, 1);
-    Atomics.notify(ended, 0);
-  });
-}
-
-function poll(id) {
-  const time = commonClock(), validity = client.validity(id);
-  if (time + validity > held.get(id) + NEWER_MS) sendLease(id);
-  clearTimeout(renewed.get(id));
-  // Node.js keeps a timer list for each distinct duration, so round to a power of two.
-  const pause = 2 ** Math.floor(Math.log2(Math.max(validity * POLL_FRACTION, POLL_MIN_MS)));
-  renewed.set(id, setTimeout(poll, pause, id).unref());
-}
-
-/** Timers stop while the computer is suspended, so they are all late afterwards. */
-function pollAfterSuspension() {
-  if (slept[0] === sleptBefore) return;
-  [sleptBefore] = slept;
-  for (const [id, timer] of renewed) if (timer) poll(id);
-}
-
-function forget(id) {
-  clearTimeout(renewed.get(id));
-  renewed.delete(id);
-  held.delete(id);
-}
-
-const options = optionsOf(workerData.options);
-if (options.credentials) options.credentials = ask;
-const client = new Client(workerData.servers, options, report, pollAfterSuspension);
-
-const commands = {
-  begin: (id, what, names, lock) => {
-    if (lock.values.renew) renewed.set(id, undefined);
-    client.begin(id, what, names, optionsOf(lock));
-  },
-  answer: (question, secret) => {
-    const { resolve, reject } = questions.get(question);
-    questions.delete(question);
-    if (secret.why === undefined) resolve(secret);
-    else reject(new Described(secret.why));
-  },
-  act: (id, what) => {
-    if (what === 'release') forget(id);
-    client.act(id, what);
-  },
-  drop: (id) => {
-    forget(id);
-    client.drop(id);
-  },
-  setNodes: (id, servers, environment) => {
-    process.env = environment; // A worker has its own copy of the environment, which may be out of date.
-    client.setNodes(id, servers);
-  },
-};
-
-port.on('message', ([name, ...values]) => {
-  if (commands[name]) commands[name](...values);
-  else client[name](...values);
+parentPort.on('message', (offer) => {
+  if (offer === undefined) parentPort.close();
+  else new Guest(offer.port, offer.phase).start(offer);
 });

@@ -1,5 +1,7 @@
 'use strict';
-// JavaScript that is busy, so that the client cannot work meanwhile.
+// JavaScript that is busy, so that a client without a worker thread cannot work meanwhile.
+
+process.env.TEST_NO_WORKER = 'yes';
 
 const assert = require('node:assert/strict');
 const net = require('node:net');

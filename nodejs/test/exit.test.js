@@ -3,7 +3,7 @@
 
 const assert = require('node:assert/strict');
 const { before, describe, it } = require('node:test');
-const { count, javascript, serversOf, startServers, until, urlsOf } = require('./support.js');
+const { count, folder, javascript, serversOf, startServers, until, urlsOf } = require('./support.js');
 
 let servers;
 let environment;
@@ -35,6 +35,8 @@ describe('locks are released at once', { concurrency: true }, () => {
     'client.close()': 0,
     'lock.release(); process.exit()': 0,
     'lock.release().then(process.exit)': 0,
+    'await lock.release(); client.using(args[0], { ttl: 60000 }, () => process.exit())': 0,
+    'await lock.release(); client.using(args[0], { ttl: 60000, keep: true }, () => process.exit())': 0,
     'client.using("other", () => process.exit())': 0,
     'lock.signal.onabort = () => process.exit(1); process.exit()': 0,
     'process.on("exit", () => lock.release()); process.exit()': 0,
@@ -96,18 +98,18 @@ it('an exit waits for a worker thread that is behind with its work', async () =>
     const threads = require('node:worker_threads');
     const stalls = new Int32Array(new SharedArrayBuffer(4));
     threads.Worker = class extends threads.Worker {
-      constructor(file, options) {
-        super(\`
-          const { port, stalls, file } = require('node:worker_threads').workerData;
-          port.on('message', () => Atomics.wait(stalls, 0, 1, 1000));
-          require(file);\`,
-          { ...options, eval: true, workerData: { ...options.workerData, stalls, file } });
+      constructor(source, options) {
+        super(\`{
+          const { parentPort, workerData: { stalls } } = require('node:worker_threads');
+          parentPort.on('message', ({ port }) => port.on('message', () => Atomics.wait(stalls, 0, 1, 1000)));
+          }\` + source, { ...options, workerData: { ...options.workerData, stalls } });
       }
     };
-    const slow = new Redlock({ ...${PATIENT}, worker: true });
+    for (const file of Object.keys(require.cache)) delete require.cache[file];
+    const slow = new (require(args[0]).Redlock)(${PATIENT});
     await slow.acquire('behind', ${LONG});
     stalls[0] = 1;
-    process.exit();`);
+    process.exit();`, folder);
   await isFree('behind');
 });
 

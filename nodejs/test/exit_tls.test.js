@@ -55,7 +55,7 @@ for (const worker of [false, true]) {
 it('an exit releases a lock that was granted while the loop was blocked', async () => {
   const ended = await javascript(`
     const [tlsCaFile, ...servers] = args;
-    const client = new Redlock(servers, { tlsCaFile });
+    const client = new Redlock(servers, { tlsCaFile, worker: false });
     await client.acquire('connected');
     await new Promise((resolve) => setTimeout(() => setImmediate(resolve), 100));
     const granted = client.acquire('blocked', { ttl: 60000 });

@@ -29,7 +29,7 @@ it('a fault in the library ends its client, and nothing else', async () => {
   const servers = await startServers(3);
   const program = javascript(`
     const net = require('node:net');
-    const client = new Redlock(args);
+    const client = new Redlock(args, { worker: false });
     const lock = await client.acquire('a', { renew: true });
     const told = new Promise((resolve) => { lock.signal.addEventListener('abort', resolve); });
     const { connect } = net;

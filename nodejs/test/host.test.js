@@ -92,7 +92,7 @@ it('reports a fault that happens in a call of the program, and closes', async ()
         return { exports: { ...exports, start } };
       },
     });
-    const client = new Redlock(args);
+    const client = new Redlock(args, { worker: false });
     const lock = await client.acquire('fault');
     isBroken = true;
     const failed = client.acquire('next').catch(({ code }) => code);

@@ -2,7 +2,7 @@
 // Helpers for the tests: the package, servers that a test can freeze or kill, and child processes.
 //
 //   REDLOCK_PACKAGE  folder of the package; default: build/nodejs
-//   TEST_WORKER      if it is set, clients run in worker threads
+//   TEST_NO_WORKER   if it is set, clients run in the main thread
 
 const assert = require('node:assert/strict');
 const dgram = require('node:dgram');
@@ -188,7 +188,7 @@ const clients = new WeakMap(); // Maps each test to its clients.
 
 /** Create a client that is closed after the test. */
 function clientOf(t, servers, options) {
-  const worker = process.env.TEST_WORKER !== undefined;
+  const worker = process.env.TEST_NO_WORKER === undefined ? undefined : false;
   const client =
     new Redlock(servers[0] instanceof Server ? urlsOf(servers) : servers, { worker, ...options });
   t.after(() => client.close());
@@ -256,5 +256,5 @@ function javascript(text, args = [], environment = {}) {
 
 module.exports = {
   ...require(folder), Server, startServers, serversOf, urlsOf, clientOf, count, queued, until,
-  released, block, sleep, together, javascript, tempDir, folder,
+  released, block, sleep, together, javascript, Program, tempDir, folder,
 };

@@ -35,11 +35,11 @@ it('a machine that was suspended ends the leases of before, and has new ones', a
     const say = (lock) => console.log(lock.held, lock.signal.aborted);
 
     const before = new Here(args[0], { worker: true });
-    const old = [await new Here(args[0]).acquire('a'), await before.acquire('b')];
+    const old = [await new Here(args[0], { worker: false }).acquire('a'), await before.acquire('b')];
     old.forEach(say);
     asleep = 3600000;
     old.forEach(say);
-    const after = [new Here(args[0]), new Here(args[0], { worker: true })];
+    const after = [new Here(args[0], { worker: false }), new Here(args[0], { worker: true })];
     for (const [i, client] of after.entries()) say(await client.acquire('new ' + i));
     process.exit();`);
   assert.deepEqual(lines, [
@@ -50,7 +50,7 @@ it('a machine that was suspended ends the leases of before, and has new ones', a
 it('a program is notified of the end of its lease soon after its machine was suspended', async () => {
   const [code, ms] = (await play(`
     ${suspends}
-    const client = new (require(args[1]).Redlock)(args[0]);
+    const client = new (require(args[1]).Redlock)(args[0], { worker: false }); // Only this thread's clocks are replaced.
     const lock = await client.acquire('d', { ttl: 60000, renew: true });
     await new Promise((resolve) => { setTimeout(resolve, 500); });
     asleep = 3600000;

@@ -7,6 +7,7 @@ const net = require('node:net');
 const path = require('node:path');
 const tls = require('node:tls');
 const { execFileSync } = require('node:child_process');
+const { X509Certificate } = require('node:crypto');
 const { once } = require('node:events');
 const { before, describe, it } = require('node:test');
 const { Tls } = require('../tls.js');
@@ -126,7 +127,7 @@ it('all connections share one context while the files are unchanged', async (t) 
   const { stdout, stderr } = await javascript(`
     const tls = require('node:tls'), create = tls.createSecureContext;
     tls.createSecureContext = (options) => console.log('parsed') ?? create(options);
-    const client = new Redlock(args.slice(1), { tlsCaFile: args[0] });
+    const client = new Redlock(args.slice(1), { tlsCaFile: args[0], worker: false });
     process.chdir('/dev');
     await client.acquire('parsed once');
     await client.close();`, [path.relative('.', tlsCaFile), ...urls('localhost')]).end();
@@ -187,14 +188,36 @@ for (const worker of [false, true]) {
       await refused(t, all, given({ ca, maxVersion: 'TLSv1.2', ciphers: 'AES128-SHA' }), /TLS/);
       const pinned = given({ ca, checkServerIdentity: () => new Error('not the pinned key') });
       const context = given({ secureContext: tls.createSecureContext({ ca, ...own }) });
+      await refused(t, all, pinned, /not the pinned key/);
       if (worker) {
-        for (const options of [pinned, context, given({ signal: new AbortController().signal })]) {
+        for (const options of [context, given({ signal: new AbortController().signal })]) {
           const message = new RegExp(`^option tls.${Object.keys(options.tls).at(-1)}: .*worker`);
           assert.throws(() => clientOf(t, all, options), { code: 'EINVAL', message });
         }
       } else {
-        await refused(t, all, pinned, /not the pinned key/);
         await works(t, all, context);
+      }
+    });
+
+    it('lets checkServerIdentity decide whether the server gets the password', async (t) => {
+      const raw = new X509Certificate(textOf('server.crt')).raw.toString('hex');
+      for (const isTrusted of [true, false]) {
+        let received = '', closed = 0;
+        // The client must not send the password even when the server ends the connection first.
+        const server = tls.createServer({ cert: textOf('server.crt'), key: textOf('server.key'), allowHalfOpen: true }, (socket) => {
+          socket.on('error', () => {}).on('data', (chunk) => { received += chunk; }).on('close', () => closed++);
+          if (!isTrusted) socket.end();
+        });
+        server.on('tlsClientError', () => closed++);
+        await once(server.listen(0, '127.0.0.1').unref(), 'listening');
+        const checkServerIdentity = (host, certificate) =>
+          isTrusted && host === 'localhost' && certificate.raw.toString('hex') === raw ? undefined : new Error('not pinned');
+        const client = clientOf(t, [`rediss://:sesame@localhost:${server.address().port}`],
+          { worker, tlsCaFile, tls: { checkServerIdentity }, connectTimeout: 30000 });
+        await until(() => received.includes('sesame') || closed > 1);
+        await client.close();
+        server.close();
+        assert.equal(received.includes('sesame'), isTrusted);
       }
     });
 
@@ -247,6 +270,27 @@ for (const worker of [false, true]) {
   });
 }
 
+it('a secureContext keeps the client on the main thread, with a warning', async (t) => {
+  const { urls } = await start(t, 'server');
+  const context = `require('node:tls').createSecureContext({ ca: ${JSON.stringify(textOf('ca.crt'))} })`;
+  assert.match(await outputOf(urls('localhost'), `{ tls: { secureContext: ${context} } }`),
+    /^RedlockWarning: leases are renewed on the main thread.*tls.secureContext.*\nheld$/);
+});
+
+it('the worker thread uses the TLS defaults of the program', async (t) => {
+  const { servers, urls } = await start(t, 'server');
+  await Promise.all(servers.map((server) => server.ask('CONFIG', 'SET', 'tls-protocols', 'TLSv1.2')));
+  const { stdout } = await javascript(`
+    const tls = require('node:tls'), ca = require('node:fs').readFileSync(args[0], 'utf8');
+    tls.setDefaultCACertificates?.([ca]);
+    for (const version of ['TLSv1.2', 'TLSv1.3']) {
+      tls.DEFAULT_MIN_VERSION = version;
+      const client = new Redlock(args.slice(1), { tls: tls.setDefaultCACertificates ? {} : { ca }, connectTimeout: 30000, nodeTimeout: 30000 });
+      console.log(await client.using('defaults', { wait: 0 }, () => 'held').catch(({ code }) => code));
+    }`, [tlsCaFile, ...urls('localhost')]).end();
+  assert.equal(stdout, 'held\nENOQUORUM');
+});
+
 // Node.js for Windows is simulated: its platform, its paths, and a file system with these names.
 describe('paths of Windows', together, () => {
   const WINDOWS = `const fs = require('node:fs'), path = require('node:path');
@@ -262,7 +306,7 @@ describe('paths of Windows', together, () => {
       fs[name] = (file, ...more) => real(files[path.resolve(file)] ?? '/missing/file', ...more);
     }
     try {
-      const client = new Redlock(options);
+      const client = new Redlock({ ...options, worker: false }); // Only this thread is simulated.
       await client.acquire('windows ' + process.pid);
       await client.close();
       console.log('held');

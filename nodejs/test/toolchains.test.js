@@ -42,11 +42,14 @@ const PROGRAM = {
     import library, { Redlock } from 'libredlock';
     import required from './required.cjs';
 
+    // Only a worker thread can keep the lease through this.
+    const block = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2500);
+
     async function main() {
       console.log(library.Redlock === Redlock, required.Redlock === Redlock);
-      for (const worker of [false, true]) {
-        await new Redlock({ worker }).using('bundle', (signal, lock) => console.log(lock.held));
-      }
+      const name = 'bundle ' + process.pid;
+      await new Redlock({ worker: false }).using(name, (signal, lock) => console.log(lock.held));
+      await new Redlock().using(name, { ttl: 2000 }, (signal, lock) => console.log(block() && lock.held));
     }
     main().catch((error) => console.log(error.name, error.code, error.message));`,
 };
@@ -74,12 +77,11 @@ describe('a bundle', { concurrency: 2 }, () => {
       assert.doesNotMatch(await run(cwd, command(file)), /warning|\(!\)/i);
       fs.rmSync(path.join(cwd, 'node_modules'), { recursive: true });
       fs.writeFileSync(path.join(cwd, 'dist/worker.js'), 'console.log("another worker");');
-      assert.match(await run(cwd, [process.execPath, `dist/${file}`]),
-        /^true true\ntrue\nRedlockError EUNSUPPORTED option worker: .* external .*\n$/);
+      assert.equal(await run(cwd, [process.execPath, `dist/${file}`]), WHOLE);
     });
   }
 
-  it('has a worker if the package is external', needs('esbuild'), async () => {
+  it('runs if the package is external', needs('esbuild'), async () => {
     const cwd = project(PROGRAM);
     await run(cwd, esbuild('--external:libredlock')('main.cjs'));
     assert.equal(await run(cwd, [process.execPath, 'dist/main.cjs']), WHOLE);
@@ -93,11 +95,13 @@ it('import, default import and require give the same classes', async () => {
 it('Jest runs it, also with jsdom or fake timers, and finds no open handle', needs('jest'), async () => {
   const test = (environment) => `/** @jest-environment ${environment} */
     const { Redlock } = require('libredlock');
-    test.each([false, true])('worker: %s', async (worker) => {
+    test.each([false, undefined])('worker: %s', async (worker) => {
       const client = new Redlock({ worker });
       const { signal } = new AbortController();
       const work = (alarm, lock) => [alarm.aborted, lock.held];
       expect(await client.using('jest', { signal }, work)).toEqual([false, true]);
+      await client.acquire('jest ' + process.pid, { ttl: 30000 });
+      expect(await client.peek('jest ' + process.pid)).toStrictEqual({ remaining: expect.any(Number), shared: false });
       await client.close();
     }, 60000);`;
   const cwd = project({

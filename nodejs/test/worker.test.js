@@ -1,5 +1,5 @@
 'use strict';
-// The option `worker`: a client in a thread of its own, while JavaScript is busy here.
+// A client in the worker thread, while JavaScript is busy here.
 
 const assert = require('node:assert/strict');
 const fs = require('node:fs');
@@ -98,7 +98,7 @@ describe('a client in a thread', { concurrency: true }, () => {
       assert.deepEqual(there, here);
       assert.equal(there[1], 'EINVAL');
     }
-    const clients = [clientOf(t, servers), threadOf(t)];
+    const clients = [clientOf(t, servers, { worker: false }), threadOf(t)];
     const wrong =
       [{ ttl: -1 }, { ttl: () => 1 }, { token: 5 }, { none: 1 }, { fence: 'a' }];
     for (const options of wrong) {
@@ -137,6 +137,27 @@ describe('a program with a client in a thread', { concurrency: true }, () => {
       await until(async () => await count(servers, `end ${i}`) === 0);
     });
   }
+
+  it('has one thread for all clients, which ends after the last of them', async () => {
+    const program = javascript(`
+      const workers = [];
+      process.on('worker', (worker) => workers.push(worker));
+      const clients = [1, 2, 3].map(() => new Redlock());
+      await Promise.all(clients.map((client, i) => client.using('one thread ' + i, () => {})));
+      await Promise.all(clients.map((client) => client.close()));
+      workers[0].on('exit', (status) => console.log(workers.length, status)).ref();`, [], environment);
+    assert.deepEqual(await program.end(), { status: 0, stdout: '1 0', stderr: '' });
+  });
+
+  it('needs its settings file only while the constructor runs', async () => {
+    const file = path.join(tempDir, 'brief.conf');
+    fs.writeFileSync(file, `nodes = ${environment.REDLOCK_NODES}`, { mode: 0o600 });
+    const program = javascript(`
+      const client = new Redlock();
+      require('node:fs').rmSync(process.env.REDLOCK_CONFIG);
+      await client.using('brief', () => {});`, [], { REDLOCK_CONFIG: file });
+    assert.deepEqual(await program.end(), { status: 0, stdout: '', stderr: '' });
+  });
 
   it('runs nothing of the program in its thread', async () => {
     const preloaded = path.join(tempDir, 'preloaded.js');

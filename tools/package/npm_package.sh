@@ -11,6 +11,31 @@ set -euo pipefail
 
 root=$(cd "$(dirname "$0")/../.." && pwd)
 hiredis=$root/build-hiredis/1.2.0/src
+
+# Print a module that exports the program of the worker thread as a string, which every bundler can handle.
+worker_source()
+{
+	local name
+	printf '%s\n' "'use strict';" "// Generated: worker.js and the files that it requires." \
+		'module.exports = `const files = {'
+	for name in builtins channel client clock credentials errors files hints machine outside paths pem_file sockets \
+		spelling stack tls worker; do
+		echo "'./$name.js'(module, require) {"
+		sed 's/[\\`$]/\\&/g' "$root/nodejs/$name.js"
+		echo '},'
+	done
+	cat <<'EOF'
+};
+const modules = {};
+function load(name) {
+  if (!(name in files)) return require(name);
+  if (!(name in modules)) files[name](modules[name] = {}, load);
+  return modules[name].exports;
+}
+load('./worker.js');`;
+EOF
+}
+
 case $1 in
 missing)
 	cd "$root"
@@ -31,6 +56,8 @@ files)
 	encoded=$(base64 <"$3" | tr -d '\n')
 	printf '%s\n' "'use strict';" "// Generated: libredlock as a WebAssembly module, in Base64." \
 		"module.exports = '$encoded';" >"$4/wasm.js"
+	worker_source >"$4/worker_source.js"
+	rm "$4/worker.js"
 	"$0" manifest "$2" >"$4/package.json"
 	# The directory is a dependency too, because it changes when a file is added.
 	find "$root/nodejs" -maxdepth 1 -exec echo "$4/package.json:" {} + >"${5:-/dev/null}"

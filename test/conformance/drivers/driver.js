@@ -72,7 +72,7 @@ const verbs = {
     if (options.trace === true) options.trace = (text) => write('-', 'trace', { of: client, text });
     if (options.onQuorum === true) options.onQuorum = (why) => write('-', 'quorum', { of: client, ...why && describe(why) });
     if (typeof options.credentials === 'string') options.credentials = readCredentials.bind(null, client, options.credentials);
-    if (worker) options.worker = true;
+    if (!worker) options.worker ??= false;
     // With one argument, the package has to tell servers from options.
     clients.set(client, Object.keys(options).length === 0 ? new Redlock(servers) : new Redlock(servers, options));
   },
@@ -87,7 +87,8 @@ const verbs = {
         write('-', 'entered', { of: lock });
       });
       if (how === 'throw') throw new WorkError('the work has failed');
-      if (how !== 'return') await held[how]().catch(() => {});
+      if (how === 'close') await clients.get(client).close();
+      else if (how !== 'return') await held[how]().catch(() => {});
     });
   },
   finish({ lock, how }) { endings.get(lock)(how); },
