@@ -202,19 +202,22 @@ for (const worker of [false, true]) {
     it('lets checkServerIdentity decide whether the server gets the password', async (t) => {
       const raw = new X509Certificate(textOf('server.crt')).raw.toString('hex');
       for (const isTrusted of [true, false]) {
-        let received = '', closed = 0;
+        let received = '', attempts = 0;
         // The client must not send the password even when the server ends the connection first.
         const server = tls.createServer({ cert: textOf('server.crt'), key: textOf('server.key'), allowHalfOpen: true }, (socket) => {
-          socket.on('error', () => {}).on('data', (chunk) => { received += chunk; }).on('close', () => closed++);
+          socket.on('error', () => {}).on('data', (chunk) => { received += chunk; });
           if (!isTrusted) socket.end();
         });
-        server.on('tlsClientError', () => closed++);
+        server.on('connection', (socket) => {
+          attempts++;
+          t.after(() => socket.destroy());
+        });
         await once(server.listen(0, '127.0.0.1').unref(), 'listening');
         const checkServerIdentity = (host, certificate) =>
           isTrusted && host === 'localhost' && certificate.raw.toString('hex') === raw ? undefined : new Error('not pinned');
         const client = clientOf(t, [`rediss://:sesame@localhost:${server.address().port}`],
           { worker, tlsCaFile, tls: { checkServerIdentity }, connectTimeout: 30000 });
-        await until(() => received.includes('sesame') || closed > 1);
+        await until(() => received.includes('sesame') || attempts > 2);
         await client.close();
         server.close();
         assert.equal(received.includes('sesame'), isTrusted);
