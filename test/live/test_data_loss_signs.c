@@ -375,7 +375,7 @@ static const struct row rows[] = {
 	{"a promotion", false, be_promoted, NULL, NULL, NULL},
 	{"only the lives are left", false, log_in, "DEL " INCARNATION " " RAN, NULL, NULL},
 	{"only the history is left", false, log_in, "DEL " INCARNATION " " LIVES, NULL, NULL},
-	{"an unreadable incarnation", false, NULL, "SET " INCARNATION " nonsense", NULL, NULL},
+	{"an unreadable incarnation", false, NULL, "SET " INCARNATION " redlock:trial", NULL, NULL},
 	{"a client reconnects", true, reconnect, NULL, NULL, NULL},
 	{"a client finds all keys deleted", false, lose_all_keys_and_reconnect, NULL, NULL, NULL},
 	{"a restart from a snapshot", true, NULL, NULL, NULL, plan_restart},

@@ -56,7 +56,7 @@ static void be_synced_now(struct server *server)
 
 static void forget_its_age(struct server *server)
 {
-	server_do(server, "SET " INCARNATION " nonsense");
+	server_do(server, "SET " INCARNATION " redlock:trial");
 }
 
 static void restart_synced(struct server *server)

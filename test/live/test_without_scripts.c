@@ -179,7 +179,7 @@ RIG_TEST(with_and_without_scripts_a_node_is_of_the_same_age, rig_guarded)
 
 RIG_TESTS(without_scripts_a_node_that_forgot_does_not_vote_at_once, rig_guarded, 0, 4)
 {
-	static const char *const found[] = {"", "0123:1:0", "0123:1:1", "nonsense"};
+	static const char *const found[] = {"", "0123:1:0", "0123:1:1", "redlock:trial"};
 	struct redlock_lock *lock;
 	struct outcome outcome;
 	char now[128];
