@@ -406,8 +406,7 @@ static struct rlk_lock_config config_of(const struct redlock_client *client,
 	return config;
 }
 
-/* Refuse a name whose key could be a helper key of another lock, because scripts overwrite or
- * delete helper keys without checking them. */
+/* Refuse a name whose key could be a helper key of another lock, or one of a client's own keys. */
 static int check_keys(const struct rlk_name *name, struct redlock_error *error)
 {
 	struct rlk_part key = {0};
@@ -418,7 +417,7 @@ static int check_keys(const struct rlk_name *name, struct redlock_error *error)
 		if (suffix != NULL) {
 			return rlk_error(error, REDLOCK_EINVAL,
 					 "resource: its key may not end in \"%s\", as "
-					 "helper keys of other locks do",
+					 "the library's own keys do",
 					 suffix);
 		}
 	}
@@ -437,6 +436,12 @@ static int check_resources(const struct redlock_resource *resources, size_t coun
 					 "resource: expected 1 to %d bytes, got %zu",
 					 RLK_RESOURCE_MAX,
 					 resources[i].bytes != NULL ? resources[i].len : 0);
+		}
+		/* With a suffix in the key format, check_keys() does not recognize this one. */
+		if (resources[i].len == strlen(RLK_INCARNATION) &&
+		    memcmp(resources[i].bytes, RLK_INCARNATION, resources[i].len) == 0) {
+			return rlk_error(error, REDLOCK_EINVAL,
+					 "resource: the name \"" RLK_INCARNATION "\" is reserved");
 		}
 	}
 	return 0;
