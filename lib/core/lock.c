@@ -59,7 +59,7 @@ int rlk_lock_acquire(struct rlk_lock *lock, uint64_t wait_ms)
 	lock->asked_us = rlk_now(lock->cluster);
 	lock->attempts = lock->failures = 0;
 	lock->reason = 0;
-	lock->is_hindered = lock->has_left = false;
+	lock->is_hindered = false;
 	lock->way = REDLOCK_WAY_NONE;
 	lock->acquiring = (struct rlk_acquiring){
 		.deadline_us = wait_ms == 0 ? 0 : rlk_later(lock->asked_us, rlk_us(wait_ms)),
