@@ -110,9 +110,11 @@ TEST(a_lock_that_has_left_its_lease_cannot_release_it_until_it_adopts_it)
 
 	ck_assert_int_eq(sim_leave(lock), 0);
 	ck_assert_int_eq(sim_released(lock), REDLOCK_EEXPIRED);
+	ck_assert_uint_eq(scene_keys_after(1 * S), 3);
+	/* A lost attempt releases its token where the answer is still open. */
 	ck_assert_int_eq(sim_acquired(lock, 0), REDLOCK_EHELD);
 	ck_assert_int_eq(sim_released(lock), REDLOCK_EEXPIRED);
-	ck_assert_uint_eq(scene_keys_after(1 * S), 3);
+	ck_assert_uint_eq(scene_keys_after(1 * S), 2);
 	ck_assert_int_eq(sim_extended(lock), 0);
 	ck_assert_int_eq(sim_released(lock), 0);
 	ck_assert_uint_eq(scene_keys_after(5 * MS), 0);
