@@ -9,7 +9,9 @@
 // All operations pass through the worker thread, not only renewals. Node.js cannot share a connection between threads,
 // and new connections that are opened only when this thread is blocked could fail on servers that are healthy.
 
-const { util: { types: { isUint8Array } }, worker_threads: { MessageChannel, receiveMessageOnPort } } = require('./builtins.js');
+const {
+  crypto: { randomBytes }, util: { types: { isUint8Array } }, worker_threads: { MessageChannel, receiveMessageOnPort },
+} = require('./builtins.js');
 const { OFFERED, RUNNING, ENDED, Outbox, readSettings } = require('./channel.js');
 const local = require('./client.js');
 const { clock, now, setImmediate } = require('./clock.js');
@@ -70,8 +72,10 @@ class Client {
       port: port2, phase: this.#phase, saved, settings: readSettings(saved.sockets.tls.isOpen),
       hasCredentials: options.credentials !== undefined, hasCheck: Boolean(options.tls?.checkServerIdentity),
     };
+    // DNS needs the thread pool, and Node.js aborts if that cannot start. So under a limit on threads, the pool must come first.
+    if (saved.sockets.postponed.some(({ conn }) => !conn)) randomBytes(1, () => {});
     try {
-      this.#thread = join(offer, [port2, saved.memory.buffer], (why) => this.#stopped(why));
+      this.#thread = join(offer, [port2, saved.memory.buffer], options.worker, (why) => this.#stopped(why));
     } catch (error) {
       port1.close();
       throw error;

@@ -10,27 +10,31 @@ const source = require('./worker_source.js');
 
 const IDLE_MS = 1000; // A program that creates one client after another does not start a thread for each.
 const CODE_RANGE_MB = 32; // V8 reserves up to 512 MB by default, and the thread has little code.
-// V8 aborts the process if it cannot reserve memory for a thread. Most of this amount is a margin for the program itself.
-const ROOM = 2 ** 30;
-// The name of each limit in /proc/self/limits and in a diagnostic report, and that of its use in /proc/self/status.
-const LIMITS = [['address space', /^virtual_memory_/, 'VmSize'], ['data size', /^data_seg_size_/, 'VmData']];
+// V8 aborts the process if it cannot reserve memory for a thread, or later for the program. So unless the program insists on the
+// thread, there must also be room for the second copy of the client, and a margin.
+const GB = 2 ** 30, THREAD_BYTES = GB / 4;
+// The names are those in /proc/self/limits, /proc/self/status and a diagnostic report.
+const LIMITS = [
+  { name: 'address space', use: 'VmSize', reported: /^virtual_memory_/, wanted: 12 * GB },
+  { name: 'data size', use: 'VmData', reported: /^data_seg_size_/, wanted: GB },
+];
 const NO_ROOM = 'the limit on address space or data size (ulimit -v, ulimit -d) leaves too little room for a thread';
 const NO_WORKERS = 'the permission model of Node.js denies worker threads: allow them with --allow-worker';
 
 let current; // { worker, users, timer }
 
-/** Returns how many more bytes the process may map. Only Linux is examined. */
+/** Returns how many more bytes the process may map under each of the LIMITS. Only Linux is examined. */
 function room() {
-  if (process.platform !== 'linux') return Infinity;
+  if (process.platform !== 'linux') return [];
   try {
     const [limits, status] = ['limits', 'status'].map((name) => fs.readFileSync(`/proc/self/${name}`, 'latin1'));
-    return Math.min(...LIMITS.map(([name, , use]) => {
+    return LIMITS.map(({ name, use }) => {
       const [, limit] = new RegExp(`^Max ${name} +(\\w+)`, 'm').exec(limits), [, kb] = new RegExp(`^${use}:\\s*(\\d+)`, 'm').exec(status);
       return limit === 'unlimited' ? Infinity : limit - kb * 1024;
-    }));
+    });
   } catch { // The permission model denies /proc. A report is slow, and has only the limits.
-    const isSet = ([key, { soft }]) => soft !== 'unlimited' && LIMITS.some(([, pattern]) => pattern.test(key));
-    return Object.entries(process.report?.getReport().userLimits ?? {}).some(isSet) ? 0 : Infinity;
+    const limits = Object.entries(process.report?.getReport().userLimits ?? {});
+    return LIMITS.map(({ reported }) => limits.some(([key, { soft }]) => reported.test(key) && soft !== 'unlimited') ? 0 : Infinity);
   }
 }
 
@@ -61,12 +65,13 @@ function leave(thread, user) {
 
 /**
  * Sends a client to the thread, and starts the thread if necessary. Throws an Error with the reason if that is impossible.
+ * @param insists the program has set worker: true.
  * @param stopped(why) is called if the thread stops, or turns out not to start.
  * @returns leave(), to be called when the client has ended, and whether the address space is limited.
  */
-function join(message, transferred, stopped) {
+function join(message, transferred, insists, stopped) {
   const left = room();
-  if (current === undefined && left < ROOM) throw new Error(NO_ROOM);
+  if (left.some((bytes, i) => bytes < (insists ? THREAD_BYTES : LIMITS[i].wanted))) throw new Error(NO_ROOM);
   try {
     current ??= start();
   } catch (error) {
@@ -76,7 +81,7 @@ function join(message, transferred, stopped) {
   thread.worker.postMessage(message, transferred);
   clearTimeout(thread.timer);
   thread.users.add(stopped);
-  return { leave: () => leave(thread, stopped), isLimited: left < Infinity };
+  return { leave: () => leave(thread, stopped), isLimited: left.some(Number.isFinite) };
 }
 
 module.exports = { join };

@@ -64,12 +64,12 @@ it('a client works under the permission model, unless it insists on the thread',
 it('a limit on address space aborts no process that works without the thread', { skip: !hasFlag('--disable-wasm-trap-handler') }, async () => {
   const flags = ['--disable-wasm-trap-handler'];
   const work = (options) => `await open(${options}).using('limited', () => console.log('held'));`;
-  for (const gigabytes of [2, 3, 4, 8]) {
+  for (const gigabytes of [1.5, 3, 4, 24]) {
     const wrapper = ['prlimit', `--as=${gigabytes * 10 ** 9}`, '--core=0'];
     if (!await play({ wrapper, flags }, work('{ worker: false }')).catch(() => false)) continue;
     const lines = await play({ wrapper, flags }, work(''));
     assert.equal(lines.pop(), 'held');
-    for (const line of lines) assert.match(line, WARNING);
+    assert.deepEqual(lines.map((line) => WARNING.test(line)), gigabytes < 24 ? [true] : []);
   }
 });
 

@@ -27,10 +27,10 @@ async function main() {
     },
   };
 
-  const client = new Redlock([url]);
+  const client = new Redlock([url], { worker: false });
   const signals = [];
   for (let i = 0; i < 5; i++) {
-    signals.push((await client.acquire(`busy ${process.pid} ${i}`, { renew: true })).signal);
+    signals.push((await client.acquire(`busy ${process.pid} ${i}`)).signal);
     await sleep(620); // The renewals fall due in different turns.
   }
   for (let ms = 0; ms < 18000; ms += Number(blockMs)) {

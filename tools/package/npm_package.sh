@@ -25,6 +25,7 @@ worker_source()
 		echo '},'
 	done
 	cat <<'EOF'
+'./wasm.js'() {}, // The thread receives the compiled module.
 };
 const modules = {};
 function load(name) {
