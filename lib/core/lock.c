@@ -11,6 +11,7 @@
 #include "lock_parts.h"
 #include "names.h"
 #include "validity.h"
+#include "votes.h"
 
 void rlk_lock_init(struct rlk_lock *lock, struct rlk_cluster *cluster, struct rlk_name *name,
 		   const struct rlk_lock_config *config, const struct rlk_lock_user *user)
@@ -253,6 +254,14 @@ void rlk_lock_hold_back(struct rlk_lock *lock, bool held_back)
 	} else if (goes_on && lock->state == RLK_PAUSING) {
 		rlk_timer_set(&lock->cluster->timers, &lock->alarm,
 			      rlk_later(rlk_now(lock->cluster), 1));
+	}
+}
+
+void rlk_lock_prolong_wait(struct rlk_lock *lock, uint64_t until_us)
+{
+	rlk_raise_to(&lock->acquiring.deadline_us, until_us);
+	if (lock->state == RLK_QUEUED || lock->state == RLK_PAUSING) {
+		rlk_lock_wake_at(lock, RLK_NEVER);
 	}
 }
 

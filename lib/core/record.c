@@ -2,7 +2,8 @@
  *
  * When the lease ends, its key gets the remaining time as its TTL, and so outlasts both this
  * process and a failover that keeps the data. Further rounds restore the key where it is missing.
- * They use the commands of a renewal, which never touch another owner's key.
+ * They use the commands of a renewal, which never touch another owner's key. If the token said that
+ * a job was running, they also mark it as done (token_run.h).
  *
  * A record is not a lease. Nobody works under it and no validity is derived from it, so it may last
  * longer than the longest TTL, and a node's restart guard does not matter. */
@@ -37,6 +38,25 @@ static uint64_t next_round_us(const struct rlk_lock *lock)
 	return lock->round.start_us + (pause_us < limit_us ? pause_us : limit_us);
 }
 
+/* The first round also shows whether the lease lasted to its end. A restored key does not. */
+static struct rlk_step decide_first_round(struct rlk_lock *lock)
+{
+	const struct rlk_round *round = &lock->round;
+
+	if (round->verdict == RLK_VOTING) {
+		return rlk_step(RLK_STAY, 0);
+	}
+	if (rlk_loss_is_taken(lock->attempt)) {
+		return rlk_step(RLK_REMEMBERED, REDLOCK_ELOST);
+	}
+	if (round->verdict != RLK_WON) {
+		return rlk_step(RLK_REMEMBERED, REDLOCK_ENOQUORUM);
+	}
+	return rlk_loss_is_excluded(lock->attempt, round->yes) || rlk_round_open_votes(round) == 0
+		       ? rlk_step(RLK_REMEMBERED, 0)
+		       : rlk_step(RLK_STAY, 0);
+}
+
 struct rlk_step rlk_record_decide(struct rlk_lock *lock)
 {
 	const struct rlk_round *round = &lock->round;
@@ -45,10 +65,7 @@ struct rlk_step rlk_record_decide(struct rlk_lock *lock)
 		return rlk_step(RLK_FORGET, REDLOCK_ELOST);
 	}
 	rlk_lock_wake_at(lock, next_round_us(lock));
-	if (lock->user_releases && round->verdict != RLK_VOTING) {
-		return rlk_step(RLK_REMEMBERED, round->verdict == RLK_WON ? 0 : REDLOCK_ENOQUORUM);
-	}
-	return rlk_step(RLK_STAY, 0);
+	return lock->user_releases ? decide_first_round(lock) : rlk_step(RLK_STAY, 0);
 }
 
 struct rlk_step rlk_record_store(struct rlk_lock *lock, uint64_t now_us)

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cluster.h"
+#include "token_run.h"
 
 #define RLK_OWNER_MAX 256
 
@@ -52,7 +53,7 @@ static inline bool rlk_is_same_owner(const struct rlk_finding *a, const struct r
 {
 	size_t len = a->owner_len < RLK_OWNER_MAX ? a->owner_len : RLK_OWNER_MAX;
 
-	return a->owner_len == b->owner_len && memcmp(a->owner, b->owner, len) == 0;
+	return a->owner_len == b->owner_len && rlk_token_is_same(a->owner, b->owner, len);
 }
 
 static inline size_t rlk_survey_size(const struct rlk_cluster *cluster)

@@ -15,8 +15,9 @@
  * ends. This does not depend on whose keys they are, so one owner cannot hide another.
  *
  * May it skip the job? Only if one owner, the *rival*, is seen on a quorum twice, a node timeout
- * apart. Nothing else makes the acquire fail with REDLOCK_EHELD. Losing track of a rival only
- * delays that.
+ * apart, its keys last longer than a reservation for a waiting client can, and watch.c finds that
+ * it is done or alive. Nothing else makes the acquire fail with REDLOCK_EHELD. Losing track of a
+ * rival only delays that.
  *
  * Keys on a quorum prove an attempt, not a win, because the replies may have arrived too late. A
  * failed attempt is normally released within a node timeout, but a release can be delayed
@@ -36,6 +37,8 @@
 /* The interval between two looks doubles from the minimum to the maximum. */
 #define LOOK_MIN_US 2000
 #define LOOK_MAX_US 500000
+/* The longest reservation that node_queue.c asks for, in any version. */
+#define RESERVED_MAX_MS 1000
 
 static struct rlk_unless_held_look *look_of(struct rlk_survey *survey)
 {
@@ -204,6 +207,7 @@ enum sighting {
 	/* Two consecutive looks have each ruled out every lease but one, of different owners. No
 	 * earlier doubt was about the new owner, so its time starts afresh. */
 	SEES_HANDOVER,
+	SEES_RESERVATION, /* It would be a winner, but its keys may only be reserved for it. */
 	SEES_WINNER
 };
 
@@ -219,6 +223,28 @@ static unsigned find_rival(const struct rlk_unless_held_look *look)
 		}
 	}
 	return RLK_NODES_MAX;
+}
+
+/* Returns how much longer the last of the rival's keys lasts. */
+static uint64_t longest_left_us(const struct rlk_rival *rival, const struct rlk_survey *survey)
+{
+	int64_t left_ms = 0;
+
+	for (unsigned i = 0; i < survey->node_count; i++) {
+		if ((rival->voters >> i & 1) != 0 && survey->findings[i].remaining_ms > left_ms) {
+			left_ms = survey->findings[i].remaining_ms;
+		}
+	}
+	return rlk_us(left_ms < UINT32_MAX ? (uint64_t)left_ms : UINT32_MAX);
+}
+
+static bool outlasts_reservation(const struct rlk_rival *rival, const struct rlk_survey *survey)
+{
+	uint64_t age_us = rlk_until(survey->start_us, rival->seen_us);
+
+	return rlk_later(age_us, longest_left_us(rival, survey)) >
+		       rlk_key_life_us(RESERVED_MAX_MS, survey->cluster->config.drift_ppm) ||
+	       rlk_watch_is_done(survey, &rival->key);
 }
 
 static enum sighting follow_rival(struct rlk_rival *rival, const struct rlk_unless_held_look *look)
@@ -240,11 +266,15 @@ static enum sighting follow_rival(struct rlk_rival *rival, const struct rlk_unle
 	if (!rival->key.held || !rlk_is_same_owner(&survey->findings[node], &rival->key)) {
 		rival->key = survey->findings[node];
 		rival->seen_us = rlk_now(survey->cluster);
+		rival->is_lasting = outlasts_reservation(rival, survey);
+		rival->may_be_reserved = false;
 		return was_alone && rival->is_alone ? SEES_HANDOVER : SEES_NO_WINNER;
 	}
+	rival->is_lasting = rival->is_lasting || outlasts_reservation(rival, survey);
 	if (age_us >= rlk_us(config->node_timeout_ms) && (look->has_withdrawn || has_won) &&
 	    is_quorum(look, &rival->key, before & rival->voters)) {
-		return SEES_WINNER;
+		rival->may_be_reserved = !rival->is_lasting;
+		return rival->is_lasting ? SEES_WINNER : SEES_RESERVATION;
 	}
 	return SEES_NO_WINNER;
 }
@@ -303,11 +333,59 @@ static bool shows_end_of_outage(const struct rlk_unless_held *check)
 	       rlk_lists_agree(&lock->cluster->lists, check->rival.voters);
 }
 
+/* Returns RLK_WATCH_ON as long as there is no verdict. */
+static enum rlk_verdict_on_run judge_rival(struct rlk_unless_held *check,
+					   const struct rlk_survey *survey, enum sighting sighting)
+{
+	if (check->watch.is_on) {
+		return rlk_watch_go_on(&check->watch, survey);
+	}
+	if (sighting != SEES_WINNER) {
+		return RLK_WATCH_ON;
+	}
+	check->may_have_run = true;
+	return rlk_watch_begin(&check->watch, survey, &check->rival.key);
+}
+
+static void end_with(struct rlk_lock *lock, enum rlk_verdict_on_run verdict)
+{
+	static const struct {
+		int8_t status, reason;
+	} outcomes[] = {
+		[RLK_WATCH_SKIP] = {REDLOCK_EHELD, 0},
+		[RLK_WATCH_DIED] = {REDLOCK_ENOQUORUM, REDLOCK_EEXPIRED},
+		[RLK_WATCH_GAVE_UP] = {REDLOCK_ENOQUORUM, REDLOCK_ECANCELED},
+		[RLK_WATCH_EARLIER] = {REDLOCK_ETIMEDOUT, REDLOCK_EBUSY},
+		[RLK_WATCH_OTHER_DATA] = {REDLOCK_ETIMEDOUT, REDLOCK_EOTHERDATA},
+	};
+
+	lock->reason = outcomes[verdict].reason;
+	rlk_lock_end(lock, outcomes[verdict].status);
+}
+
+/* A holder was found in time, so the end of the wait must not turn it into an error. Whether it is
+ * alive, or more than a reservation, is known when its keys would have expired. */
+static void await_expiry(struct rlk_unless_held *check, const struct rlk_survey *survey)
+{
+	const struct rlk_config *config = &survey->cluster->config;
+	uint64_t left_us = check->watch.is_on ? longest_left_us(&check->rival, survey)
+					      : rlk_us(RESERVED_MAX_MS);
+	uint64_t looks_us = LOOK_MAX_US + 2 * rlk_us(config->node_timeout_ms);
+
+	check->has_prolonged = true;
+	rlk_lock_prolong_wait(
+		check->lock,
+		rlk_later(rlk_now(survey->cluster),
+			  rlk_on_fast_clock_us(left_us, config->drift_ppm) + looks_us));
+}
+
 static void decide(struct rlk_unless_held *check, const struct rlk_unless_held_look *look)
 {
 	struct rlk_lock *lock = check->lock;
 	enum sighting sighting = follow_rival(&check->rival, look);
 	uint32_t keys = find_keys(look);
+	bool was_watching = check->watch.is_on;
+	enum rlk_verdict_on_run verdict = judge_rival(check, &look->survey, sighting);
 	bool in_doubt, is_blind, is_unreadable, is_too_late, reports;
 
 	update_doubt(check, look, keys, sighting == SEES_HANDOVER);
@@ -320,17 +398,23 @@ static void decide(struct rlk_unless_held *check, const struct rlk_unless_held_l
 		rlk_votes_note_why(lock, REDLOCK_EHELD);
 		reports = true;
 	}
-	if (sighting == SEES_WINNER) {
-		rlk_lock_end(lock, REDLOCK_EHELD);
+	if (verdict != RLK_WATCH_ON) {
+		end_with(lock, verdict);
 	} else if (is_too_late || is_unreadable) {
-		lock->reason = REDLOCK_EHELD;
+		lock->reason = is_too_late && check->rival.may_be_reserved ? REDLOCK_ETIMEDOUT
+									   : REDLOCK_EHELD;
 		rlk_lock_end(lock, REDLOCK_ENOQUORUM);
 	} else if (lock->acquiring.only_confirms && !in_doubt) {
+		lock->reason = check->rival.may_be_reserved ? REDLOCK_ETIMEDOUT : 0;
 		rlk_lock_end(lock, REDLOCK_ETIMEDOUT);
 	} else {
 		check->rival.key.held &= in_doubt;
 		lock->acquiring.blind = is_blind;
 		rlk_lock_hold_back(lock, in_doubt);
+		if (in_doubt && (check->watch.is_on != was_watching ||
+				 (sighting == SEES_RESERVATION && !check->has_prolonged))) {
+			await_expiry(check, &look->survey);
+		}
 	}
 	if (reports && lock->state != RLK_ACQUIRING) {
 		report_look(lock, &look->survey);
@@ -494,6 +578,24 @@ void rlk_unless_held_init(struct rlk_unless_held *check, struct rlk_lock *lock,
 	check->key = key;
 }
 
+/* Without the option once_ms, only a scope that keeps its lock is known to be a scheduled job. Its
+ * machines start within a TTL of each other, or a late one would find the lock expired. */
+static void prepare_watch(struct rlk_unless_held *check)
+{
+	const struct rlk_lock_config *config = &check->lock->config;
+	const struct rlk_cluster *cluster = check->lock->cluster;
+	uint64_t period_ms = check->once_ms == 0 && config->scope == REDLOCK_SCOPE_KEEPS
+				     ? cluster->config.max_ttl_ms
+				     : check->once_ms;
+
+	check->watch = (struct rlk_run_watch){
+		.period_ms = period_ms,
+		.began_wall_us = cluster->ports->wall_us(cluster->world),
+		.expects_generated = period_ms != 0 && config->token_len == 0,
+		.expects_hold = check->once_ms != 0,
+	};
+}
+
 void rlk_unless_held_begin(struct rlk_unless_held *check)
 {
 	struct rlk_lock *lock = check->lock;
@@ -501,7 +603,8 @@ void rlk_unless_held_begin(struct rlk_unless_held *check)
 	check->pause_us = LOOK_MIN_US;
 	check->rival = (struct rlk_rival){0};
 	check->doubtful = 0;
-	check->may_have_run = false;
+	check->may_have_run = check->has_prolonged = false;
+	prepare_watch(check);
 	check->errors_since_us = RLK_NEVER;
 	lock->acquiring.only_confirms = lock->acquiring.deadline_us == 0;
 	if (lock->name->keeper == NULL || lock->name->keeper == lock) {

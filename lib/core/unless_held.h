@@ -4,12 +4,15 @@
 
 #include "lock.h"
 #include "survey.h"
+#include "watch.h"
 
 /* The last owner that was seen on a quorum. */
 struct rlk_rival {
 	struct rlk_finding key; /* From one node; key.held is false if there is no rival. */
 	uint32_t voters;	/* Its quorum in the last look, or 0. */
 	bool is_alone;		/* That quorum rules out any other lease. */
+	bool is_lasting;	/* No reservation for a waiting client explains its keys. */
+	bool may_be_reserved;	/* Nothing but that has kept it from being confirmed. */
 	uint64_t seen_us;	/* The end of the look that first found it. */
 };
 
@@ -33,7 +36,9 @@ struct rlk_unless_held {
 	uint64_t asked_us, seen_us; /* The start and the end of the look that raised the doubt. */
 	bool may_have_run;	    /* A doubt has lasted too long. This is final. */
 	uint64_t errors_since_us;   /* Since when every look has had errors, or RLK_NEVER. */
+	bool has_prolonged;	    /* The wait has been prolonged to see a reservation out. */
 	struct rlk_rival rival;
+	struct rlk_run_watch watch;
 };
 
 /* @check must be zeroed, and the caller keeps its reference to @key. This does not modify the

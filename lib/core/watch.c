@@ -56,13 +56,14 @@ bool rlk_watch_is_done(const struct rlk_survey *survey, const struct rlk_finding
 }
 
 /* Only readings on one connection are compared, because another server has another clock. */
-static bool is_known(const struct rlk_watch *watch, const struct rlk_survey *survey, unsigned node)
+static bool is_known(const struct rlk_run_watch *watch, const struct rlk_survey *survey,
+		     unsigned node)
 {
 	return watch->keys[node].read_us > survey->cluster->nodes[node].lost_us;
 }
 
 /* Note when the keys on @nodes expire. Returns true if one of them has been renewed. */
-static bool note_keys(struct rlk_watch *watch, const struct rlk_survey *survey, uint32_t nodes)
+static bool note_keys(struct rlk_run_watch *watch, const struct rlk_survey *survey, uint32_t nodes)
 {
 	uint32_t drift_ppm = survey->cluster->config.drift_ppm;
 	bool is_renewed = false;
@@ -88,7 +89,7 @@ static bool note_keys(struct rlk_watch *watch, const struct rlk_survey *survey, 
 }
 
 /* Returns true if a node that has lost no data lacks the key before its expiry. */
-static bool was_released(const struct rlk_watch *watch, const struct rlk_survey *survey,
+static bool was_released(const struct rlk_run_watch *watch, const struct rlk_survey *survey,
 			 uint32_t nodes)
 {
 	uint32_t without = ~rlk_holder_unknown(survey) & ~nodes;
@@ -103,7 +104,8 @@ static bool was_released(const struct rlk_watch *watch, const struct rlk_survey 
 	return false;
 }
 
-enum rlk_verdict_on_run rlk_watch_begin(struct rlk_watch *watch, const struct rlk_survey *survey,
+enum rlk_verdict_on_run rlk_watch_begin(struct rlk_run_watch *watch,
+					const struct rlk_survey *survey,
 					const struct rlk_finding *holder)
 {
 	if (watch->expects_generated && !rlk_token_is_generated(holder->owner, holder->owner_len)) {
@@ -124,7 +126,8 @@ enum rlk_verdict_on_run rlk_watch_begin(struct rlk_watch *watch, const struct rl
 	return RLK_WATCH_ON;
 }
 
-enum rlk_verdict_on_run rlk_watch_go_on(struct rlk_watch *watch, const struct rlk_survey *survey)
+enum rlk_verdict_on_run rlk_watch_go_on(struct rlk_run_watch *watch,
+					const struct rlk_survey *survey)
 {
 	const struct rlk_cluster *cluster = survey->cluster;
 	uint32_t nodes = find_nodes(survey, watch->token);

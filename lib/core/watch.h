@@ -19,7 +19,7 @@ struct rlk_expiry {
 	uint64_t earliest_us, latest_us;
 };
 
-struct rlk_watch {
+struct rlk_run_watch {
 	/* The caller sets these. */
 	uint64_t period_ms;	/* The runs of a job are further apart than this; 0: unknown. */
 	uint64_t began_wall_us; /* When this machine began to ask for the lock. */
@@ -35,8 +35,10 @@ struct rlk_watch {
 bool rlk_watch_is_done(const struct rlk_survey *survey, const struct rlk_finding *holder);
 /* @survey has confirmed @holder. After RLK_WATCH_ON, pass each later survey to the next function.
  */
-enum rlk_verdict_on_run rlk_watch_begin(struct rlk_watch *watch, const struct rlk_survey *survey,
+enum rlk_verdict_on_run rlk_watch_begin(struct rlk_run_watch *watch,
+					const struct rlk_survey *survey,
 					const struct rlk_finding *holder);
-enum rlk_verdict_on_run rlk_watch_go_on(struct rlk_watch *watch, const struct rlk_survey *survey);
+enum rlk_verdict_on_run rlk_watch_go_on(struct rlk_run_watch *watch,
+					const struct rlk_survey *survey);
 
 #endif

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "../core/token_run.h"
 #include "../text/secret.h"
 #include "wire.h"
 
@@ -91,8 +92,23 @@ static enum rlk_script_id script_for_reader(enum rlk_op op)
 	}
 }
 
+/* Returns true if the keys may have the other form of a job's token. The holder of a running job
+ * knows that they do not, and an adopted lease has neither readers nor a fencing token. */
+static bool has_two_forms(const struct rlk_command *command)
+{
+	return command->finished ||
+	       (command->supplied && !command->shared && command->fence == 0 &&
+		rlk_token_run(command->token, command->token_len) != RLK_RUN_UNMARKED);
+}
+
 enum rlk_script_id rlk_wire_script(const struct rlk_command *command)
 {
+	if (command->stays || (command->op == RLK_OP_EXTEND && has_two_forms(command))) {
+		return RLK_SCRIPT_RUN_EXTEND;
+	}
+	if (command->op == RLK_OP_RELEASE && has_two_forms(command)) {
+		return command->several ? RLK_SCRIPT_RUN_RELEASE_ALL : RLK_SCRIPT_RUN_RELEASE;
+	}
 	if (command->several) {
 		return script_for_several(command->op);
 	}
@@ -136,7 +152,7 @@ static const char *rlk_wire_helper(const struct rlk_command *command, enum rlk_s
 	if (id == RLK_SCRIPT_JOIN || id == RLK_SCRIPT_CONFIRM || id == RLK_SCRIPT_INSPECT) {
 		return RLK_LINE_SUFFIX;
 	}
-	return command->fence != 0 && id != RLK_SCRIPT_RELEASE ? RLK_FENCE_SUFFIX : NULL;
+	return command->fence != 0 && command->op != RLK_OP_RELEASE ? RLK_FENCE_SUFFIX : NULL;
 }
 
 /* ---- Arguments ------------------------------------------------------------------------------- */
@@ -176,6 +192,7 @@ struct args {
 	char numbers[6][24];
 	int number_count;
 	char ticket[RLK_TICKET_LEN + 1];
+	char done[RLK_TOKEN_LEN];
 };
 
 static void add(struct args *args, const char *bytes, size_t len)
@@ -194,6 +211,15 @@ static void add_number(struct args *args, uint64_t number)
 	char *text = args->numbers[args->number_count++];
 
 	add(args, text, decimal(text, number));
+}
+
+static void add_token(struct args *args, const struct rlk_command *command)
+{
+	if (command->finished) {
+		memcpy(args->done, command->token, RLK_TOKEN_LEN);
+		args->done[RLK_RUN_STATE_AT] = RLK_RUN_DONE;
+	}
+	add(args, command->finished ? args->done : command->token, command->token_len);
 }
 
 static void add_script(struct args *args, enum rlk_script_id id, bool by_digest)
@@ -301,7 +327,7 @@ static void add_plain(struct args *args, const struct rlk_command *command)
 	}
 	add_text(args, "SET");
 	add(args, name->bytes, name->len);
-	add(args, command->token, command->token_len);
+	add_token(args, command);
 	add_text(args, "NX");
 	add_text(args, "PX");
 	add_number(args, command->ttl_ms);
@@ -351,7 +377,11 @@ static void add_script_args(struct args *args, const struct rlk_command *command
 		add_number(args, RLK_LINE_LIFE_MS);
 		return;
 	}
-	add(args, command->token, command->token_len);
+	add_token(args, command);
+	if (command->stays) {
+		add_number(args, RLK_TTL_UNCHANGED);
+		return;
+	}
 	if (command->op == RLK_OP_RELEASE) {
 		if (command->ticket.seq != 0) {
 			add_ticket(args, command);
@@ -412,8 +442,10 @@ static void encode_several(struct rlk_wire *wire, const struct rlk_command *comm
 	while (rlk_part_next(command->name, &part)) {
 		add(&args, part.bytes, part.len);
 	}
-	add(&args, command->token, command->token_len);
-	if (id != RLK_SCRIPT_RELEASE_ALL) {
+	add_token(&args, command);
+	if (command->stays) {
+		add_number(&args, RLK_TTL_UNCHANGED);
+	} else if (command->op != RLK_OP_RELEASE) {
 		add_number(&args, command->ttl_ms);
 	}
 	if (id == RLK_SCRIPT_TAKE_ALL) {
@@ -514,6 +546,7 @@ enum rlk_script_id rlk_encode(struct rlk_wire *wire, const struct rlk_command *c
  *                                                nil: no key
  *   verify   GET key                             as for extend
  *   release  SET key token IFEQ token PXAT 1     +OK: deleted; nil: the key lacks this token
+ *   finish   SET key done IFEQ token KEEPTTL     as for release; done is the token's other form
  *
  * Each is one command, with a right that the user needs anyway. DELIFEQ and DELEX would delete too,
  * but each exists on some servers only and needs a right of its own; and DELEX deletes any value if
@@ -527,59 +560,59 @@ enum rlk_script_id rlk_encode(struct rlk_wire *wire, const struct rlk_command *c
  * wait in the queue. Nor can it see which client holds a lock. Where scripts may run, the client
  * uses them: only a script can release a key and pass it on in one step. */
 
-#define NATIVE_ARGS_MAX 8
-
-bool rlk_encode_native(struct rlk_wire *wire, const struct rlk_command *command)
+/* Returns false if @command cannot be sent as a SET. */
+static bool add_native_condition(struct args *args, const struct rlk_command *command)
 {
-	const char *argv[NATIVE_ARGS_MAX] = {"SET"};
-	size_t lens[NATIVE_ARGS_MAX] = {3};
-	uint32_t ttl_ms = command->ttl_ms;
-	char number[12];
-	int argc = 3, i;
-
-	/* These look at more than one key, which only a script does in one step. */
-	if (command->shared || command->several ||
-	    (rlk_is_vote(command->op) && command->fence != 0)) {
-		return false;
-	}
-	if (command->op == RLK_OP_EXTEND && ttl_ms == RLK_TTL_UNCHANGED) {
-		rlk_encode_args(wire, 2, (const char *[]){"GET", command->name->bytes},
-				(size_t[]){3, command->name->len});
-		return true;
-	}
 	switch (command->op) {
 	case RLK_OP_ACQUIRE:
 	case RLK_OP_REPAIR:
-		argv[argc++] = "NX";
-		argv[argc++] = "PX";
-		break;
+		add_text(args, "NX");
+		add_text(args, "PX");
+		add_number(args, command->ttl_ms);
+		return true;
 	case RLK_OP_EXTEND:
-		ttl_ms = ttl_ms > command->longest_ms ? ttl_ms : command->longest_ms;
-		argv[argc++] = "IFEQ";
-		argv[argc++] = command->token;
-		argv[argc++] = "PX";
-		break;
+		add_text(args, "IFEQ");
+		add(args, command->token, command->token_len);
+		add_text(args, "PX");
+		add_number(args, command->ttl_ms > command->longest_ms ? command->ttl_ms
+								       : command->longest_ms);
+		add_text(args, "GET"); /* Tells a missing key from another owner. */
+		return true;
 	case RLK_OP_RELEASE:
-		ttl_ms = 1;
-		argv[argc++] = "IFEQ";
-		argv[argc++] = command->token;
-		argv[argc++] = "PXAT";
-		break;
+		add_text(args, "IFEQ");
+		if (command->stays) {
+			add(args, command->token, command->token_len);
+			add_text(args, "KEEPTTL");
+		} else {
+			add_token(args, command);
+			add_text(args, "PXAT");
+			add_text(args, "1");
+		}
+		return true;
 	default:
 		return false;
 	}
-	snprintf(number, sizeof number, "%" PRIu32, ttl_ms);
-	argv[argc++] = number;
-	if (command->op == RLK_OP_EXTEND) {
-		argv[argc++] = "GET"; /* Tells a missing key from another owner. */
+}
+
+bool rlk_encode_native(struct rlk_wire *wire, const struct rlk_command *command)
+{
+	bool only_reads = command->op == RLK_OP_EXTEND && command->ttl_ms == RLK_TTL_UNCHANGED;
+	struct args args;
+
+	/* These look at more than one key, which only a script does in one step. */
+	if (command->name == NULL || command->shared || command->several ||
+	    (rlk_is_vote(command->op) && command->fence != 0)) {
+		return false;
 	}
-	for (i = 3; i < argc; i++) {
-		lens[i] = argv[i] == command->token ? command->token_len : strlen(argv[i]);
+	args.n = args.helper_at = args.number_count = 0;
+	add_text(&args, only_reads ? "GET" : "SET");
+	add(&args, command->name->bytes, command->name->len);
+	if (!only_reads) {
+		add_token(&args, command);
+		if (!add_native_condition(&args, command)) {
+			return false;
+		}
 	}
-	argv[1] = command->name->bytes;
-	lens[1] = command->name->len;
-	argv[2] = command->token;
-	lens[2] = command->token_len;
-	rlk_encode_args(wire, argc, argv, lens);
+	put_all(wire, &args);
 	return true;
 }

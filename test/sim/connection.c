@@ -393,6 +393,8 @@ void sim_command_fill(struct sim_command *to, const struct rlk_command *command,
 	to->fence = command->fence;
 	to->shared = command->shared;
 	to->supplied = command->supplied;
+	to->finished = command->finished;
+	to->stays = command->stays;
 	to->floor_from_us = 0;
 	to->is_stale = false;
 	to->ticket = command->ticket;

@@ -89,6 +89,10 @@ static void on_tell(struct sim_lock *lock, enum rlk_event news, int status)
 			return;
 		}
 		contender->fate = status == REDLOCK_EHELD ? SIM_SKIPS : SIM_FAILS;
+		contender->reason = (int)lock->core->reason;
+		if (contender->fate == SIM_SKIPS) {
+			sim_judge_skip(contender);
+		}
 	}
 	if (!is_there(contender)) {
 		return;
@@ -129,6 +133,8 @@ struct sim_contender *sim_job_start(struct sim_job *job, unsigned index, struct 
 
 	contender->job = job;
 	contender->fate = SIM_FAILS;
+	contender->started_us = sim->now_us;
+	contender->started_wall_us = sim_clock_read(&client->wall);
 	contender->lock = sim_lock_new(client, job->name, &config);
 	if (contender->lock == NULL) {
 		return contender;
@@ -136,6 +142,7 @@ struct sim_contender *sim_job_start(struct sim_job *job, unsigned index, struct 
 	contender->lock->data = contender;
 	contender->lock->on_tell = on_tell;
 	sim_unless_held(contender->lock);
+	contender->lock->unless_held->once_ms = job->once_ms;
 	if (sim_acquire(contender->lock, wait_ms) == 0) {
 		contender->fate = SIM_CONTENDS;
 	}

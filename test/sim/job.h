@@ -20,6 +20,7 @@ struct sim_contender {
 	struct sim_job *job;
 	struct sim_lock *lock;
 	enum sim_fate fate;
+	int reason; /* Why it has failed, as in struct redlock_report. */
 	struct min_hold hold;
 	bool finished; /* The command has ended. */
 	bool interrupted;
@@ -27,6 +28,8 @@ struct sim_contender {
 	bool lost;     /* Its lease or its record has ended before its time. */
 
 	/* The judge's notes, by the world's time. */
+	uint64_t started_us, acted_us; /* The latter: when a server last ran a write of its lock. */
+	uint64_t started_wall_us, ran_wall_us;	 /* By the machine's own calendar. */
 	uint32_t stored_on;			 /* The servers that have confirmed its record. */
 	uint64_t protects_until_us;		 /* The job must not run again before then. */
 	uint64_t shown_since_us, shown_until_us; /* Nodes have shown it the key of a run. */
@@ -59,6 +62,7 @@ void sim_job_interrupt(struct sim_contender *contender);
 
 /* judge_job.c */
 void sim_judge_run(struct sim_contender *contender);
+void sim_judge_skip(const struct sim_contender *contender);
 /* From now on, its protection lasts only as long as its last lease or its stored record. */
 void sim_judge_cut_short(struct sim_contender *contender);
 /* All contenders have made up their minds, or are dead. */

@@ -39,6 +39,7 @@ void sim_outage_told(const struct sim_lock *lock, enum rlk_event news);
 
 /* judge_job.c */
 /* An answer has arrived: does it show the key of a job that has run? */
+void sim_job_executed(const struct sim_conn *conn, const struct sim_command *command);
 void sim_job_answered(const struct sim_conn *conn, const struct sim_message *message);
 
 /* judge_rules.c */

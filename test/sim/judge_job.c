@@ -6,8 +6,10 @@
  *   2. A machine does not run it again if it has been waiting behind the keys of a run, or has read
  *      even one of them long enough before the end of that period.
  *   3. If it runs nowhere, some machine has reported an error or crashed.
+ *   4. A machine skips it only if it is done, or if another machine has been alive since this one
+ *      started. With --once, a run that began more than that time earlier does not count as alive.
  *
- * No rule looks at the state of unless_held.c. */
+ * No rule looks at the state of unless_held.c or watch.c. */
 #include <string.h>
 
 #include "core/survey.h"
@@ -173,8 +175,53 @@ void sim_judge_run(struct sim_contender *contender)
 		contender->protects_until_us = RLK_NEVER;
 		sim_judge_cut_short(contender);
 	}
+	contender->ran_wall_us =
+		rlk_max_us(contender->started_wall_us, sim_clock_read(&client->wall));
 	job->runs++;
 	sim->tally.jobs++;
+}
+
+void sim_job_executed(const struct sim_conn *conn, const struct sim_command *command)
+{
+	if (rlk_is_look(command->op) || command->op == RLK_OP_REMAINING) {
+		return;
+	}
+	for (struct sim_job *job = sim->jobs; job != NULL; job = job->next) {
+		bool is_about = command->name_len == strlen(job->name) &&
+				memcmp(command->name, job->name, command->name_len) == 0;
+
+		for (unsigned i = 0; is_about && i < SIM_CONTENDERS_MAX; i++) {
+			struct sim_contender *contender = &job->contenders[i];
+
+			if (contender->lock != NULL && contender->lock->client == conn->client) {
+				contender->acted_us = sim->now_us;
+			}
+		}
+	}
+}
+
+/* Law of late commands: a command shows that its sender is alive, however long it was under way.
+ * A token has the start of a run in whole seconds. */
+static bool excuses_skip(const struct sim_contender *other, const struct sim_contender *skipper)
+{
+	uint64_t once_ms = other->job != NULL ? other->job->once_ms : 0;
+	bool is_earlier = other->fate == SIM_RUNS && once_ms != 0 &&
+			  other->ran_wall_us + rlk_us(once_ms + 1000) < skipper->started_wall_us;
+
+	return other->finished || (other->acted_us >= skipper->started_us && !is_earlier);
+}
+
+void sim_judge_skip(const struct sim_contender *contender)
+{
+	const struct sim_job *job = contender->job;
+	bool is_excused = false;
+
+	for (unsigned i = 0; i < SIM_CONTENDERS_MAX; i++) {
+		is_excused |= &job->contenders[i] != contender &&
+			      excuses_skip(&job->contenders[i], contender);
+	}
+	sim_fail_if(!is_excused, "client %u skips %s, which is neither done nor alive",
+		    contender->lock->client->index, job->name);
 }
 
 static bool is_key_of(const struct sim_contender *runner, const struct rlk_answer *answer)
@@ -183,12 +230,13 @@ static bool is_key_of(const struct sim_contender *runner, const struct rlk_answe
 		return false;
 	}
 	if (sim_held(runner->lock)) {
-		return memcmp(runner->lock->core->attempt->token, answer->text, RLK_TOKEN_LEN) == 0;
+		return rlk_token_is_same(runner->lock->core->attempt->token, answer->text,
+					 RLK_TOKEN_LEN);
 	}
 	/* Evaluate a copy, because a record that is not stored yet must not shorten the period. */
 	struct sim_contender copy = *runner;
 
-	return memcmp(runner->lock->rules.token, answer->text, RLK_TOKEN_LEN) == 0 &&
+	return rlk_token_is_same(runner->lock->rules.token, answer->text, RLK_TOKEN_LEN) &&
 	       sim->now_us < protected_until_us(&copy);
 }
 

@@ -39,6 +39,16 @@ void sim_rules_asked(struct sim_lock *lock, uint64_t wait_ms)
 	lock->rules.told_by_us = rlk_later(sim_client_now(lock->client), rlk_us(wait_ms));
 }
 
+/* Law of the API: once unless_held has read a key, it may watch a reservation and then a lease
+ * until they expire, with a look of up to half a second and two node timeouts after each. */
+static uint64_t told_by_us(const struct sim_lock *lock)
+{
+	uint64_t look_ms = 500 + 2 * (uint64_t)sim->config.node_timeout_ms;
+	uint64_t watch_ms = 1000 + (uint64_t)lock->core->config.ttl_ms + 2 * look_ms;
+
+	return rlk_later(lock->rules.told_by_us, lock->replies.key_us != 0 ? rlk_us(watch_ms) : 0);
+}
+
 void sim_rules_turn(const struct sim_client *client)
 {
 	const struct sim_lock *lock;
@@ -47,7 +57,7 @@ void sim_rules_turn(const struct sim_client *client)
 	for (lock = client->locks; lock != NULL; lock = lock->next_live) {
 		/* Law of pauses. */
 		sim_fail_if(lock->pending[RLK_ACQUIRED] > 0 &&
-				    now_us > rlk_later(lock->rules.told_by_us, slack_us(lock)) &&
+				    now_us > rlk_later(told_by_us(lock), slack_us(lock)) &&
 				    now_us > client->resumed_us + slack_us(lock),
 			    "client %u waits for %s for longer than it wanted to", client->index,
 			    lock->resource);

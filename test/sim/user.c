@@ -155,6 +155,7 @@ struct sim_lock *sim_lock_new_all(struct sim_client *client, const char *const *
 void sim_unless_held(struct sim_lock *lock)
 {
 	lock->unless_held = sim_alloc(sizeof *lock->unless_held);
+	lock->core->config.unless_held = true;
 	rlk_unless_held_init(lock->unless_held, lock->core, rlk_name_hold(lock->core->name));
 }
 
