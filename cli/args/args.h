@@ -56,7 +56,6 @@ struct wait_args {
 
 struct run_args {
 	int held_code;
-	bool held_code_set;
 	uint64_t min_hold_ms;
 	uint64_t once_ms; /* 0: not given. */
 	bool kill_after_set;

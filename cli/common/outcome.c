@@ -193,6 +193,8 @@ int outcome_acquire_code(const struct outcome *outcome, int held_code)
 		return held_code;
 	case REDLOCK_EMISMATCH:
 		return CODE_MISMATCH;
+	case REDLOCK_EOTHERDATA:
+		return CODE_OTHER_DATA;
 	default:
 		return CODE_NO_QUORUM;
 	}

@@ -1,15 +1,16 @@
 /* once.c - run --once: one of several machines runs COMMAND, and the others skip it.
  *
- * The library reports when another machine holds the lock (unless_held). Until then, a machine
- * keeps trying for as long as the obstacle may take to clear by itself:
+ * The library reports when this run is done or alive on another machine (unless_held). Until then,
+ * a machine keeps trying for as long as the obstacle may take to clear by itself:
  *
  *   the votes are split, or keys of a dead client are left      the longest TTL
  *   servers are new or restarted, and may have forgotten locks  the longest TTL
  *   restarted servers load their data                           the longest TTL
- *   anything else: servers down, wrong passwords...             a few seconds
+ *   anything else: servers down, wrong passwords...             --quorum-wait
  *
  * Each of the first three is timed from when it was first seen, so that servers which restart again
- * and again cannot make a machine wait forever.
+ * and again cannot make a machine wait forever. The last stays below the time of --once, because
+ * the others may be running COMMAND meanwhile.
  *
  * After COMMAND, min_hold.c decides what becomes of the lock; the steps that only --once takes are
  * at the end of this file. */
@@ -41,10 +42,6 @@ const char *once_refusal(const struct args *args)
 		return "--once cannot be combined with --min-hold, because it already holds the "
 		       "lock for its own duration";
 	}
-	if (args->wait.quiet_if_held || args->run.held_code_set) {
-		return "--once cannot be combined with --quiet-if-held or -E, because it always "
-		       "exits silently with status 0 if another machine has the lock";
-	}
 	if (args->permits > 0 || args->run.shared) {
 		return "--once cannot be combined with --permits or --shared, which let several "
 		       "machines run COMMAND";
@@ -53,29 +50,41 @@ const char *once_refusal(const struct args *args)
 		return "--once: shorter than --ttl, so a machine whose clock is behind could run "
 		       "COMMAND again (a plain number is seconds)";
 	}
-	return NULL;
-}
-
-void once_choose(struct args *args)
-{
-	if (args->run.once_ms > 0) {
-		args->wait.quiet_if_held = true;
-		args->run.held_code = CODE_OK;
+	if (args->wait.quorum_ms >= args->run.once_ms) {
+		return "--quorum-wait: not shorter than --once, so a machine that is cut off could "
+		       "run COMMAND again";
 	}
+	return NULL;
 }
 
 /* ---- The wait -------------------------------------------------------------------------------- */
 
-void once_begin(struct once *once, uint32_t max_ttl_ms)
+/* A restarted node does not vote for the longest TTL plus 2 %; then it has to be asked again. */
+static uint64_t guard_ms_of(uint32_t max_ttl_ms)
 {
-	/* A restarted node does not vote for the longest TTL plus 2 %; then it has to be asked
-	 * again. */
-	uint64_t guard_ms = (uint64_t)max_ttl_ms + max_ttl_ms / 20 + TROUBLE_MS;
+	return (uint64_t)max_ttl_ms + max_ttl_ms / 20 + TROUBLE_MS;
+}
+
+uint64_t once_trouble_ms(const struct args *args)
+{
+	uint64_t once_ms = args->run.once_ms, guard_ms = guard_ms_of(args->client.max_ttl_ms);
+	uint64_t ms = once_ms / 10 > TROUBLE_MS ? once_ms / 10 : TROUBLE_MS;
+	if (args->wait.quorum_ms != 0) {
+		return args->wait.quorum_ms;
+	}
+	ms = ms < guard_ms ? ms : guard_ms;
+	return ms < once_ms / 2 ? ms : once_ms / 2;
+}
+
+void once_begin(struct once *once, uint32_t max_ttl_ms, uint64_t trouble_ms)
+{
+	uint64_t guard_ms = guard_ms_of(max_ttl_ms);
+	uint64_t start_ms = guard_ms > trouble_ms ? guard_ms : trouble_ms;
 	*once = (struct once){.patience_ms = {
 				      [ONCE_HELD] = guard_ms,
-				      [ONCE_RESTARTED] = guard_ms,
-				      [ONCE_LOADING] = guard_ms,
-				      [ONCE_TROUBLE] = TROUBLE_MS,
+				      [ONCE_RESTARTED] = start_ms,
+				      [ONCE_LOADING] = start_ms,
+				      [ONCE_TROUBLE] = trouble_ms,
 			      }};
 }
 
@@ -132,12 +141,16 @@ void once_end_wait(struct run *run)
 void once_judge(struct run *run)
 {
 	struct args *args = run->args;
-	if (args->run.once_ms > 0 &&
-	    (run->outcome.status != REDLOCK_EHELD || run->explain.obstacle != OBSTACLE_OTHER)) {
-		/* No other machine is known to hold the lock, so COMMAND may have run nowhere. */
-		args->wait.quiet_if_held = false;
-		args->run.held_code = CODE_NO_QUORUM;
+	const struct outcome *outcome = &run->outcome;
+	bool is_lock = run->explain.obstacle == OBSTACLE_OTHER;
+	bool is_in_the_way =
+		outcome->reason == REDLOCK_EBUSY || outcome->reason == REDLOCK_EOTHERDATA;
+	if (args->run.once_ms == 0 || (is_lock && is_in_the_way)) {
+		return; /* As for any other holder: status 75, or what -E says. */
 	}
+	/* Unless this run is done or alive elsewhere, COMMAND may have run nowhere. */
+	args->wait.quiet_if_held = is_lock && outcome->status == REDLOCK_EHELD;
+	args->run.held_code = args->wait.quiet_if_held ? CODE_OK : CODE_NO_QUORUM;
 }
 
 /* ---- After the command ----------------------------------------------------------------------- */
@@ -151,6 +164,7 @@ bool once_acquire_again(struct run *run, uint64_t wait_ms)
 	out_detail(run->name, "the lease %s: acquiring the lock again", run_how_lost(run));
 	session_run(&run->session, &outcome.done);
 	if (outcome.status == 0) {
+		run->checked = true; /* The command did not run under this lease. */
 		run->lost = false;
 		run->outcome.status = 0;
 	} else if (outcome.status == REDLOCK_EHELD) {
@@ -160,7 +174,8 @@ bool once_acquire_again(struct run *run, uint64_t wait_ms)
 			 run_how_lost(run));
 	}
 	/* After another machine's failed attempt, the lock may still be free. */
-	return outcome.status == 0 || outcome.reason == REDLOCK_EHELD;
+	return outcome.status == 0 || (outcome.reason != 0 && outcome.reason != REDLOCK_EBUSY &&
+				       outcome.reason != REDLOCK_EOTHERDATA);
 }
 
 bool once_remember(struct run *run, uint32_t duration_ms)
@@ -171,6 +186,8 @@ bool once_remember(struct run *run, uint32_t duration_ms)
 		return false;
 	}
 	session_run(&run->session, &stored.done);
+	run->taken = run->taken || (stored.status == REDLOCK_ELOST && !run->checked);
+	run->checked = true;
 	if (stored.status == 0) {
 		out_detail(run->name, "held for another %" PRIu32 " ms (--once)", duration_ms);
 	} else if (stored.status == REDLOCK_ENOQUORUM) {

@@ -41,6 +41,12 @@ static int check(struct args *args)
 		return out_usage("run", "--: expected a COMMAND after it (was a variable not "
 					"set?); to hold the lock without one, leave out the '--'");
 	}
+	/* Only a name that starts with '-' needs the dashes, so this is `run $UNSET -- job`. */
+	if (args->run.dashes_first && args->operand_count == 1 && args->run.shell_command == NULL &&
+	    args->operands[0][0] != '-') {
+		return out_usage("run", "is NAME missing before '--' (was a variable not set?); to "
+					"hold a lock without a COMMAND, leave out the '--'");
+	}
 	if (beside_once != NULL) {
 		return out_usage("run", "%s", beside_once);
 	}
@@ -83,18 +89,6 @@ static void warn_of_wait(const struct args *args)
 			 "warning: --wait is not shorter than --min-hold, so every waiting machine "
 			 "will run the command in turn; to run it on only one machine, use --once "
 			 "instead of both");
-	}
-}
-
-/* `redlock run $UNSET -- job` is a valid way to hold the lock "job". However, only a name that
- * starts with '-' needs the dashes. */
-static void warn_of_missing_name(const struct args *args)
-{
-	if (args->run.dashes_first && args->operand_count == 1 && args->run.shell_command == NULL &&
-	    args->operands[0][0] != '-') {
-		out_note(args->operands[0],
-			 "warning: is NAME missing before '--'? This is used as the name of the "
-			 "lock, and no command is run; if that is intended, leave out the '--'");
 	}
 }
 
@@ -306,6 +300,7 @@ static void on_lost(struct redlock_lock *lock, int status, const struct redlock_
 		once_on_record_over(run, status);
 		return;
 	}
+	run->taken = run->taken || (status == REDLOCK_ELOST && !run->checked);
 	run->outcome.status = status;
 	outcome_keep_nodes(&run->outcome, status, report);
 	run->has_reason = true;
@@ -338,7 +333,7 @@ static void pass_on(struct run *run, int signum)
 	if (run->signum == 0) {
 		run->signum = signum;
 	}
-	if (redlock_cancel(run->lock) != 0) {
+	if (run->checks || redlock_cancel(run->lock) != 0) {
 		end(run);
 	}
 }
@@ -477,6 +472,22 @@ static bool ran_to_its_end(const struct run *run)
 	       !(run->interrupted && WIFSIGNALED(run->status));
 }
 
+/* A release or a record shows whether the keys have survived the command. If the lease is kept
+ * instead, a renewal has to show it now, because a later loss does not concern the command. */
+static void check_keys(struct run *run)
+{
+	struct outcome renewed = {0};
+	run->checks = redlock_extend(run->lock, outcome_on_done, &renewed) == 0;
+	if (run->checks) {
+		session_run(&run->session, &renewed.done);
+	}
+	if (renewed.status == REDLOCK_ELOST) {
+		session_run(&run->session, &run->lost);
+	}
+	run->checks = false;
+	run->checked = true;
+}
+
 static void obey_min_hold(struct run *run)
 {
 	const struct args *args = run->args;
@@ -487,7 +498,11 @@ static void obey_min_hold(struct run *run)
 		uint64_t now_ms = clock_ms();
 		switch (min_hold_next(&hold, now_ms, !run->lost, run->interrupted)) {
 		case MIN_HOLD_KEEP:
-			keep(run, hold.until_ms - now_ms);
+			if (run->checked) {
+				keep(run, hold.until_ms - now_ms);
+			} else {
+				check_keys(run);
+			}
 			break;
 		case MIN_HOLD_ACQUIRE:
 			if (!once_acquire_again(run, hold.until_ms - now_ms)) {
@@ -559,6 +574,7 @@ static int open_lease(struct run *run)
 	options.shared = args->run.shared;
 	options.permits = args->permits;
 	options.unless_held = args->run.once_ms > 0;
+	options.once_ms = args->run.once_ms;
 	options.quorum_wait_ms = args->wait.quorum_ms;
 	options.on_at_risk = on_at_risk;
 	options.on_lost = on_lost;
@@ -588,7 +604,7 @@ static int watch(struct run *run)
 
 static enum run_end end_of(const struct run *run)
 {
-	if (run->stopped_for_lease) {
+	if (run->stopped_for_lease || run->taken) {
 		return RUN_LOST;
 	}
 	return !run->started && run->outcome.status == REDLOCK_ENOQUORUM ? RUN_NO_QUORUM : RUN_WELL;
@@ -606,7 +622,7 @@ static void unwatch(struct run *run)
 static bool acquire(struct run *run)
 {
 	progress_begin(&run->progress, &run->explain);
-	once_begin(&run->once, run->args->client.max_ttl_ms);
+	once_begin(&run->once, run->args->client.max_ttl_ms, once_trouble_ms(run->args));
 	int status = redlock_acquire(run->lock, args_wait_ms(run->args), on_acquired, run);
 	if (status != 0) {
 		outcome_set(&run->outcome, status, NULL);
@@ -624,11 +640,15 @@ static bool acquire(struct run *run)
 static void release(struct run *run)
 {
 	struct outcome released = {0};
+	uint64_t valid_until_ms = clock_ms() + redlock_lock_validity_ms(run->lock);
 	if (redlock_release(run->lock, outcome_on_done, &released) != 0) {
 		return;
 	}
 	session_run(&run->session, &released.done);
-	if (released.status == REDLOCK_ELOST) {
+	/* A late release may find keys that have merely expired since the command exited. */
+	if (released.status == REDLOCK_ELOST && !run->checked && clock_ms() < valid_until_ms) {
+		run->taken = true;
+	} else if (released.status == REDLOCK_ELOST) {
 		out_note(run->name, "the lock was lost before it was released: its lease had "
 				    "expired, or its keys were deleted on the servers");
 	} else if (released.status == REDLOCK_ENOQUORUM) {
@@ -655,7 +675,7 @@ static int exit_code(const struct run *run)
 		return CODE_LOST;
 	}
 	if (run->finished) {
-		return command_code(run->status);
+		return run->taken && run->status == 0 ? CODE_LOST : command_code(run->status);
 	}
 	if (run->control.goes_on) {
 		return CODE_SIGNAL + run->forwarded;
@@ -705,6 +725,10 @@ static void describe(const struct run *run, char *text, size_t size)
 			 run->control.goes_on
 				 ? "lock lost, but one of the command's processes is still running"
 				 : "lock lost, command stopped");
+	} else if (run->finished && run->taken) {
+		snprintf(text, size,
+			 "the lock was lost before it was released: its keys were deleted on the "
+			 "servers, so another client may have held it too");
 	} else if (run->finished) {
 		snprintf(text, size, run_has_command(run) ? "command ended" : "hold ended");
 	} else if (run->control.goes_on) {
@@ -717,6 +741,8 @@ static void describe(const struct run *run, char *text, size_t size)
 		snprintf(text, size,
 			 "not run here: another machine may have held the lock and run the "
 			 "command, but too few nodes confirmed it; check whether it ran");
+	} else if (run->outcome.reason != 0) {
+		snprintf(text, size, "not run here: %.400s", run->outcome.words.text);
 	} else {
 		outcome_describe(&run->outcome, text, size);
 	}
@@ -782,13 +808,20 @@ static int report(struct run *run)
 {
 	char message[512];
 	int code = exit_code(run);
+	if (run->finished && run->taken) { /* --once may have acquired the lock again. */
+		run->outcome.status = REDLOCK_ELOST;
+	}
 	describe(run, message, sizeof message);
 	outcome_explain(&run->outcome, run->name);
-	if (run->finished && !run->stopped_for_lease) {
+	if (run->finished && !run->stopped_for_lease && !run->taken) {
 		out_detail(run->name, "%s with exit status %d", message, code);
 	} else if (is_refused(run) && run->outcome.reason == REDLOCK_EHELD) {
 		out_note(run->name, "not run here, so check whether it ran: %s",
 			 run->outcome.words.text);
+	} else if (is_refused(run) && run->outcome.reason != 0 &&
+		   run->explain.obstacle == OBSTACLE_OTHER) {
+		bool is_quiet = run->args->wait.quiet_if_held;
+		(is_quiet ? out_detail : out_note)(run->name, "%s", message);
 	} else if (is_refused(run)) {
 		explain_failure(&run->explain, &run->outcome, message);
 	} else if (run->stopped_for_lease) {
@@ -859,9 +892,7 @@ int verb_run(struct args *args)
 	if (code != 0) {
 		return code;
 	}
-	warn_of_missing_name(args);
 	warn_of_wait(args);
-	once_choose(args);
 	run.name = args->operands[0];
 	choose_command(&run);
 	int error = control_fork_guardian(&run.control, &run.command);

@@ -70,10 +70,10 @@ struct once {
 
 /* What does not go together with --once; NULL: nothing, or it is not given. */
 const char *once_refusal(const struct args *args);
-/* Set the options that --once implies. */
-void once_choose(struct args *args);
+/* How long an outage is waited for. */
+uint64_t once_trouble_ms(const struct args *args);
 
-void once_begin(struct once *once, uint32_t max_ttl_ms);
+void once_begin(struct once *once, uint32_t max_ttl_ms, uint64_t trouble_ms);
 /* May the wait go on? For each report of on_waiting. */
 bool once_goes_on(struct once *once, int status, const struct redlock_report *report);
 
@@ -81,8 +81,7 @@ bool once_goes_on(struct once *once, int status, const struct redlock_report *re
 void once_on_waiting(struct run *run, int status, const struct redlock_report *report);
 /* The wait is over: if it was given up, the outcome says why. */
 void once_end_wait(struct run *run);
-/* Decide whether another machine holds the lock. Any other failure is reported, and exits with
- * 69. */
+/* Set the exit status for a lock that was not acquired, and whether that is reported. */
 void once_judge(struct run *run);
 /* The lease ran out after the command had ended: acquire it for the rest of the time, so that no
  * machine that is late runs the command again. Returns false if there is no use in trying again. */
@@ -172,6 +171,9 @@ struct run {
 	bool int_at_terminal;	/* The command died of INT while it had the terminal. */
 	bool guardian_died;
 	bool lost;	  /* The lease ended without a release. */
+	bool taken;	  /* Its keys were deleted, perhaps while the command ran. */
+	bool checks;	  /* The servers are being asked about that, and no signal cancels it. */
+	bool checked;	  /* They were asked after the command had ended. */
 	bool remembers;	  /* The lease has become a record, which stays after the exit. */
 	bool woken;	  /* Time to ask min_hold_next() again. */
 	uint64_t told_ms; /* Kill time that the guardian knows. */

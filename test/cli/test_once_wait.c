@@ -4,6 +4,7 @@
 #include "suite.h"
 
 #define MAX_TTL_MS 60000
+#define TROUBLE_MS 5000
 
 static struct redlock_node_report nodes[3];
 static enum redlock_node_error codes[3];
@@ -73,7 +74,7 @@ static const struct {
 TEST(the_wait_lasts_for_as_long_as_what_is_in_the_way_may_take_to_pass)
 {
 	for (size_t i = 0; i < COUNT(rows); i++) {
-		once_begin(&once, MAX_TTL_MS);
+		once_begin(&once, MAX_TTL_MS, TROUBLE_MS);
 		say(rows[i].first, rows[i].second, rows[i].error);
 		unsigned end_s = ends_after(rows[i].status, 1);
 		ck_assert_msg(end_s >= rows[i].least_s && end_s <= rows[i].most_s,
@@ -83,7 +84,7 @@ TEST(the_wait_lasts_for_as_long_as_what_is_in_the_way_may_take_to_pass)
 
 TEST(a_connection_that_is_lost_while_servers_are_waited_for_is_no_trouble_yet)
 {
-	once_begin(&once, MAX_TTL_MS);
+	once_begin(&once, MAX_TTL_MS, TROUBLE_MS);
 	for (unsigned s = 1; s < 50; s++) {
 		bool lost = s % 10 > 6;
 		say(lost ? REDLOCK_VOTE_UNREACHABLE : REDLOCK_VOTE_WITHHELD,
@@ -97,7 +98,7 @@ TEST(a_connection_that_is_lost_while_servers_are_waited_for_is_no_trouble_yet)
 /* First the nodes load their data, then they do not vote yet: each phase has its own time limit. */
 TEST(servers_that_load_for_long_are_waited_for_when_they_have_loaded)
 {
-	once_begin(&once, MAX_TTL_MS);
+	once_begin(&once, MAX_TTL_MS, TROUBLE_MS);
 	say(REDLOCK_VOTE_UNREACHABLE, REDLOCK_VOTE_UNREACHABLE, REDLOCK_NODE_ERROR_LOADING);
 	ck_assert(goes_on(REDLOCK_ENOQUORUM, 1));
 	ck_assert(goes_on(REDLOCK_ENOQUORUM, 50));
@@ -108,7 +109,7 @@ TEST(servers_that_load_for_long_are_waited_for_when_they_have_loaded)
 TEST(servers_that_restart_again_and_again_are_not_waited_for_for_ever)
 {
 	unsigned s = 1;
-	once_begin(&once, MAX_TTL_MS);
+	once_begin(&once, MAX_TTL_MS, TROUBLE_MS);
 	do {
 		s++;
 		say(s % 20 < 3 ? REDLOCK_VOTE_UNREACHABLE : REDLOCK_VOTE_WITHHELD,
@@ -116,6 +117,23 @@ TEST(servers_that_restart_again_and_again_are_not_waited_for_for_ever)
 		    s % 20 == 2 ? REDLOCK_NODE_ERROR_LOADING : REDLOCK_NODE_ERROR_NONE);
 	} while (goes_on(REDLOCK_ENOQUORUM, s));
 	ck_assert_uint_lt(s, 160);
+}
+
+TEST(the_wait_for_an_outage_grows_with_the_duration_and_stays_below_it)
+{
+	static const uint64_t once_quorum_expected_ms[][3] = {
+		{4000, 0, 2000},     {30000, 0, 5000},	     {600000, 0, 60000},
+		{3600000, 0, 68000}, {600000, 40000, 40000}, {600000, 300000, 300000},
+	};
+	for (size_t i = 0; i < COUNT(once_quorum_expected_ms); i++) {
+		const uint64_t *row = once_quorum_expected_ms[i];
+		struct args args = {.client.max_ttl_ms = MAX_TTL_MS,
+				    .run.once_ms = row[0],
+				    .wait.quorum_ms = row[1]};
+		once_begin(&once, MAX_TTL_MS, once_trouble_ms(&args));
+		say(REDLOCK_VOTE_UNREACHABLE, REDLOCK_VOTE_UNREACHABLE, REDLOCK_NODE_ERROR_REFUSED);
+		ck_assert_uint_eq(ends_after(REDLOCK_ENOQUORUM, 1), row[2] / 1000);
+	}
 }
 
 SUITE("once", NULL, NULL)
