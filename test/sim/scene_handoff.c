@@ -261,3 +261,16 @@ TEST(an_unfenced_lease_becomes_a_fenced_one_by_the_same_rules_as_a_new_one)
 	ck_assert(sim_held(first));
 	ck_assert_uint_eq(sim_fence(first), 0);
 }
+
+TEST(a_release_that_hands_over_still_reports_that_the_keys_were_deleted)
+{
+	for (unsigned deleted = 1; deleted <= 3; deleted++) {
+		first = alice_holds(3, scene_lock);
+		second = scene_waiting(scene_lock(alice));
+		sim_run(500 * MS);
+		sim->forgot = sim->loose = true;
+		scene_taken(0, deleted, 0);
+		ck_assert_int_eq(sim_released(first), deleted == 1 ? 0 : REDLOCK_ELOST);
+		scene_until(sim_held(second));
+	}
+}

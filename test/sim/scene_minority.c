@@ -250,7 +250,7 @@ TEST(a_handover_that_comes_too_late_is_followed_by_an_ordinary_round)
 
 	scene_slow_answers(5 * MS, 0);
 	sim_run(scene_until_us(first) - sim_client_now(alice) - 3 * MS);
-	scene_let_go(first);
+	ck_assert_int_eq(sim_release(first, false), 0);
 	sim_run(4 * MS);
 	ck_assert_int_eq(sim_acquired(first, 1), REDLOCK_ETIMEDOUT);
 	ck_assert_int_eq(sim_heard(second, RLK_ACQUIRED), 0);
