@@ -414,6 +414,7 @@ static void add_script_args(struct args *args, const struct rlk_command *command
 	add_number(args, RLK_FENCE_TTL_MS);
 	add_text(args, command->op == RLK_OP_REPAIR    ? "1"
 		       : command->op == RLK_OP_ADVANCE ? "2"
+		       : command->supplied	       ? "3"
 						       : "0");
 }
 
@@ -467,7 +468,7 @@ static bool shares_slot(const char *incarnation_key)
  * millisecond. A client that logs in then reads no incarnation in it, as if there were none.
  *
  * However, a slot that is being migrated still serves the keys that exist, and refuses only new
- * ones. So with a hash tag, the trial names a key that never exists. */
+ * ones. So with a hash tag, the trial names a key of its own, and sets it for a millisecond. */
 static void encode_trial(struct rlk_wire *wire, const char *key)
 {
 	bool names_new_key = shares_slot(key);
@@ -476,7 +477,7 @@ static void encode_trial(struct rlk_wire *wire, const char *key)
 	add_text(&args, "SET");
 	add_text(&args, key);
 	add_text(&args, TRIAL);
-	add_text(&args, names_new_key ? "XX" : "NX");
+	add_text(&args, "NX");
 	add_text(&args, "PX");
 	add_text(&args, "1");
 	put_all(wire, &args);

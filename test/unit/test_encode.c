@@ -184,7 +184,7 @@ TEST(a_trial_in_the_slot_of_all_locks_names_a_key_that_does_not_exist)
 	prepare(RLK_OP_TRY, 0);
 	node.incarnation_key = "{a}redlock:incarnation";
 	rlk_encode(&wire, &command, &node);
-	expect_words("SET {a}redlock:incarnation:trial redlock:trial XX PX 1");
+	expect_words("SET {a}redlock:incarnation:trial redlock:trial NX PX 1");
 	node.incarnation_key = "{redlock:incarnation}";
 	rlk_encode(&wire, &command, &node);
 	expect_words("SET {redlock:incarnation} redlock:trial NX PX 1");
