@@ -35,6 +35,11 @@ static void abbreviate(struct inspection_node *node, const struct redlock_node_s
 		snprintf(node->owner_shown, sizeof node->owner_shown, "another library");
 		return;
 	}
+	if (from->owner_len == strlen(RLK_OWNER_QUEUE) &&
+	    memcmp(from->owner, RLK_OWNER_QUEUE, from->owner_len) == 0) {
+		snprintf(node->owner_shown, sizeof node->owner_shown, "another lock's queue");
+		return;
+	}
 	out_escape(start, sizeof start, from->owner, shown);
 	snprintf(node->owner_shown, sizeof node->owner_shown, "%s\u2026", start);
 }

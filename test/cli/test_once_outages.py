@@ -1,6 +1,7 @@
 """`run --once` while servers are new, restarted or down."""
 
 import contextlib
+import time
 from collections.abc import Callable
 
 from once_helpers import JOB, ONCE, end, winner_of
@@ -43,9 +44,24 @@ def test_without_a_majority_it_ends_with_the_reason(new_nodes):
     servers = new_nodes(3, old=True)
     for server in servers[:2]:
         server.end()
-    result = redlock(f"{ONCE} down echo ran")
+    result = redlock(f"{ONCE} --quorum-wait 2s down echo ran")
     assert (result.code, result.out) == (69, "")
     assert "too few nodes can vote" in result.err and "refused. Next: start" in result.err
+
+
+def test_an_outage_is_outlasted_for_longer_than_five_seconds(
+    new_nodes: Callable[..., list[Server]],
+) -> None:
+    (server,) = new_nodes(1, old=True)
+    server.end()
+    machines = [
+        start(f"{ONCE} --no-restart-guard {options} {JOB}")
+        for options in ("default", "--once 45s --quorum-wait 40s given")
+    ]
+    time.sleep(6.5)
+    server.start()
+    for machine in machines:
+        end(machine)
 
 
 # The holder's other keys were on a server that is down, and on one that has restarted.

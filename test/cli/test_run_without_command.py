@@ -43,10 +43,9 @@ def test_the_end_of_a_pipe_ends_the_hold_and_that_of_a_file_does_not(nodes):
     assert count(nodes, "pipe") == 0
 
 
-def test_a_single_operand_after_dashes_is_held_with_a_warning(nodes):
-    tool = held("-- /path/job")
-    assert count(nodes, "/path/job") >= 3
-    assert tool.end().code == 0 and "/path/job: warning: is NAME missing" in tool.err
+def test_a_single_operand_after_dashes_is_refused(nodes):
+    result = redlock("run -q -- /path/job")
+    assert result.code == 64 and "is NAME missing" in result.err
     for line in ("/path/job", "-- -name", "-- name echo", "-c echo -- name"):
         assert held(line).end().err == ""
 
