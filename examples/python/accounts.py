@@ -29,7 +29,7 @@ def one_round(nodes, accounts):
     left = []
     for account in accounts:
         try:
-            with nodes.lock(f"account:{account}", wait=0, renew=True) as lock:
+            with nodes.lock(f"account:{account}", wait=0) as lock:
                 work_on(account, lock)
         except redlock.Held as error:
             if error.name != f"account:{account}":

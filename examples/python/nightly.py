@@ -23,7 +23,7 @@ async def job(steps, lock):
 
 async def main(steps):
     async with redlock.asyncio.Client() as client:
-        async with client.lock("nightly-report", ttl=2, wait=5, renew=True) as lock:
+        async with client.lock("nightly-report", ttl=2, wait=5) as lock:
             await lock.while_held(job(steps, lock))
 
 

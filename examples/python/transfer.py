@@ -16,7 +16,7 @@ import redlock
 
 def transfer(client: redlock.Client, names: List[str]) -> None:
     with contextlib.ExitStack() as stack:
-        locks = [stack.enter_context(client.lock(name, renew=True)) for name in sorted(set(names))]
+        locks = [stack.enter_context(client.lock(name)) for name in sorted(set(names))]
         # An earlier lease may have been lost during the wait for a later one.
         if all(lock.held for lock in locks):
             print("working on", *names, flush=True)

@@ -8,7 +8,7 @@ This module is for threads, gevent and eventlet. For event loops, use redlock.as
 redlock.trio. With gevent or eventlet, monkey-patch the standard library before you use a lock.
 
 You hold a lock once a quorum (a majority) of the servers has granted it. A lock is a lease: it
-expires after its TTL unless it is renewed. Because you can lose it before you release it, check
+expires after its TTL unless it is renewed, as a `with` block does. Because renewal can fail, check
 lock.held right before each step that needs the lock. All times are in seconds.
 
 See help(redlock.Client) for the client options, and help(redlock.Client.lock) for the lock options.
@@ -23,6 +23,8 @@ Errors
                With unless_held, it is also raised if the wait ends without a confirmed holder.
     Mismatch   A client with different servers or a different max_ttl may hold the lock, or any
                setting differs and `mismatch` is "refuse". Give all clients the same settings.
+    OtherData  A key that a read lock or a fenced lock needs holds an application's data. The
+               message names it. Choose another name for the lock, or another key_format.
     Lost       The lease expired or was lost before you released or extended it. Stop working,
                because another client may have done the same work.
     NotHeld    You called release() or extend() without holding the lock. A subclass of Lost.
@@ -66,6 +68,9 @@ Logging
     - Settings that have no effect: TLS settings without a rediss:// server, and environment
       variables that are named like settings.
     - A thread or task that waits indefinitely for a lock that it holds through another Lock object.
+    - A thread or task that waits indefinitely on a Lock object whose holder has ended without
+      releasing it.
+    - leave() in a block that has renewed its lease beyond the ttl that you chose.
     - Reading `held`, `fence` or a similar property of a Lock object that has several leases, none
       of which belongs to the caller.
 """
@@ -77,7 +82,7 @@ from typing import Any, Optional, Type, TypeVar
 
 from ._callers import Block, ends_its_block
 from ._client import BaseClient, Holder
-from ._errors import Cancelled, Error, Held, Lost, Mismatch, NoQuorum, NotHeld
+from ._errors import Cancelled, Error, Held, Lost, Mismatch, NoQuorum, NotHeld, OtherData
 from ._lock import BaseLock
 from ._nodes import Nodes
 from ._options import Name
@@ -85,7 +90,7 @@ from ._threads import now, threads
 from ._uses import Use
 
 __all__ = ["Cancelled", "Client", "Error", "Held", "Holder", "Lock", "Lost", "Mismatch"]
-__all__ += ["NoQuorum", "NotHeld"]
+__all__ += ["NoQuorum", "NotHeld", "OtherData"]
 
 _Self = TypeVar("_Self", bound="Lock")
 
@@ -121,8 +126,8 @@ class Lock(BaseLock):
     def release(self) -> None:
         """Release the lock.
 
-        Raises NotHeld if there is nothing to release, Lost if the lease had already expired or been
-        lost, and NoQuorum if too few servers answered.
+        Raises NotHeld if there is nothing to release, as after leave(). Raises Lost if the lease
+        had already expired or been lost, and NoQuorum if too few servers answered.
         """
         now(self._release(self._to_release()))
 
@@ -144,7 +149,7 @@ class Lock(BaseLock):
             use = self._to_end(_block)
             now(self._exit(use, kind, exception[0] if exception else None))
         except BaseException as exc:
-            self._drop(exc, use or self._to_end(_block), self._keep)
+            self._drop(exc, use or self._to_end(_block), self._block_end)
             raise
 
 
@@ -180,7 +185,7 @@ class Client(BaseClient[Lock]):
 
         Call this before close() to shut a service down gracefully. Calls that wait for a lock raise
         Cancelled, while locks that are already held are renewed and released as usual. Returns True
-        once no lock is held, or False if the timeout expires first; close() then releases the rest.
+        once no lock is held, or False if the timeout expires first; close() then gives up the rest.
 
         In a signal handler, use timeout=0, because the handler has interrupted the very work that
         it would wait for. If the work runs in other threads or tasks, let the main one wait for the
@@ -190,10 +195,15 @@ class Client(BaseClient[Lock]):
         return now(self._drain(timeout))
 
     def close(self) -> None:
-        """Release all held locks, cancel all waiting calls, and disconnect.
+        """Give up all locks, cancel all waiting calls, and disconnect.
 
-        The waiting calls raise Cancelled. Leaving the client's `with` block calls this method.
-        A lock with keep=True stays on the servers only if its own block has already finished.
+        The waiting calls raise Cancelled. Leaving the client's `with` statement calls this method.
+
+        Locks from acquire() are released at once. A lock whose block is still running is no longer
+        renewed: `held` becomes False, on_lost is called, and leaving the block raises Cancelled.
+        However, other clients get that lock only when the block ends or the lease expires. With
+        keep=True, it always stays until it expires. This method does not wait for such blocks, so
+        call drain() first to let them finish.
         """
         self._close()
 

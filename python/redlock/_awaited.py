@@ -131,7 +131,7 @@ class AwaitedLock(BaseLock):
             use = self._to_end(_block)
             await self._exit(use, kind, exception[0] if exception else None)
         except BaseException as exc:
-            self._drop(exc, use or self._to_end(_block), self._keep)
+            self._drop(exc, use or self._to_end(_block), self._block_end)
             raise
 
 

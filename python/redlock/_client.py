@@ -123,6 +123,7 @@ class BaseClient(Unpicklable, Generic[Kind]):
     """
 
     _lock_type: Type[Kind]
+    _expects_block = True  # Whether the program's last lease was for a `with` block.
 
     @with_hints(CLIENT_HINTS)
     def __init__(
@@ -227,7 +228,7 @@ class BaseClient(Unpicklable, Generic[Kind]):
         resource: Names,
         wait: Optional[float] = None,
         ttl: Optional[float] = 0,
-        renew: Optional[bool] = False,
+        renew: Optional[bool] = None,
         fence: Optional[bool] = False,
         token: Optional[Name] = None,
         *,
@@ -251,7 +252,9 @@ class BaseClient(Unpicklable, Generic[Kind]):
         wait=None: maximum time to wait for the lock. None waits indefinitely; 0 or a negative
             number tries only once.
         ttl=0: length of the lease; 0 uses the client's ttl
-        renew=False: renew the lease automatically until the lock is released
+        renew=None: whether to renew the lease automatically until the lock is released. By default,
+            a `with` block or a decorated function always renews it. acquire() renews it unless you
+            have passed `token`, or a ttl to the lock or its client.
         fence=False: get a fencing token with each lease, available as lock.fence
         token: an owner token of your choice. Another process that knows the token can extend and
             release the lock. Use a new one for each acquisition: see "Reusing a token" in
@@ -265,15 +268,19 @@ class BaseClient(Unpicklable, Generic[Kind]):
         quorum_wait=None: maximum time to wait while too few servers can vote. After that, NoQuorum
             is raised even if `wait` has not run out. With None, only `wait` applies.
         keep=False: do not release the lock at the end of the `with` block, but let the lease
-            expire, so that no other client repeats the work. For a cron job, choose a ttl longer
-            than quorum_wait plus your clock skew. If you do not use `with`, call leave() instead.
+            expire, so that no other client repeats the work. Leaving the block still raises Lost if
+            the lock was lost. If you have passed a ttl to the lock or its client, it counts from
+            the start of the block, and the lease is renewed only with renew=True. For a cron job,
+            choose a ttl longer than quorum_wait plus your clock skew. If you do not use `with`,
+            call leave() instead.
         max_hold: let the lease expire after this total time, even if it is being renewed; by
             default, there is no limit
         at_risk: call on_at_risk when this much of the lease is left; by default, a third of the TTL
             or of max_hold, whichever is shorter
         on_at_risk: callback that receives the lock when its lease is about to expire. If a majority
             of the servers no longer has the lock, it is called immediately before on_lost. The
-            reason is logged as a warning, or as INFO for a lock without renew and max_hold.
+            reason is logged as a warning, or as INFO if the lease is not renewed and has no
+            max_hold.
         on_lost: callback that receives the lock when its lease expires or is lost before a release
         on_waiting: callback that receives the lock and an Error that explains why it is still
             waiting, about once a second

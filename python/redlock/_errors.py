@@ -61,13 +61,17 @@ class Mismatch(Error):
     """Other clients use different servers, a different key_format or a different max_ttl."""
 
 
+class OtherData(Error):
+    """A key that a read lock or a fenced lock needs holds an application's data."""
+
+
 class Cancelled(Error):
     """Another thread called cancel(), or the client was drained or closed."""
 
 
 EINVAL, EBUSY, EHELD, ENOQUORUM, ETIMEDOUT = -1, -3, -4, -5, -6
 EEXPIRED, ELOST, ECANCELED, ECLOSED, EFORKED = -7, -8, -9, -10, -13
-EMISMATCH = -16
+EMISMATCH, EOTHERDATA = -16, -17
 
 KINDS: Dict[int, Type[Error]] = {
     EHELD: Held,
@@ -78,7 +82,8 @@ KINDS: Dict[int, Type[Error]] = {
     ECANCELED: Cancelled,
     ECLOSED: Cancelled,
     EMISMATCH: Mismatch,
+    EOTHERDATA: OtherData,
 }
 
-for _kind in (Error, Held, Lost, NotHeld, NoQuorum, Mismatch, Cancelled):
+for _kind in (Error, Held, Lost, NotHeld, NoQuorum, Mismatch, OtherData, Cancelled):
     _kind.__module__ = "redlock"  # Tracebacks show the public name.

@@ -34,8 +34,8 @@ forget_after_fork(_pollers.clear)
 class Expiry:
     """Watches one lease, without keeping its mutex alive."""
 
-    def __init__(self, mutex: Mutex, name: str, renews: bool) -> None:
-        self.mutex, self.name, self.renews = weakref.ref(mutex), name, renews
+    def __init__(self, mutex: Mutex, name: str) -> None:
+        self.mutex, self.name = weakref.ref(mutex), name
         _watched[self] = True
         if not _pollers and not _is_uwsgi_master():
             run_with_mask(ALL_SIGNALS, _Poller().start)
@@ -47,9 +47,9 @@ class Expiry:
         elif not mutex.held and _watched.pop(self, False):
             if mutex.client.handle is not None and not mutex.client.forked:
                 log.warning(
-                    "lock %s: the lease expired or was lost before the work had finished%s",
-                    quoted(self.name), "" if self.renews else "; set renew=True or a longer ttl",
-                )  # fmt: skip
+                    "lock %s: the lease expired or was lost before the work had finished",
+                    quoted(self.name),
+                )
 
     def stop(self) -> None:
         self.check()

@@ -19,7 +19,7 @@ from ._errors import Cancelled, Error, Held, Lost, NoQuorum, NotHeld
 from ._expiry import Expiry
 from ._forks import notice_fork
 from ._mutex import Mutex, OpenClient
-from ._operations import Host, Operation, call, log
+from ._operations import Host, Operation, call, log, logging_warnings
 from ._options import Name, Names, check_callbacks, option_flag, option_ms, option_number
 from ._options import to_bytes, wait_ms
 from ._uses import Use, Uses
@@ -67,7 +67,7 @@ class BaseLock(Unpicklable, Viewable):
     Create one with Client.lock(), which also describes the options. Use it in a `with` statement
     (`async with` in an event loop), or call acquire() and release(). Entering the block raises Held
     if the wait times out, and leaving it raises Lost if the lease has expired or been lost. As a
-    decorator, as in @client.lock("report", renew=True), it runs each call in such a block.
+    decorator, as in @client.lock("report"), it runs each call in such a block.
 
     Prefer one Lock object per use. However, threads and tasks can share one, unless it has the
     `token` option. Each acquire() call and each `with` block gets its own lease, and a block always
@@ -102,8 +102,10 @@ class BaseLock(Unpicklable, Viewable):
     If a subclass overrides __enter__() or __exit__(), the rules for callers also determine which
     lease a block releases. Its __enter__() should return the result of super().__enter__().
 
-    Dropping the last reference to this object does not release the lock. It remains held until its
-    lease expires or, with renew=True, until the client is closed or the program exits.
+    Dropping the last reference to this object does not release the lock. It is no longer renewed,
+    and remains held until its lease expires. With renew=True, it is renewed until the client is
+    closed or the program exits. The end of a thread or task does not stop renewal, because another
+    one may continue the work.
     """
 
     _host: Host  # Implements waiting for threads, asyncio or Trio.
@@ -115,7 +117,7 @@ class BaseLock(Unpicklable, Viewable):
         resource: Names,
         wait: Optional[float] = None,
         ttl: Optional[float] = 0,
-        renew: Optional[bool] = False,
+        renew: Optional[bool] = None,
         fence: Optional[bool] = False,
         token: Optional[Name] = None,
         *,
@@ -140,7 +142,9 @@ class BaseLock(Unpicklable, Viewable):
         shared, keep = option_flag("shared", shared), option_flag("keep", keep)
         unless_held = option_flag("unless_held", unless_held)
         permits = 0 if permits is None else option_number("permits", permits)
-        self._wait, self._keep, self._permits, self._shared = wait, keep, permits, shared
+        self._wait, self._permits, self._shared = wait, permits, shared
+        self._block_scope = lib.SCOPE_KEEPS if keep else lib.SCOPE_RELEASES
+        self._block_end = lib.KEEP if keep else lib.UNLOCK
         wait_ms(wait)  # Raises if it is not a number.
         self._on_at_risk, self._on_lost, self._on_waiting = on_at_risk, on_lost, on_waiting
         if (on_at_risk, on_lost, on_waiting) != (None, None, None):
@@ -159,7 +163,9 @@ class BaseLock(Unpicklable, Viewable):
         if quorum_wait is not None:
             # At least 1 ms, because 0 means no limit in C.
             options.quorum_wait_ms = max(option_ms("quorum_wait", quorum_wait), 1)
-        options.auto_renew, options.fence = option_flag("renew", renew), option_flag("fence", fence)
+        if renew is not None:
+            options.auto_renew = option_flag("renew", renew)
+        options.fence = option_flag("fence", fence)
         if token is not None:
             self._token = ctypes.create_string_buffer(to_bytes("token", token))
             options.token, options.token_len = ctypes.addressof(self._token), len(self._token) - 1
@@ -168,9 +174,11 @@ class BaseLock(Unpicklable, Viewable):
 
     def _start_unused(self) -> None:
         self._allow_views()
-        self._uses, self._has_warned = Uses(), False
+        self._uses, self._has_warned, self._has_left = Uses(), False, False
         self._acts_for: Dict[Who, Sequence[Who]] = {}  # See for_its_caller().
-        self._unused: List[Mutex] = [self._new_mutex(self._client._open_client())]
+        # This mutex checks the options. A wrong guess at its scope only costs a second one.
+        scope = self._block_scope if self._client._expects_block else lib.SCOPE_NONE
+        self._unused: List[Mutex] = [self._new_mutex(self._client._open_client(), scope)]
 
     def _copy(self) -> BaseLock:
         """Another lock object with the same names and options."""
@@ -182,8 +190,8 @@ class BaseLock(Unpicklable, Viewable):
         """Decorate a function, so that each call runs in a `with` block on a copy of this lock.
 
         Use a redlock.Client for a plain function, and a client of redlock.asyncio or redlock.trio
-        for an async function. Pass renew=True unless every call is shorter than the TTL. The
-        `token` option is refused, as is a function that returns a generator.
+        for an async function. The `token` option is refused, as is a function that returns a
+        generator.
         """
         mixin = getattr(super(), "__call__", None)  # Such as contextlib.ContextDecorator.
         if mixin is not None:
@@ -199,14 +207,14 @@ class BaseLock(Unpicklable, Viewable):
         """The name of the lock, or its names separated by commas."""
         return self._name
 
-    def _new_mutex(self, client: OpenClient) -> Mutex:
+    def _new_mutex(self, client: OpenClient, scope: int) -> Mutex:
         why, handle, names, count = lib.Why(), ctypes.c_void_p(), self._names, len(self._names)
         at, options = lib.by(handle), lib.by(self._options)
         first = (names[0], len(names[0])) if names else ()
 
         def make(c_client: ctypes.c_void_p) -> Any:
-            # Set this here, under the client's guard, because threads may share the options.
-            self._options.error = ctypes.addressof(why)
+            # Set these here, under the client's guard, because threads may share the options.
+            self._options.error, self._options.scope = ctypes.addressof(why), scope
             if count == 1:
                 return lib.mutex_new(at, c_client, *first, options)
             all_names = (lib.Resource * count)(*[lib.Resource(name, len(name)) for name in names])
@@ -215,22 +223,25 @@ class BaseLock(Unpicklable, Viewable):
         status = client.call(make)
         if status != 0:
             lib.check(status, why, self.name)
-        return Mutex(client, handle, self._own_token)
+        return Mutex(client, handle, scope, self._own_token)
 
-    def _get_unused(self) -> Mutex:
+    def _get_unused(self, in_block: bool) -> Mutex:
         client = self._client._open_client()
+        scope = self._block_scope if in_block else lib.SCOPE_NONE
+        self._client._expects_block = in_block
         while self._unused:
             mutex = self._unused.pop()
-            if mutex.client is client:  # Otherwise it belongs to a parent process.
+            # A mutex of another client belongs to a parent process.
+            if mutex.client is client and mutex.scope == scope:
                 return mutex
-        return self._new_mutex(client)
+        return self._new_mutex(client, scope)
 
     def _get_for_other_process(self) -> Mutex:
         """A mutex for the lease that another process may hold with the same token. Raises NotHeld
         if another thread or task uses this object."""
         if self._uses.busy or any(use.mutex for use in list(self._uses.open)):
             raise self._not_held(_errors.EEXPIRED)
-        return self._get_unused()
+        return self._get_unused(self._uses.resumes_block(self._callers()))
 
     def _recycle(self, mutex: Mutex, use: Use) -> None:
         if not self._unused and not use.is_viewed:
@@ -296,7 +307,7 @@ class BaseLock(Unpicklable, Viewable):
         return use
 
     def _got(self, use: Use, mutex: Mutex) -> None:
-        mutex.acquired, mutex.ending = True, None
+        mutex.acquired, mutex.ending, self._has_left = True, None, False
         self._uses.got(use, mutex)
         self._watch_block(use, mutex)
         for key in self._keys(use.callers):
@@ -310,7 +321,7 @@ class BaseLock(Unpicklable, Viewable):
     def _watch_block(self, use: Use, mutex: Mutex) -> None:
         mutex.unwatch()
         if use.in_block:
-            mutex.expiry = Expiry(mutex, self._name, self._options.auto_renew)
+            mutex.expiry = Expiry(mutex, self._name)
 
     def _keys(self, callers: Sequence[Who], as_reader: Optional[bool] = None) -> List[object]:
         client, reads = id(self._client), self._shared if as_reader is None else as_reader
@@ -322,20 +333,28 @@ class BaseLock(Unpicklable, Viewable):
         uses = [use for use in map(_holders.get, keys) if use and use not in self._uses.open]
         return self._permits <= 1 and any(use.held for use in uses)
 
-    def _warn_of_own_lease(self, mutex: Mutex) -> None:
+    def _warn_of_deadlock(self, mutex: Mutex) -> None:
         """Call this when the mutex has waited for a while."""
         use = self._uses.busy.get(mutex)
-        if use is not None and use.may_warn and self._is_in_own_way(use.callers):
+        if use is None or not use.may_warn:
+            return
+        if self._is_in_own_way(use.callers):
             use.may_warn = False
             text = "this thread or task waits for itself: it holds the lock through another object"
             log.warning("%s", Error(_errors.EBUSY, text, self.name))
+        for other in list(self._uses.open):
+            lease = None if other.was_reported else other.mutex
+            if lease and lease.held and other.is_orphan() and lib.mutex_renews(lease.handle):
+                other.was_reported = True
+                text = "the thread or task that acquired it has ended, but it is still renewed"
+                log.warning("%s", Error(_errors.EBUSY, text + " until release()", self.name))
 
     # Operations.
 
     def _run(self, mutex: Mutex, what: int, wait: int = 0) -> Awaitable[Operation]:
         """Start an operation, and return an awaitable for its result."""
-        # The callers of these two have just checked for a fork.
-        if what not in (lib.LOCK, lib.UNLOCK):
+        # The callers of these have just checked for a fork.
+        if what not in (lib.LOCK, lib.UNLOCK, lib.KEEP):
             notice_fork()  # The wait must not use the completions of a parent process.
         mutex.client.refuse_callbacks(self._name)
         waits = (self, mutex) if what == lib.LOCK else (None, None)
@@ -351,7 +370,8 @@ class BaseLock(Unpicklable, Viewable):
         if self._is_token_in_use():
             message = "token: only one thread or task at a time can use this lock object"
             raise Error(_errors.EBUSY, message, self.name)
-        mutex, waiting, new = self._get_unused(), _waiting, use
+        mutex = self._get_unused(use.in_block or self._uses.resumes_block(callers))
+        waiting, new = _waiting, use
         before = None if mine is None else mine.mutex
         try:
             waiting.add(mutex)
@@ -458,7 +478,10 @@ class BaseLock(Unpicklable, Viewable):
 
     async def _release(self, use: Optional[Use], ends_block: bool = False) -> None:
         mutex = None if use is None else use.mutex
+        end = self._block_end if ends_block else lib.UNLOCK
         if use is None or mutex is None:
+            if self._has_left:  # A new mutex would not know that, and would release by token.
+                raise self._not_held(_errors.EEXPIRED)
             use, mutex = Use(), self._get_for_other_process()
         elif mutex.client.forked:
             self._uses.end(use)
@@ -467,17 +490,18 @@ class BaseLock(Unpicklable, Viewable):
             return self._leave(use)
         try:
             mutex.unwatch()
+            self._has_left = self._has_left or end == lib.KEEP
             self._uses.busy[mutex] = use
             self._uses.end(use)  # Now, since the next lease can begin before the release returns.
-            operation = await self._run(mutex, lib.UNLOCK)
+            operation = await self._run(mutex, end)
         except BaseException:
-            mutex.abandon()
+            mutex.abandon(end)
             raise
         finally:
             self._uses.busy.pop(mutex, None)
         if operation.status == _errors.EBUSY:  # Another thread or task extends the lease.
             if ends_block:
-                mutex.abandon()
+                mutex.abandon(end)
                 return
             if use.callers:
                 self._uses.got(use, mutex)
@@ -510,8 +534,11 @@ class BaseLock(Unpicklable, Viewable):
                 self._uses.end(use)
                 if not left:
                     raise self._not_held(_errors.EEXPIRED)
-            elif self._keep or (self._own_token and not mutex.held and not mutex.client.forked):
-                self._leave(use)
+            elif self._own_token and not mutex.held and not mutex.client.forked:
+                try:
+                    self._leave(use)
+                except Cancelled:  # The client is closed, and has kept the keys for this block.
+                    await self._release(use, ends_block=True)
             else:
                 await self._release(use, ends_block=True)
         except NoQuorum:
@@ -522,14 +549,13 @@ class BaseLock(Unpicklable, Viewable):
             if isinstance(error, BaseException) and type(exc) is Lost:
                 add_context(error, exc.with_traceback(None))
 
-    def _drop(self, exc: object, use: Optional[Use], keep: bool = False) -> None:
+    def _drop(self, exc: object, use: Optional[Use], end: int = lib.UNLOCK) -> None:
         """Clean up after an interruption such as Ctrl-C, which may come right after a grant."""
         if use is not None and not isinstance(exc, Error):
             mutex, use.in_block = use.mutex, False
             if mutex is not None:
-                if keep:
-                    mutex.leave()
-                mutex.abandon()
+                self._has_left = self._has_left or end == lib.KEEP
+                mutex.abandon(end)
             self._uses.end(use)
 
     # Methods that contact no server.
@@ -538,11 +564,12 @@ class BaseLock(Unpicklable, Viewable):
         """Give up the lock without releasing it, so that it stays taken until its lease expires.
 
         Use this to prevent other clients from repeating the work. If you call it inside a `with`
-        block, leaving the block does not release the lock.
+        block, leaving the block does not release the lock. A block renews its lease, so if the TTL
+        is meant to count from the start of the work, use keep=True or renew=False instead.
 
         To pass the lease on, read `token` (and `fence`), call this, and only if it succeeds, send
-        them to one process, once. Do not use this object again. Any other way can give the lock
-        two holders: see "Passing a lease to another process" in docs/leases.md.
+        them to one process, once. Any other way can give the lock two holders: see "Passing a
+        lease to another process" in docs/leases.md.
         """
         if self._is_ambiguous():
             raise self._not_held(_errors.EEXPIRED)
@@ -550,10 +577,13 @@ class BaseLock(Unpicklable, Viewable):
 
     def _leave(self, use: Optional[Use]) -> None:
         mutex = None if use is None else use.mutex
+        status = _errors.EEXPIRED
         if mutex is not None:
             mutex.client.refuse_callbacks(self._name)
             mutex.unwatch()
-        status = _errors.EEXPIRED if mutex is None else lib.mutex_leave(mutex.handle)
+            with logging_warnings(mutex):
+                status = lib.mutex_leave(mutex.handle)
+                self._has_left = self._has_left or status == 0
         if use and mutex and status in (0, _errors.EEXPIRED, _errors.ELOST):
             use.left, mutex.acquired = status == 0, False
             self._uses.end(use)
@@ -638,8 +668,8 @@ class Watch(Operation):
         if self.status == 0:
             # on_at_risk receives only the lock, so the reason goes to the log. Without renewal,
             # the callback may be the program's usual way to extend the lease.
-            options = self.watched._options
-            write = log.warning if options.auto_renew or options.max_hold_ms else log.info
+            renews = lib.mutex_renews(self.lease.handle)
+            write = log.warning if renews or self.watched._options.max_hold_ms else log.info
             write("lock %s: %s", _errors.quoted(self.watched.name), lib.respelled(self.text))
         lock, me, latest = self.watched, self.watched._host.me(), self.watched._uses.latest
         before, lock._uses.contended = latest.pop(me, None), True

@@ -8,6 +8,10 @@ A lock stays held even if the program no longer refers to the lock or to its cli
 The library keeps such leases, and an unreferenced client is closed once it holds none. When the
 program exits, all clients are closed, which releases their locks. The exception is an adopted lease
 whose result has been collected, but whose task has not resumed yet: it stays on the servers.
+
+close() does not wait for a running `with` block, because the block may be waiting for the caller: a
+helper thread, a child task, a callback or a signal handler. The C client stays behind to release
+the block's lock, and is freed later like an unreferenced one.
 """
 
 from __future__ import annotations
@@ -53,7 +57,8 @@ class _LastClose:
     def __init__(self) -> None:
         libc = ctypes.CDLL(None)
         self.create, self.try_join = libc.pthread_create, getattr(libc, "pthread_tryjoin_np", None)
-        self.close, self.sleep, self.finalizing = lib.blocking_close, libc.usleep, sys.is_finalizing
+        self.close, self.sleep = lib.blocking_close_at_exit, libc.usleep
+        self.finalizing = sys.is_finalizing
         self.thread = ctypes.c_void_p()
         self.thread_at = lib.by(self.thread)
         self.entry_points = ENTRY_POINTS  # They must outlive the clients.
@@ -77,8 +82,8 @@ class _AtExit:
 
     def __init__(self) -> None:
         self.clients: weakref.WeakSet[OpenClient] = weakref.WeakSet()
-        # The handle and callback ID of each unreferenced client that still held a lock when it was
-        # last checked.
+        # The handle and callback ID of each unreferenced or closed client that still had a lock
+        # when it was last checked.
         self.dropped: List[Tuple[ctypes.c_void_p, int]] = []
         self.is_hooked = False  # Whether hook_multiprocessing() has taken effect.
         self.spared: Set[Mutex] = set()  # Closing their clients must not release them.
@@ -108,6 +113,11 @@ class _AtExit:
                 unregister(number)
         if self.dropped and _after_collection not in gc.callbacks:
             gc.callbacks.append(_after_collection)
+
+    def close_later(self, handle: ctypes.c_void_p, client: OpenClient) -> None:
+        keep(client.callbacks, client.callback_functions)
+        self.dropped.append((handle, client.callbacks))
+        self.close_unused()
 
     def hook_multiprocessing(self) -> None:
         """Register a finalizer in a multiprocessing child, because it exits with os._exit()."""
@@ -192,6 +202,7 @@ class OpenClient:
         self.handle: Optional[ctypes.c_void_p] = None
         # Whether it was inherited through a fork. Read it through `forked`.
         self.is_inherited = False
+        self.lingers = False  # Whether it was closed under a running block.
         notice_fork()
         # The time of the last warning about the restart guard (key True) and about anything else
         # (key False). The guard often follows an outage, whose warning must not suppress it.
@@ -279,7 +290,7 @@ class OpenClient:
                 mutex.leave()
                 mutex.spare(False)
 
-    def close(self) -> int:
+    def close(self, close: Callable[..., int] = lib.blocking_close_early) -> int:
         if self.is_stuck():
             return 0
         if in_callback(self.callbacks):  # The client's thread cannot join itself.
@@ -287,7 +298,13 @@ class OpenClient:
         self.leave_spared()
         with self.guard:
             handle, self.handle = self.handle, None
-        status = int(lib.blocking_close(handle))
+        if handle is None:
+            return 0
+        status = int(close(handle))
+        if status == _errors.EHELD:  # A block is still running.
+            self.lingers = True
+            _end().close_later(handle, self)
+            return 0
         if status == _errors.EBUSY:  # Called in a callback.
             self.handle = handle
         else:
@@ -306,10 +323,8 @@ class OpenClient:
         elif self.handle:
             # A callback may refer to this object and resurrect it. It then counts as closed.
             handle, self.handle = self.handle, None
-            keep(self.callbacks, self.callback_functions)
-            cleanup.dropped.append((handle, self.callbacks))
-            cleanup.close_unused()
-        else:  # It was closed, or never opened.
+            cleanup.close_later(handle, self)
+        elif not self.lingers:  # It was closed, or never opened.
             unregister(self.callbacks)
 
 
@@ -339,12 +354,14 @@ class Mutex:
     """Wraps a struct redlock_mutex, which holds or waits for one lease at a time."""
 
     __slots__ = (
-        "client", "handle", "acquired", "ending", "closing", "expiry", "remains", "__weakref__",
+        "client", "handle", "acquired", "ending", "closing", "expiry", "remains", "scope",
+        "__weakref__",
     )  # fmt: skip
 
-    def __init__(self, client: OpenClient, handle: ctypes.c_void_p, acquired: bool) -> None:
-        self.client = client
-        self.handle = handle
+    def __init__(
+        self, client: OpenClient, handle: ctypes.c_void_p, scope: int, acquired: bool
+    ) -> None:
+        self.client, self.handle, self.scope = client, handle, scope
         # Whether there is something to release. With a caller-supplied token, that may be the lease
         # of another process.
         self.acquired = acquired
@@ -379,14 +396,14 @@ class Mutex:
             return status
         return _errors.ECLOSED if self.closing else 0
 
-    def abandon(self) -> None:
-        """Cancel the wait, and release the lock in the background if it is held."""
+    def abandon(self, end: int = lib.UNLOCK) -> None:
+        """Cancel the wait, and release or keep the lock in the background if it has keys."""
         if self.client.is_stuck():
             return
         self.unwatch()
         lib.mutex_cancel(self.handle)
-        if self.held:
-            lib.mutex_start(self.handle, lib.UNLOCK, 0, None, None)
+        if self.held or self.client.lingers:
+            lib.mutex_start(self.handle, end, 0, None, None)
 
     def __del__(
         self,
@@ -423,15 +440,15 @@ def _close_clients_with_callbacks() -> None:
     notice_fork()
     for client in list(_clients_with_callbacks):
         client.leave_spared()
-        if client.call(drain) != _errors.ETIMEDOUT:
-            client.close()
+        if client.call(drain) == 0:
+            client.close(lib.blocking_close_at_exit)
     for dropped in list(_end().dropped):
         if dropped[1]:
             _end().dropped.remove(dropped)
-            if drain(dropped[0]) == _errors.ETIMEDOUT:
+            if drain(dropped[0]) != 0:
                 _end().dropped.append(dropped)
             else:
-                lib.blocking_close(dropped[0])
+                lib.blocking_close_at_exit(dropped[0])
 
 
 def _after_fork() -> None:

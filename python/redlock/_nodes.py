@@ -180,6 +180,9 @@ def open_first(given: Setup, callbacks: Callbacks) -> Tuple[Setup, OpenClient]:
     # Like the library, limit the default or the file's TTL to max_ttl.
     if given.options.ttl_ms == _INITIAL.ttl_ms:
         setup.options.ttl_ms = min(setup.options.ttl_ms, setup.options.max_ttl_ms) or 1
+        setup.options.settings_ttl_ms = setup.options.ttl_ms
+    else:
+        setup.options.settings_ttl_ms = 0  # The program has chosen it, even if it is the file's.
     if settings.is_pipe():
         return setup, setup.open(callbacks)
     with contextlib.suppress(Error):

@@ -7,11 +7,12 @@ descriptor for any number of waiting tasks. A thread borrows a queue from a pool
 
 from __future__ import annotations
 
+import contextlib
 import ctypes
 import itertools
 import logging
 import time
-from typing import TYPE_CHECKING, Any, Callable, Dict, List, Optional
+from typing import TYPE_CHECKING, Any, Callable, Dict, Iterator, List, Optional
 
 from . import _errors
 from . import _library as lib
@@ -52,7 +53,7 @@ class Operation:
             return
         waited = time.monotonic() - self.since
         if waited > GUARD_QUIET_S:
-            lock._warn_of_own_lease(mutex)
+            lock._warn_of_deadlock(mutex)
         on_waiting = lock._on_waiting
         if on_waiting is None and not (may_log and waited > GUARD_QUIET_S):
             return
@@ -124,6 +125,20 @@ class Completions:
                 operation.end()
             if not self.operations:
                 return  # There can be no further results.
+
+
+@contextlib.contextmanager
+def logging_warnings(mutex: Mutex) -> Iterator[None]:
+    """Log the warnings of a call that ends a block's lease, but has no completion to carry them.
+    The program may never start another operation, so a watch of the lease fetches them."""
+    completions = None
+    if mutex.scope != lib.SCOPE_NONE:
+        with contextlib.suppress(_errors.Error):
+            completions = Completions()
+            completions.begin(Operation(), lib.mutex_start, mutex.handle, lib.UNTIL_LOST, 0)
+    yield
+    if completions is not None:
+        completions.take()
 
 
 def report_all(operations: Dict[int, Operation]) -> bool:

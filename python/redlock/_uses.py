@@ -25,6 +25,7 @@ class Use:
     mutex: Optional[Mutex] = None  # Only while there is a lease to release.
     left = over = has_rivals = waits = False
     may_warn = False  # Whether it waits indefinitely, and no deadlock warning was logged yet.
+    was_reported = False  # Whether a waiter has logged that it is an orphan.
     marks: FrozenSet[object] = frozenset()  # The marks of the views through which it was acquired.
     # If set, a helper thread may be about to use its mutex, which must therefore not be reused.
     is_viewed = False
@@ -39,6 +40,9 @@ class Use:
     def held(self) -> bool:
         mutex = self.mutex
         return mutex is not None and mutex.held
+
+    def can_resume(self, who: Who) -> bool:
+        return self.in_block and self.callers[0] is who and not self.waits
 
     def is_bound(self) -> bool:
         """Whether a `with` statement or an ExitStack is going to end it."""
@@ -94,13 +98,26 @@ class Uses:
     def of_job(self, who: Who) -> Optional[Use]:
         return self.latest.get(job_of(who()))
 
+    def _without_lease(self, who: Who) -> Optional[Use]:
+        """The caller's open use, if its lease has ended."""
+        old = self._latest_of(who)
+        return old if old and old in self.open and not old.held and who in old.callers else None
+
+    def resumes_block(self, callers: Sequence[Who]) -> bool:
+        """Whether begin() would give a lease from acquire() or extend() to the caller's block."""
+        for who in callers if self.open else ():
+            old = self._without_lease(who)
+            if old is not None and old.can_resume(who):
+                return True
+        return False
+
     def begin(self, use: Use, callers: Sequence[Who], mutex: Mutex) -> Use:
         """Return the use that gets the lease. A block that acquires again keeps its old use."""
-        for who in callers:
-            old = self._latest_of(who)
-            if old is None or old not in self.open or old.held or who not in old.callers:
+        for who in callers if self.open else ():
+            old = self._without_lease(who)
+            if old is None:
                 continue
-            if old.in_block and old.callers[0] is who and not (use.in_block or old.waits):
+            if not use.in_block and old.can_resume(who):
                 self.busy[mutex], old.mutex, old.waits = old, None, True
                 self.latest[job_of(who())] = old
                 return old

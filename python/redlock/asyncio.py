@@ -20,7 +20,8 @@ import concurrent.futures
 import weakref
 from typing import TYPE_CHECKING, Any, Awaitable, Callable, Optional, Type, TypeVar
 
-from ._awaited import AwaitedClient, AwaitedLock
+from . import Client as BlockingClient
+from ._awaited import AwaitedClient, AwaitedLock, described_as
 from ._callers import for_its_caller
 from ._lock import BaseLock, add_context
 from ._operations import Completions, Host, Operation, forget_after_fork, report_all
@@ -167,13 +168,9 @@ class Client(AwaitedClient[Lock]):
     __doc__ = AwaitedClient.__doc__
     _lock_type = Lock
 
+    @described_as(BlockingClient.close)
     async def close(self) -> None:
-        """Release all held locks, cancel all waiting calls, and disconnect.
-
-        The waiting calls raise Cancelled. Leaving the client's `async with` block calls this
-        method. A lock with keep=True stays on the servers only if its own block has already
-        finished.
-        """
+        """As redlock.Client.close()."""
         # Closing waits a moment for servers that do not answer, so it runs in a thread. The loop's
         # own pool may be busy with calls that only closing will cancel.
         pool = concurrent.futures.ThreadPoolExecutor(1)

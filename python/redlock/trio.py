@@ -19,7 +19,8 @@ from typing import TYPE_CHECKING, Any, Callable, Coroutine, Optional, TypeVar
 
 import trio
 
-from ._awaited import AwaitedClient, AwaitedLock
+from . import Client as BlockingClient
+from ._awaited import AwaitedClient, AwaitedLock, described_as
 from ._callers import for_its_caller
 from ._lock import BaseLock, add_context
 from ._operations import Completions, Host, Operation, report_all
@@ -129,13 +130,9 @@ class Client(AwaitedClient[Lock]):
     __doc__ = AwaitedClient.__doc__
     _lock_type = Lock
 
+    @described_as(BlockingClient.close)
     async def close(self) -> None:
-        """Release all held locks, cancel all waiting calls, and disconnect.
-
-        The waiting calls raise Cancelled. Leaving the client's `async with` block calls this
-        method. A lock with keep=True stays on the servers only if its own block has already
-        finished.
-        """
+        """As redlock.Client.close()."""
         # Closing waits a moment for servers that do not answer, so it runs in a thread.
         with trio.CancelScope(shield=True):
             await trio.to_thread.run_sync(self._close)

@@ -98,7 +98,7 @@ class Crowd(unittest.IsolatedAsyncioTestCase):
 
     async def test_a_lost_lease_is_told(self):
         with self.assertRaises(redlock.Lost):
-            async with self.nodes.lock("told", wait=5, ttl=2) as lock:
+            async with self.nodes.lock("told", wait=5, ttl=2, renew=False) as lock:
                 await lock.extend()
                 await lock.lost()
                 self.assertFalse(lock.held)

@@ -107,13 +107,13 @@ class Threads(unittest.TestCase):
 
     def test_a_lost_lease_is_seen(self):
         with self.assertRaises(redlock.Lost):
-            with self.nodes.lock("lost", wait=60, ttl=0.5) as lock:
+            with self.nodes.lock("lost", wait=60, ttl=0.5, renew=False) as lock:
                 while lock.held:
                     time.sleep(0.01)
                 with self.assertRaises(redlock.Lost):
                     lock.extend()
         with self.assertRaises(ZeroDivisionError):  # The first trouble is told.
-            with self.nodes.lock("lost", wait=60, ttl=0.5) as lock:
+            with self.nodes.lock("lost", wait=60, ttl=0.5, renew=False) as lock:
                 while lock.held:
                     time.sleep(0.01)
                 1 // 0

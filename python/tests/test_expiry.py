@@ -32,9 +32,9 @@ class Expiry(unittest.TestCase):
         self.assertEqual(len(self.lines), 1, self.lines)
         self.assertRegex(self.lines[0], pattern)
 
-    def test_a_decorated_function_is_advised_to_renew(self):
-        with self.expect_one(r"^lock 'two\\nlines': .* set renew=True"):
-            self.client.lock("two\nlines", ttl=1)(self.work)()
+    def test_a_decorated_function_is_watched(self):
+        with self.expect_one(r"^lock 'two\\nlines': .*finished$"):
+            self.client.lock("two\nlines", ttl=1, renew=False)(self.work)()
 
     def test_a_blocked_event_loop_does_not_delay_it(self):
         async def main():
@@ -46,7 +46,8 @@ class Expiry(unittest.TestCase):
             asyncio.run(main())
 
     def test_a_permit_is_still_watched_after_a_refused_leave(self):
-        with self.expect_one("'permit'"), self.client.lock("permit", permits=2, ttl=1) as lock:
+        permit = self.client.lock("permit", permits=2, ttl=1, renew=False)
+        with self.expect_one("'permit'"), permit as lock:
             self.assertRaises(redlock.Error, lock.leave)
             self.work()
 
@@ -61,7 +62,7 @@ class Expiry(unittest.TestCase):
         with self.expect_one("'last'"), self.client.lock("left") as left, locks[0]:
             left.leave()
             locks[0].release()
-            with self.client.lock("last", ttl=1):
+            with self.client.lock("last", ttl=1, renew=False):
                 self.work()
 
     def test_a_block_can_wait_for_all_threads(self):
@@ -76,7 +77,7 @@ logged, client = threading.Event(), redlock.Client()
 logging.getLogger("redlock").addFilter(lambda record: "had finished" in record.msg and logged.set())
 with client.lock("outer", ttl=60):
     try:
-        with client.lock("inner", ttl=1):
+        with client.lock("inner", ttl=1, renew=False):
             assert logged.wait(15)
     except redlock.Lost:
         end = time.monotonic() + 15
@@ -94,7 +95,7 @@ logging.getLogger("redlock").addFilter(lambda record: print(record.args[0], file
                                        or logged.set())
 with client.lock("parent", renew=True):
     if os.fork() == 0:
-        with client.lock("child", ttl=1):
+        with client.lock("child", ttl=1, renew=False):
             os._exit(not logged.wait(15))
     assert os.wait()[1] == 0
 """, PYTHONWARNINGS=IGNORE_FORK_WARNING)  # fmt: skip

@@ -116,7 +116,7 @@ print("has it")
 import contextlib, logging
 records = []
 logging.getLogger("redlock").addFilter(records.append)
-with contextlib.suppress(redlock.Lost), new("expires", ttl=1):
+with contextlib.suppress(redlock.Lost), new("expires", ttl=1, renew=False):
     while not records:
         sleep(0.01)
 print(["lease expired" in record.msg for record in records])

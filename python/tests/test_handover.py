@@ -20,8 +20,8 @@ class Handover(unittest.TestCase):
         self.addCleanup(self.others.close)
         self.theirs = self.others.lock(self.name, ttl=50, token="of the job")
 
-    def lock_of(self, client, ttl=50):
-        return client.lock(self.name, ttl=ttl, token="of the job")
+    def lock_of(self, client, ttl=50, **options):
+        return client.lock(self.name, ttl=ttl, token="of the job", **options)
 
     def expect_still_theirs(self):
         self.theirs.extend()  # Raises Lost if the keys were deleted.
@@ -59,10 +59,44 @@ class Blocks(Handover):
 
     def test_nor_what_has_expired(self):
         with self.assertRaises(redlock.Lost):
-            with redlock.Client(URLS) as client, self.lock_of(client, ttl=1) as lock:
+            with redlock.Client(URLS) as client, self.lock_of(client, ttl=1, renew=False) as lock:
                 self.theirs.extend()
                 until(lambda: not lock.held)
         self.expect_still_theirs()
+
+
+class Left(Handover):
+    def test_release_does_nothing_until_the_lock_has_a_lease_again(self):
+        def after_acquire(lock):
+            lock.acquire()
+            lock.leave()
+
+        def after_a_block(lock):
+            with lock as bound:
+                bound.leave()
+
+        def after_keep(lock):
+            with lock:
+                pass
+
+        def after_a_refused_acquire(lock):
+            after_acquire(lock)
+            self.assertFalse(lock.acquire(blocking=False))
+
+        for leave in after_acquire, after_a_block, after_keep, after_a_refused_acquire:
+            with self.subTest(leave.__name__), redlock.Client(URLS) as client:
+                name = f"{self.name} {leave.__name__}"
+                lock = client.lock(name, ttl=50, token="of the job", keep=leave is after_keep)
+                leave(lock)
+                receiver = self.others.lock(name, token="of the job")
+                receiver.extend()
+                for _ in range(2):
+                    self.assertRaises(redlock.NotHeld, lock.release)
+                receiver.extend()
+                receiver.leave()
+                lock.extend()
+                lock.release()
+                self.assertTrue(self.others.lock(name).acquire(timeout=20))
 
 
 async def adoption(lock, is_collected):

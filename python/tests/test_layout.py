@@ -65,7 +65,8 @@ class Layout(unittest.TestCase):
     def test_numbers_are_those_in_c(self):
         numbers = {name: here for name, here in vars(_errors).items() if re.match("E[A-Z]+$", name)}
         self.assertIn("EHELD", numbers)
-        for name in ("LOCK", "EXTEND", "UNLOCK", "UNTIL_AT_RISK", "UNTIL_LOST"):
+        operations = "LOCK", "EXTEND", "UNLOCK", "UNTIL_AT_RISK", "UNTIL_LOST", "KEEP"
+        for name in (*operations, "SCOPE_NONE", "SCOPE_RELEASES", "SCOPE_KEEPS"):
             numbers[name] = getattr(_library, name)
         there = self.ask_c([f"REDLOCK_{name}" for name in numbers])
         self.assertEqual(numbers, dict(zip(numbers, there)))

@@ -150,7 +150,7 @@ class Threads(unittest.TestCase):
         self.assertFalse(self.is_free("late"))
 
     def test_a_with_block_does_not_release_the_next_holder(self):
-        lock = self.client.lock("late with", ttl=1)
+        lock = self.client.lock("late with", ttl=1, renew=False)
         with self.assertRaises(redlock.Lost):
             with lock:
                 while lock.held:
@@ -363,7 +363,8 @@ class Threads(unittest.TestCase):
         self.assertFalse(self.is_free("late token"))
 
     def test_the_exception_of_a_late_block_shows_the_loss(self):
-        with self.assertRaises(KeyError) as caught, self.client.lock("both", ttl=0.5) as lock:
+        lock = self.client.lock("both", ttl=0.5, renew=False)
+        with self.assertRaises(KeyError) as caught, lock:
             until(lambda: not lock.held)
             raise KeyError
         self.assertIsInstance(caught.exception.__context__, redlock.Lost)

@@ -19,7 +19,7 @@ def make_invoice():
 def make_report():
     """Skips the report if another task is already creating it."""
     try:
-        with client.lock("report", wait=0, renew=True):
+        with client.lock("report", wait=0):
             return "made"
     except redlock.Held:
         return "is being made"

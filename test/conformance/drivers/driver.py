@@ -21,7 +21,7 @@ import redlock.asyncio
 
 IN_LOOP = sys.argv[1] == "asyncio"
 STATUSES = """OK EINVAL ENOMEM EBUSY EHELD ENOQUORUM ETIMEDOUT EEXPIRED ELOST ECANCELED ECLOSED
-    EUNSUPPORTED EENTROPY EFORKED - - EMISMATCH""".split()
+    EUNSUPPORTED EENTROPY EFORKED - - EMISMATCH EOTHERDATA""".split()
 clients, locks, tasks, endings = {}, {}, {}, {}
 output = threading.Lock()
 
@@ -131,7 +131,7 @@ async def do_adopt(client, lock, name, **options):
     await cancellable(lock, new_lock(client, lock, name, **options).extend)
 
 
-async def work(lock):
+async def work(client, lock):
     write("-", "entered", of=lock)
     while lock not in endings:
         try:
@@ -140,21 +140,22 @@ async def work(lock):
             write("-", "interrupted", of=lock)
     if endings[lock] == "throw":
         raise WorkError("the work has failed")
-    if endings[lock] != "return":
+    if endings[lock] == "close":
+        with contextlib.suppress(asyncio.CancelledError):  # From while_held().
+            await do_close(client)
+    elif endings[lock] != "return":
         with contextlib.suppress(redlock.Error):
             await done(getattr(locks[lock], endings[lock])())
 
 
 async def do_run(client, lock, name, **options):
-    if options.get("renew") is None:  # As using() and Do have it.
-        options["renew"] = True
     if IN_LOOP:
         async with new_lock(client, lock, name, **options) as held:
-            await held.while_held(work(lock))
+            await held.while_held(work(client, lock))
     else:
         options["on_lost"] = lambda _: write("-", "interrupted", of=lock)
         with new_lock(client, lock, name, **options):
-            await work(lock)
+            await work(client, lock)
 
 
 async def do_finish(lock, how):
