@@ -119,11 +119,9 @@ func (lock *lockState) begin(ctx context.Context) (*Lock, error) {
 	if ctx == nil {
 		return nil, lock.failure(noContext())
 	}
-	if given := lock.given; given != nil && given.Wait > 0 {
-		wait := given.Wait
-		if given.Wait = 0; wait < time.Millisecond {
-			wait = time.Millisecond
-		}
+	wait, foreign := lock.takeWait(), lock.engine.foreign()
+	// With UnlessHeld, the library goes on past the wait to see whether a holder is alive. It has no fake clock, though.
+	if wait > 0 && (!lock.unlessHeld || foreign) {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, wait)
 		defer cancel()
@@ -131,7 +129,9 @@ func (lock *lockState) begin(ctx context.Context) (*Lock, error) {
 	if err := lock.takeDeadline(ctx); err != nil {
 		return nil, lock.failure(&Error{Words: err.Error(), cause: err})
 	}
-	foreign := lock.engine.foreign()
+	if wait > 0 && (lock.limit == noLimit || wait < lock.limit) {
+		lock.limit = wait
+	}
 	result := lock.engine.channelFor(foreign)
 	lock.waits[lock.first] = result
 	lock.engine.submit(task{lock: lock, operation: opBegin})
@@ -150,6 +150,18 @@ func (lock *lockState) begin(ctx context.Context) (*Lock, error) {
 	lock.spare = result
 	lock.guard.Unlock()
 	return lock.forProgram(), nil
+}
+
+// takeWait removes Wait from the options for the library, and returns it. An invalid value stays, to be rejected.
+func (lock *lockState) takeWait() time.Duration {
+	if lock.given == nil || lock.given.Wait <= 0 {
+		return 0
+	}
+	wait := lock.given.Wait
+	if lock.given.Wait = 0; wait < time.Millisecond {
+		return time.Millisecond
+	}
+	return wait
 }
 
 // takeDeadline limits the wait to the context's deadline. It returns an error if the context is already done.
@@ -349,7 +361,7 @@ func (lock *Lock) Unlock() error {
 func (lock *Lock) Extend() error { return lock.act(opExtend) }
 
 // Leave gives up the lock without releasing it on the servers. No other client can acquire the lock until its lease
-// expires, but another process can take it over with [Client.Adopt]. Leave contacts no server, so it does not notice a
+// expires, but another process can take it over with [Client.Adopt]. Leave waits for no server, so it does not notice a
 // lock that was deleted since the last renewal. For a job that other machines must not repeat, prefer Options.Keep,
 // which does.
 //
@@ -361,6 +373,10 @@ func (lock *Lock) Leave() error {
 	var err error
 	if !lock.engine.ask(func() { err = lock.engine.leave(lock.lockState) }) {
 		return lock.closedFailure()
+	}
+	if err == nil {
+		lock.stopWatchingForDrop()
+		lock.engine.ask(func() {}) // By the next turn, any command that marks a job as done has been sent.
 	}
 	return err
 }

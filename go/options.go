@@ -145,7 +145,8 @@ type Options struct {
 	// Use a new one for each acquisition: see "Reusing a token" in docs/leases.md.
 	Token string
 	// UnlessHeld stops the wait with ErrHeld as soon as another client is known to hold the lock. Use it for work that
-	// only one of several processes should do.
+	// only one of several processes should do. If the holder renews its lease, the call waits for a sign that it is
+	// alive. That can take a third of its TTL, even with TryLock or a shorter Wait, so allow for it in a deadline.
 	UnlessHeld bool
 	// AtRisk is how much of the lease is left when Lock.Context is canceled. The default is a third of the TTL, or of
 	// MaxHold if that is shorter.

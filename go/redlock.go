@@ -212,7 +212,7 @@ func (client *Client) Drain(ctx context.Context) error {
 }
 
 // TryLock tries to acquire the lock once, without waiting. If another client holds it, the error matches [ErrHeld].
-// With Options.UnlessHeld, it first takes about Options.NodeTimeout to confirm the holder.
+// With Options.UnlessHeld, it first waits to confirm the holder.
 func (client *Client) TryLock(resource string, options *Options) (*Lock, error) {
 	defer runtime.KeepAlive(client) // Otherwise its finalizer could close the client during the call.
 	lock := newLock(client.engine, []string{resource}, options)
