@@ -100,6 +100,13 @@ def test_a_late_write_is_refused(urls):
     assert sql("SELECT body FROM reports") == "done"
 
 
+def test_the_token_of_a_lock_without_fencing_is_refused() -> None:
+    sql("DROP TABLE IF EXISTS reports")
+    with pytest.raises(subprocess.CalledProcessError, match="status 3"):
+        sql(manual.block(PAGE, "sql fence"), "-v", "fence=0", "-v", "body=unfenced")
+    assert sql("SELECT count(*) FROM reports") == "0"
+
+
 def test_the_fenced_command_fails_if_the_database_rejects_its_write(urls, monkeypatch):
     pathlib.Path("write.sql").write_text(manual.block(PAGE, "sql fence"), encoding="utf-8")
     monkeypatch.setenv("PGOPTIONS", "-c default_transaction_read_only=on")

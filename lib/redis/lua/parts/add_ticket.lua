@@ -42,6 +42,7 @@ if is_other_data() then return wait_without_queue() end
 -- TTL is never shortened, because a client that joined earlier may have been given a later time.
 local marker = read_marker(line)
 local life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])
-if marker then redis.call('PSETEX', line .. ':on', life, '') end
 redis.call('ZADD', line, ARGV[2], ARGV[1])
 redis.call('PEXPIRE', line, life)
+-- The marker comes last, because nothing would delete one that a failure has left without a queue.
+if marker then redis.call('PSETEX', line .. ':on', life, '') end
