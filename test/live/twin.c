@@ -1,6 +1,8 @@
 /* twin.c - a real server, the commands that it gets, and its subscribers. */
 #include "twin.h"
 
+#include "core/token_run.h"
+
 #include "client/client.h"
 #include "client/memory.h"
 
@@ -30,6 +32,10 @@ const struct twin_kind twin_kinds[TWIN_KINDS] = {
 	 .ops = {VOTES, RLK_OP_JOIN}},
 	{"queued, fenced", .queued = true, .fenced = true, .op_count = 5,
 	 .ops = {VOTES, RLK_OP_JOIN}},
+	{"job", .is_job = true, .op_count = 3,
+	 .ops = {RLK_OP_ACQUIRE, RLK_OP_EXTEND, RLK_OP_RELEASE}},
+	{"job, several", .is_job = true, .several = true, .op_count = 3,
+	 .ops = {RLK_OP_ACQUIRE, RLK_OP_EXTEND, RLK_OP_RELEASE}},
 };
 
 static const char *const tokens[TWIN_OWNERS] = {"ghghghghghghghghghghghghghghghgh",
@@ -145,10 +151,26 @@ void twin_begin_anew(uint64_t born_us)
 
 /* ---- Commands -------------------------------------------------------------------------------- */
 
+/* The first owner has one token, and the others share another: to remember the job, to leave it,
+ * and as supplied tokens. */
+static struct rlk_command for_job(struct rlk_command command, unsigned owner)
+{
+	static const char *const jobs[2][2] = {
+		{"ghghghghghghghghghghghghghrunisr", "klklklklklklklklklklklklklrunisr"},
+		{"mnmnmnmnmnmnmnmnmnmnmnmnmnrunisr", "opopopopopopopopopopopopoprunisr"},
+	};
+
+	command.token = jobs[command.several][owner > 0];
+	command.token_len = RLK_TOKEN_LEN;
+	command.finished = !command.supplied && command.op != RLK_OP_ACQUIRE;
+	command.stays = command.op == RLK_OP_RELEASE && owner == 2;
+	return command;
+}
+
 struct rlk_command twin_command(const struct twin_kind *kind, enum rlk_op op, unsigned owner,
 				unsigned name)
 {
-	return (struct rlk_command){
+	struct rlk_command command = {
 		.op = op,
 		.name = names[kind->several ? TWIN_NAMES : name],
 		.token = kind->shared && kind->queued ? waiting_readers[owner] : tokens[owner],
@@ -162,13 +184,17 @@ struct rlk_command twin_command(const struct twin_kind *kind, enum rlk_op op, un
 		.caller = callers[owner],
 		.ticket = {TWIN_WAITERS - owner, kind->queued ? owner + 1 : 0, 9000},
 	};
+
+	return kind->is_job ? for_job(command, owner) : command;
 }
 
 redisReply *twin_ask(const struct rlk_command *command, bool native, struct rlk_answer *answer)
 {
 	redisReply *reply = NULL;
 
-	native = native && rlk_encode_native(&wire, command);
+	/* A job's token needs scripts, if another client is to use it. */
+	native = native && rlk_token_run(command->token, command->token_len) == RLK_RUN_UNMARKED &&
+		 rlk_encode_native(&wire, command);
 	if (!native) {
 		(void)rlk_encode(&wire, command, &twin.login);
 	}

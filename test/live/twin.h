@@ -17,12 +17,12 @@
  * place in one. */
 struct twin_kind {
 	const char *name;
-	bool is_plain, fenced, shared, several, queued;
+	bool is_plain, fenced, shared, several, queued, is_job;
 	size_t op_count;
 	enum rlk_op ops[5];
 };
 
-#define TWIN_KINDS 8
+#define TWIN_KINDS 10
 extern const struct twin_kind twin_kinds[TWIN_KINDS];
 extern const char *const twin_names[TWIN_NAMES];
 
