@@ -240,6 +240,8 @@ class Holding {
   // A worker thread may not know yet that the lock is released or left.
   get #isOver() { return this.#ended || this.#pending.released !== undefined || this.#pending.left !== undefined; }
   ask(what, otherwise) { return this.#isOver ? otherwise : this.client[what](this.id); }
+  get held() { return this.ask('held', false); }
+  get permit() { return this.ask('permit', -1); }
 
   /** The library returns a token as text, which would garble one of arbitrary bytes. */
   get token() {
@@ -297,10 +299,10 @@ class Lock {
   constructor(holding) { this.#holding = holding; }
 
   get name() { return this.#holding.name; }
-  get held() { return this.#holding.ask('held', false); }
+  get held() { return this.#holding.held; }
   get validity() { return this.#holding.ask('validity', 0); }
   get fence() { return this.#holding.ask('fence', 0); }
-  get permit() { return this.#holding.ask('permit', -1); }
+  get permit() { return this.#holding.permit; }
   get token() { return this.#holding.token; }
   get signal() { return this.#holding.signal; }
 

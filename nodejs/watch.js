@@ -32,7 +32,7 @@ class Watch {
   /** A long wait is normal if the client's tasks take turns, or share the permits of a semaphore. */
   #isKept(name) {
     return [...this.holdings()].some((other) =>
-      other.name === name && now() - other.grantedAt >= SELF_WAIT_S * 1000 && other.ask('held', false) && other.ask('permit', -1) < 0);
+      other.name === name && now() - other.grantedAt >= SELF_WAIT_S * 1000 && other.held && other.permit < 0);
   }
 
   #warn(kind, text) {

@@ -52,6 +52,13 @@ it('a client works if the thread has no memory for it', () => fallsBack(withWork
   super('{ const { Instance } = WebAssembly; WebAssembly.Instance = function (module, imports) {' +
     'if (imports.host) throw new RangeError(); return new Instance(module, imports); } }' + source, options);`), /address space/));
 
+it('the time that the thread needs to start does not count against the servers', async () => {
+  const slow = withWorker('super("Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3500);" + source, options);');
+  assert.deepEqual(await play(slow, `
+    const client = open({ connectTimeout: 2000, onQuorum: (why) => why && console.log(why.message) });
+    await client.using('late', { wait: 0 }, () => console.log('held'));`), ['held']);
+});
+
 const permission = ['--permission', '--experimental-permission'].find(hasFlag);
 it('a client works under the permission model, unless it insists on the thread', { skip: !permission }, async () => {
   const flags = [permission, `--allow-fs-read=${folder}/*`, ...['--allow-net'].filter(hasFlag)];

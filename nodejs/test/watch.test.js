@@ -11,7 +11,7 @@ const { Watch } = require(path.join(folder, 'watch.js'));
 
 function warningsBehind(t, permit, heldMs) {
   const { mock } = t.mock.method(process, 'emitWarning', () => {});
-  const holder = { name: 'job', grantedAt: now() - heldMs, lock: { held: true, permit } };
+  const holder = { name: 'job', grantedAt: now() - heldMs, held: true, permit };
   new Watch(() => [holder]).on({ code: 'EHELD', lock: 'job' }, now() - 40000);
   return mock.calls.map((call) => call.arguments[0]);
 }
