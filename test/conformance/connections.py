@@ -65,9 +65,6 @@ def write(name, content):
     return os.path.abspath(name)
 
 
-reads_once = pytest.mark.not_in(nodejs_worker="both threads read the file, so it cannot be a pipe")
-
-
 @contextlib.contextmanager
 def listening(serve):
     """A port on which each connection is given to @serve, in a thread of its own."""

@@ -7,8 +7,7 @@ import time
 import pytest
 
 from addresses import Address
-from connections import (
-    PERSISTENT, assert_works, invalid, reads_once, refusal, write)
+from connections import PERSISTENT, assert_works, invalid, refusal, write
 from processes import until
 from program import fails
 from servers import DURABLE, INCARNATION, count
@@ -98,7 +97,6 @@ def test_the_path_of_the_settings_file_may_be_relative(start, servers, urls):
     until(lambda: count(servers, "set:job") == 3)
 
 
-@reads_once
 def test_the_settings_may_come_from_a_pipe(start, server):
     reader, writer = os.pipe()
     with open(reader, "rb"):

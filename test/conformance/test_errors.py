@@ -118,12 +118,8 @@ def test_the_address_of_a_sentinel_is_named_as_such(program, sentinel):
     assert "redis+sentinel://" in caught.value.text
 
 
-def test_a_client_works_in_a_small_address_space_or_names_the_way_out(
-    start, urls, family, language
-):
-    # With less, Node.js 24 aborts when it starts the worker thread: see docs/nodejs.md.
-    gigabytes = 8 if language == "nodejs-worker" else 4
-    program = start(wrapper=["prlimit", f"--as={gigabytes * 10**9}"])
+def test_a_client_works_in_a_small_address_space_or_names_the_way_out(start, urls, family):
+    program = start(wrapper=["prlimit", f"--as={4 * 10**9}"])
     try:
         assert program.open(urls, node_timeout=5000).acquire("job").held
     except Failure as failure:
@@ -132,7 +128,7 @@ def test_a_client_works_in_a_small_address_space_or_names_the_way_out(
 
 
 @pytest.mark.not_in(**dict.fromkeys(["c", "python", "go"], "there is no permission model"))
-def test_a_missing_permission_is_named(start, urls, language):
+def test_a_missing_permission_is_named(start, urls):
     known = subprocess.run(["node", "--help"], capture_output=True, text=True, check=True).stdout
     flags = [flag for flag in ("--permission", "--experimental-permission") if f" {flag}" in known]
     if not flags:
@@ -140,9 +136,6 @@ def test_a_missing_permission_is_named(start, urls, language):
     allowed = f'{flags[0]} "--allow-fs-read={HERE}/*" "--allow-fs-read={BUILD}/*"'
     with pytest.raises(Failure, match="/dev/null: .*--allow-fs-read"):
         start(NODE_OPTIONS=allowed, REDLOCK_NODES=urls[0]).open()
-    if language == "nodejs-worker":
-        with pytest.raises(Failure, match="--allow-worker"):
-            start(NODE_OPTIONS=allowed).open(urls)
     # A client with its own URLs does without the file.
     with pytest.raises(Failure, match="credentialsFile: .*keep one of them$"):
         start(NODE_OPTIONS=allowed).open(["redis://:a@127.0.0.1:1"], credentials_file="/password")

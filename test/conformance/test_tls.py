@@ -9,8 +9,7 @@ import threading
 
 import pytest
 
-from connections import (
-    PERSISTENT, assert_works, invalid, listening, log_in_again, reads_once, refusal, write)
+from connections import PERSISTENT, assert_works, invalid, listening, log_in_again, refusal, write
 from groups import Cluster
 from processes import until
 from program import fails
@@ -216,7 +215,6 @@ def test_an_unreadable_file_causes_one_warning_and_is_tried_again(start, server,
     assert re.search(f"(?i){spelled('tls_ca_file', family)}: .*permission denied", line)
 
 
-@reads_once
 def test_a_pipe_does_not_prevent_the_renewal_of_another_file(program, secure, server, certs):
     reader, writer = os.pipe()
     with open(writer, "wb") as pipe:
@@ -249,7 +247,6 @@ def test_the_last_authorities_count_while_their_file_is_unusable(secure, server,
     assert lock.held
 
 
-@reads_once
 def test_the_authorities_may_come_from_a_pipe(secure, server, certs):
     secure(server)  # Now the program is running.
     reader, writer = os.pipe()

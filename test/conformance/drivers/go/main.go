@@ -168,11 +168,14 @@ func listen(ctx context.Context, kind, lock string) {
 }
 
 func (r request) take(verb string) (err error) {
-	ctx, cancel := r.context("wait")
+	once, limit := r.text("wait") == "0", "wait"
+	if r.text("unless_held") == "1" { // A deadline would cut short the wait for a sign of life, so use the option.
+		limit = "deadline"
+	}
+	ctx, cancel := r.context(limit)
 	defer cancel()
 	var lock *redlock.Lock
-	once := r.text("wait") == "0"
-	delete(r, "wait")
+	delete(r, limit)
 	options := r.options()
 	switch {
 	case verb == "adopt":
