@@ -142,6 +142,10 @@ func (e *engine) leave(lock *lockState) error {
 	return nil
 }
 
+// The library reports a validity that ends this long before the lease does, and expires the lease in between. Held goes
+// by the later time, so that it agrees with the results of Unlock and Leave. See lib/core/validity.h.
+const earlyEnd = 2 * time.Millisecond
+
 // refresh updates the lock's expiry time, fencing token and permit from the library.
 func (e *engine) refresh(lock *lockState) {
 	if lock.lease == 0 {
@@ -149,13 +153,16 @@ func (e *engine) refresh(lock *lockState) {
 	}
 	at := now() // Read the clock first, so that a pause of the process cannot lengthen the lease.
 	left := e.module.Xvalidity(lock.lease)
+	if left == 0 && e.module.Xheld(lock.lease) != 0 {
+		return // These are its last milliseconds.
+	}
 	if left == 0 {
 		e.module.Xending(lock.lease) // If the lease was lost, this calls Xnotify.
 	}
 	lock.guard.Lock()
 	defer lock.guard.Unlock()
 	if lock.until = 0; left > 0 && lock.over == nil {
-		lock.until = at + time.Duration(left)*time.Millisecond
+		lock.until = at + time.Duration(left)*time.Millisecond + earlyEnd
 	}
 	if lock.fenced {
 		lock.fence = uint64(e.module.Xfence(lock.lease))

@@ -387,10 +387,13 @@ func (lock *Lock) Held() bool { return lock.left(false, lock.engine.foreign()) >
 
 // Validity returns the time until the lease expires unless it is renewed, or 0 if the lock is not held.
 func (lock *Lock) Validity() time.Duration {
-	return lock.left(lock.renewal != notRenewed, lock.engine.foreign())
+	if left := lock.left(lock.renewal != notRenewed, lock.engine.foreign()); left > earlyEnd {
+		return left - earlyEnd
+	}
+	return 0
 }
 
-// left returns the remaining validity. It asks the engine if necessary, because a renewal makes the cached value stale.
+// left returns the time until the lease ends. It asks the engine if necessary, because a renewal makes the cached value stale.
 func (lock *lockState) left(exactly, foreign bool) time.Duration {
 	lock.guard.Lock()
 	until := lock.until
