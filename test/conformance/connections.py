@@ -8,8 +8,6 @@ import re
 import socket
 import threading
 
-import pytest
-
 from processes import until
 from program import Failure, fails
 

@@ -58,7 +58,8 @@ def test_a_waiter_of_the_same_client_is_not_mistaken_for_a_holder(
 @only_with_work
 def test_one_of_several_clients_runs_the_job_and_a_late_one_does_not(connect):
     clients = [connect(node_timeout=2000) for _ in range(4)]
-    works = [client.start_run("job", **ONCE) for client in clients]
+    # The losers may wait for a renewal.
+    works = [client.start_run("job", **{**ONCE, "ttl": 9000}) for client in clients]
     until(lambda: all(work.request.done or work.events("entered") for work in works))
     winner, = [work for work in works if work.events("entered")]
     winner.finish()
