@@ -100,7 +100,7 @@ def test_data_that_replaces_a_key_under_a_holder_stays(
 
 
 @pytest.mark.parametrize("command", ["SET {} data", "RPUSH {} data"])
-@pytest.mark.parametrize("suffix", [":lives", ":ran", ":clients"])
+@pytest.mark.parametrize("suffix", [":ran", ":clients"])
 def test_a_login_leaves_data_in_the_optional_keys_of_the_client(
     nodes: list[Server], suffix: str, command: str
 ) -> None:
@@ -112,13 +112,17 @@ def test_a_login_leaves_data_in_the_optional_keys_of_the_client(
     assert (state(nodes, key), state(nodes, f"{INCARNATION}:clients")) == before
 
 
-def test_a_server_with_data_in_the_key_of_the_incarnation_does_not_vote(
-    nodes: list[Server]
+@pytest.mark.parametrize("command", ["SET {} data", "SET {}:lives data", "RPUSH {}:lives data"])
+def test_a_server_with_data_in_a_key_of_the_restart_guard_does_not_vote(
+    nodes: list[Server], command: str
 ) -> None:
-    plant(nodes, f"SET new:{INCARNATION} data")
+    command = command.format(f"new:{INCARNATION}")
+    key = command.split()[1]
+    plant(nodes, command)
+    before = state(nodes, key)
     result = redlock("run -n --key-format new:%s job true")
-    assert result.code == 69 and f"the key 'new:{INCARNATION}' holds other data" in result.err
-    assert {server.ask("GET", f"new:{INCARNATION}") for server in nodes} == {"data"}
+    assert result.code == 69 and f"the key '{key}' holds other data" in result.err
+    assert state(nodes, key) == before
 
 
 @pytest.mark.parametrize("suffix", ["", ":clients", ":lives", ":ran", ":term", ":trial"])

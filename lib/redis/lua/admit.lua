@@ -31,6 +31,7 @@ local login = read_login(old)
 if old.born and login.run_id == '' then return {old.born, shown, ''} end
 
 local lives = read_lives(old)
+if lives.err then return lives end
 local verdict = judge(login, old, lives)
 -- The server may have been promoted since this client read INFO.
 local promoted = promotion_differs(login, lives)

@@ -39,6 +39,7 @@ local function update_incarnation(login, old)
   if old.born and login.run_id == '' then return {old.born, shown, ''} end
 
   local lives = read_lives(old)
+  if lives.err then return lives end
   local verdict = judge(login, old, lives)
   add_life(login, old, lives, verdict)
   local history = update_history(login, old, lives, verdict)

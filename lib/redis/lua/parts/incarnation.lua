@@ -78,13 +78,24 @@ local function read_login(old)
   return login
 end
 
+-- Returns the script's reply if the server cannot vote without overwriting this key.
+local function other_data(key)
+  return {err = "OTHERDATA the key '" .. key .. "' holds other data"}
+end
+
+-- Returns whether a result of GET for KEYS[1]:lives shows something other than lives.
+local function is_other_than_lives(text)
+  if type(text) == 'table' then return string.find(text.err, 'WRONGTYPE', 1, true) end
+  return text and not string.find(text, '^%S* %d+ ')
+end
+
 -- Returns the stored incarnation. Its born is nil if the key is missing, or has been set by a trial
 -- (see encode.c). If the key has other data, err is the script's reply.
 local function read_incarnation()
   local text = redis.call('GET', KEYS[1]) or ''
   local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')
   if not born and text ~= '' and text ~= 'redlock:trial' then
-    return {err = "OTHERDATA the key '" .. KEYS[1] .. "' holds other data"}
+    return other_data(KEYS[1])
   end
   -- A born in the future was written while the clock was ahead, and counts as now.
   if born and tonumber(born) > now then born = shown end
@@ -92,10 +103,11 @@ local function read_incarnation()
 end
 
 -- Returns the stored lives, which count only together with an incarnation. They are not usable if
--- the user has no permission for their key, or if it has other data.
+-- the user has no permission for their key. If it has other data, err is the script's reply.
 local function read_lives(old)
   local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}
-  local usable = not text or type(text) == 'string' and string.find(text, '^%S* %d+ ') ~= nil
+  if is_other_than_lives(text) then return other_data(KEYS[1] .. ':lives') end
+  local usable = type(text) ~= 'table'
   if old.born and usable and text then
     for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end
   end
