@@ -12,17 +12,20 @@ max_line_length = 100
 max_cyclomatic_complexity = 10
 
 -- These scripts keep their released structure, or share parts with ones that do.
--- Each is limited to the complexity that it has, including its parts. 211 is an unused variable, and
--- 421 and 431 are shadowed ones.
+-- Each is limited to the complexity that it has, including its parts. 122 is an assignment to
+-- ARGV, and 431 is a shadowed variable.
 local function allow(name, complexity, ignore)
   files['build/lua/' .. name .. '.lua'] = {max_cyclomatic_complexity = complexity, ignore = ignore}
 end
-allow('fenced', 22)
+allow('fenced', 17)
 allow('find_locks', 14)
-allow('join', 21)
-allow('release', 22, {'421/n'})
-allow('release_all', 28, {'421/n'})
-allow('share', 20, {'431/t'})
-allow('shared_join', 22)
-allow('shared_release', 28, {'421/n', '421/t'})
+allow('join', 18)
+allow('release', 20)
+allow('release_all', 24)
+allow('run_extend', 13)
+allow('run_release', 22, {'122'})
+allow('run_release_all', 26, {'122'})
+allow('share', 19, {'431/t'})
+allow('shared_join', 21)
+allow('shared_release', 24)
 allow('take_all', 12)
