@@ -33,11 +33,7 @@ int nightly(int steps)
 		std::this_thread::sleep_for(step_length); // Simulates the work.
 		std::cout << "step " << step << std::endl;
 	}
-	if (!job.unlock()) {
-		std::cerr << "nightly: the lock was lost\n";
-		return 79;
-	}
-	return 0;
+	return job.unlock() ? 0 : 79; // The client writes a warning about a lost lock.
 }
 
 } // namespace
