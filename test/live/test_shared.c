@@ -38,7 +38,8 @@ static void until_readers(long long count)
 static void leave_a_dead_reader(void)
 {
 	rig_do("SET " NAME " " REDLOCK_OWNER_READERS " PX 60000");
-	rig_do("ZADD " READERS " 1700000000000 " DEAD);
+	rig_do("ZADD " READERS " 1700000000000.875 " DEAD);
+	rig_do("PEXPIRE " READERS " 60000");
 }
 
 RIG_TEST(a_reader_whose_process_died_is_over_after_its_ttl, rig_5)
