@@ -105,7 +105,8 @@ def test_a_lock_that_the_program_has_dropped_expires(
     client.acquire("asked", renew=True).drop()
     client.acquire("job").drop()
     client.acquire("permit", permits=1).drop()
-    until(lambda: program.ask("collect") and count(servers, "job") + count(servers, "permit#0") == 0)
+    for key in "job", "permit#0":
+        until(lambda: program.ask("collect") and count(servers, key) == 0)
     assert renewed(servers[0], "asked")
 
 
