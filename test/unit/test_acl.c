@@ -32,7 +32,7 @@ static const struct {
 	{"ERR ACL failure in script: No permissions to access a key script: 1, on @user_script:1.",
 	 "~", RLK_SCRIPT_EXTEND},
 	{SCRIPT_7_0 "1.", "+time", RLK_SCRIPT_ENROL},
-	{SCRIPT_7_0 "38.", "+get", RLK_SCRIPT_ENROL},
+	{SCRIPT_7_0 "49.", "+get", RLK_SCRIPT_ENROL},
 	{SCRIPT_7_0 "4.", "+pttl or +pexpire", RLK_SCRIPT_EXTEND},
 	{SCRIPT_7_0 "2.", "+get", RLK_SCRIPT_RELEASE},
 	{SCRIPT_7_0 "3.", "", RLK_SCRIPTS},
