@@ -15,6 +15,11 @@ from servers import Server, count
 KINDS = [{}, {"token": "own"}, {"shared": True}, {"permits": 1}]
 
 
+def interruption(client: Client) -> list[str]:
+    """The errors of work whose client was closed. Python's while_held() always raises Lost."""
+    return ["ECLOSED", "EEXPIRED"] if client.program.language == "python-asyncio" else ["ECLOSED"]
+
+
 @pytest.mark.parametrize("kind", KINDS, ids=["lock", "token", "reader", "permit"])
 def test_the_lock_of_a_scope_is_released_only_when_it_ends(
     client: Client, rival: Client, servers: list[Server], family: str, kind: dict[str, Any]
@@ -29,7 +34,7 @@ def test_the_lock_of_a_scope_is_released_only_when_it_ends(
         rival.acquire("job", wait=300, permits=kind.get("permits"))
     assert not closing.done or family == "python"  # There, close() does not wait for blocks.
 
-    with fails("ECLOSED"):
+    with fails(*interruption(client)):
         work.finish()
     closing.result()
     await_release(servers, "job", "job#0")
@@ -51,7 +56,7 @@ def test_a_scope_can_close_its_own_client(
     work = client.run("job", ttl=60000)
     client.acquire("bare", ttl=60000)
     until(lambda: count(servers, "job") == 3)
-    with fails("ECLOSED"):
+    with fails(*interruption(client)):
         work.finish("close")
     await_release(servers, "bare")
     assert count(servers, "job") == 3 or family == "python"  # Its block can still release them.
@@ -64,6 +69,6 @@ def test_closing_neither_waits_for_a_scope_with_keep_nor_releases_its_lock(
     until(lambda: count(servers, "job") == 3)
     client.close()
     work.event("interrupted")
-    with fails("ECLOSED"):
+    with fails(*interruption(client)):
         work.finish()
     assert count(servers, "job") == 3
