@@ -37,11 +37,11 @@ def test_each_kind_of_lock_warns_once_and_waits(nodes: list[Server]) -> None:
         assert "NAME" not in tool.err and "will not help" not in tool.err
 
 
-@pytest.mark.parametrize("options, code", [("-n", 75), ("--once 1m --node-timeout 1s", 0)])
-def test_the_job_is_left_to_the_holder(nodes: list[Server], options: str, code: int) -> None:
+@pytest.mark.parametrize("options", ["-n", "--once 1m --node-timeout 1s"])
+def test_the_job_is_left_to_the_holder(nodes: list[Server], options: str) -> None:
     plant(nodes, "job")
     result = redlock(f"run {options} job echo ran")
-    assert (result.code, result.out) == (code, "")
+    assert (result.code, result.out) == (75, "")
     assert WARNING.format("job") in result.err and "NAME" not in result.err
 
 

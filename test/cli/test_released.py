@@ -657,6 +657,16 @@ def test_a_stored_record_makes_the_other_version_skip_the_job(
     assert (skipped.code, skipped.out) == (0, "")
 
 
+def test_a_running_job_makes_the_other_version_skip_it(
+    pair: tuple[Version, Version], durable: list[Server]
+) -> None:
+    one, other = pair
+    Program(*one.command, "run", "--once", "1h", "job", "sleep", "600")
+    until(lambda: all(server.ask("EXISTS", "job") for server in durable))
+    skipped = call(other, "run --once 1h job echo ran")
+    assert (skipped.code, skipped.out) == (0, "")
+
+
 @each_release
 def test_the_other_version_exceeds_a_stored_fencing_token(
     pair: tuple[Version, Version], durable: list[Server]

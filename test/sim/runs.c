@@ -28,13 +28,13 @@ static unsigned find_keys(struct sim_server *server, const struct sim_command *c
 /* RLK_SCRIPT_RUN_EXTEND, without the extension. */
 enum rlk_answer_kind sim_run_mark_done(struct sim_server *server, const struct sim_command *command)
 {
-	struct sim_key *ours[SIM_PARTS_MAX];
+	struct sim_key *ours[SIM_PARTS_MAX] = {0};
 	enum rlk_answer_kind kind = RLK_YES;
 
 	if (find_keys(server, command, ours) > 0) {
 		return RLK_NO;
 	}
-	for (unsigned i = 0; i < sim_command_parts(command); i++) {
+	for (unsigned i = 0; i < SIM_PARTS_MAX && i < sim_command_parts(command); i++) {
 		if (ours[i] != NULL) {
 			ours[i]->token[RLK_RUN_STATE_AT] = RLK_RUN_DONE;
 		} else {
