@@ -169,6 +169,7 @@ class Holding {
   // ---- Events ----
 
   on(event, why) {
+    if (this.#ended) return; // The work is still running, and #finish() has rejected the pending operations.
     const error = why && this.#error(why);
     switch (event) {
       case 'waiting':

@@ -56,6 +56,15 @@ for (const worker of [undefined, false]) {
       assert.deepEqual([await own.result, await count(servers, name), await count(servers, `other ${name}`)], ['ECLOSED', 1, 0]);
     });
 
+    it('an operation that close() has overtaken rejects', async (t) => {
+      const client = open(t);
+      await assert.rejects(client.using(named(t), LONG, async (signal, lock) => {
+        await new Promise((resolve) => { setImmediate(() => { client.close(); resolve(); }); });
+        await assert.rejects(lock.extend(), { code: 'ECLOSED' });
+        await sleep(100);
+      }), (error) => error.code === 'ECLOSED' && error.cause === undefined);
+    });
+
     it('close() can be the whole work', async (t) => {
       const client = open(t);
       await assert.rejects(client.using(named(t), LONG, () => client.close()), { code: 'ECLOSED' });
