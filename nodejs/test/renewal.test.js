@@ -65,7 +65,7 @@ describe('renewal', { concurrency: 3, timeout: 80000 }, () => {
         await take('listener', {}, (lock) => { lock.signal.onabort = () => {}; });
         await take('asked', { renew: true });
         await take('dropped');
-        while (await client.peek(name('dropped'))) await sleep(200).then(collect);
+        while (await client.peek(name('dropped'))) await sleep(200).then(() => collect());
         await sleep(1000);
         for (const text of ['lock', 'signal', 'listener', 'asked']) console.log(Boolean(await client.peek(name(text))));
         process.exit(kept.length - 2);`);
