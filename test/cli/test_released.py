@@ -677,7 +677,7 @@ def test_the_other_version_exceeds_a_stored_fencing_token(
     # The tokens are ahead of the clock, which would otherwise put them in order by itself.
     ahead = int((time.time() + 50) * 1_000_000)
     for server in durable:
-        server.ask("SET", "job:fence", ahead)
+        server.ask("SET", "job:fence", ahead, "PX", 86400000)
     stored = fence(pair[0])
     restart(durable)
     assert fence(pair[1]) > stored > ahead

@@ -73,7 +73,7 @@ def test_a_server_with_a_higher_fencing_token_votes_for_the_holder(client, serve
     servers[2].ask("SET", "job", "loser")
     lock = client.acquire("job", ttl=60000, fence=True)
     higher = lock.fence + 10_000_000
-    servers[2].ask("SET", "job:fence", higher)
+    servers[2].ask("SET", "job:fence", higher, "PX", 86400000)
     servers[0].end()
     servers[2].ask("DEL", "job")
 
