@@ -59,8 +59,8 @@ CORE_SYSTEM = set(
 # What the public header may ask of its user's compiler.
 PUBLIC_SYSTEM = set("stdbool stddef stdint".split())
 PUBLIC_CPP = set(
-    "chrono cstdlib exception functional initializer_list memory mutex stdexcept string "
-    "string_view type_traits utility vector".split()
+    "chrono cstdio cstdlib exception functional initializer_list memory mutex stdexcept "
+    "string string_view type_traits utility vector".split()
 )
 # Pieces of the core that are arithmetic and bookkeeping alone, and know of no lock or node.
 PURE = {"validity", "backoff", "lists", "round", "sort", "timers"}
