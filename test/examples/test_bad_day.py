@@ -75,7 +75,7 @@ class Trial:
             connection.ask("MULTI")
             for key in self.keys:
                 connection.ask("PTTL", key)
-                connection.ask("SET", key, "another owner", "PX", 600000)
+                connection.ask("SET", key, "g" * 32, "PX", 600000)  # As if generated.
             return max(connection.ask("EXEC")[::2]) / 1000
 
 
