@@ -1,6 +1,9 @@
 package redlock
 
-import "runtime"
+import (
+	"runtime"
+	"time"
+)
 
 // A lease that is renewed only by default expires once the program has dropped its Lock, so that a forgotten Unlock does
 // not block other processes until this one exits.
@@ -11,7 +14,7 @@ const (
 	renewedByDefault int32 = 2
 )
 
-// anchor has the finalizer. Only the Lock refers to it.
+// anchor has the finalizer. Once that is set, only the Lock refers to it.
 type anchor struct{ lock *lockState }
 
 // forProgram returns the Lock that the program gets. Call it once.
@@ -20,15 +23,21 @@ func (lock *lockState) forProgram() *Lock {
 	if lock.renewal == renewedByDefault && !lock.engine.bubbles.native { // Finalizers must not touch a bubble's channels.
 		lock.onWaiting = nil // It may refer to the Lock.
 		held.anchor = &anchor{lock}
-		runtime.SetFinalizer(held.anchor, (*anchor).dropped)
+		lock.unwatched.Store(held.anchor)
 	}
 	return held
 }
 
-// stopWatchingForDrop saves the garbage collector the work of running the finalizer.
-func (lock *Lock) stopWatchingForDrop() {
-	if lock.anchor != nil {
-		runtime.SetFinalizer(lock.anchor, nil)
+// watchForDrops sets the finalizers about once a second. Most locks are released by then, and never pay for one.
+func (e *engine) watchForDrops(at time.Duration) {
+	if at < e.nextWatch {
+		return
+	}
+	e.nextWatch = at + time.Second
+	for _, lock := range e.leases {
+		if lock.unwatched.Load() != nil {
+			runtime.SetFinalizer(lock.unwatched.Swap(nil), (*anchor).dropped)
+		}
 	}
 }
 

@@ -50,6 +50,7 @@ type engine struct {
 	lists    []ServerList
 	hosted
 	scheduling
+	nextWatch        time.Duration // See watchForDrops.
 	closeBegun, over bool
 }
 
@@ -183,6 +184,7 @@ func moment(ms float64) time.Duration {
 // sleep waits until there is work or the time due is reached. It may return early.
 func (e *engine) sleep(due time.Duration) {
 	at := now()
+	e.watchForDrops(at)
 	if len(e.leases) > 0 && (due < 0 || due > at+sleepMax) {
 		due = at + sleepMax
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -31,6 +32,7 @@ type lockState struct {
 	fenced     bool
 	unlessHeld bool
 	sleeper    sleeper
+	unwatched  atomic.Pointer[anchor] // The anchor of the Lock, until it has a finalizer.
 
 	// These fields belong to the engine's goroutine once the lock has been submitted.
 	begun  bool
@@ -353,7 +355,6 @@ func (lock *lockState) act(operation int32) error {
 // nothing and returns ErrExpired.
 func (lock *Lock) Unlock() error {
 	defer lock.endPolled()
-	lock.stopWatchingForDrop()
 	return lock.act(opRelease)
 }
 
@@ -375,7 +376,6 @@ func (lock *Lock) Leave() error {
 		return lock.closedFailure()
 	}
 	if err == nil {
-		lock.stopWatchingForDrop()
 		lock.engine.ask(func() {}) // By the next turn, any command that marks a job as done has been sent.
 	}
 	return err
