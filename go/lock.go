@@ -362,21 +362,23 @@ func (lock *Lock) Unlock() error {
 func (lock *Lock) Extend() error { return lock.act(opExtend) }
 
 // Leave gives up the lock without releasing it on the servers. No other client can acquire the lock until its lease
-// expires, but another process can take it over with [Client.Adopt]. Leave waits for no server, so it does not notice a
-// lock that was deleted since the last renewal. For a job that other machines must not repeat, prefer Options.Keep,
-// which does.
+// expires, but another process can take it over with [Client.Adopt]. With Options.UnlessHeld, Leave ends a job as
+// Options.Keep does: it asks the servers, and returns [ErrLost] if the lock was not held to the end.
 //
 // To pass the lease on, read [Lock.Token] (and [Lock.Fence]), call Leave, and only if it succeeds, send them to one
 // process, once. Any other way can give the lock two holders: see "Passing a lease to another process" in
 // docs/leases.md.
 func (lock *Lock) Leave() error {
 	defer lock.endPolled()
+	if lock.unlessHeld && !lock.given.Shared {
+		if why, _ := lock.act(opKeep).(*Error); why != nil && why.cause != ErrNoQuorum {
+			return why
+		}
+		return nil
+	}
 	var err error
 	if !lock.engine.ask(func() { err = lock.engine.leave(lock.lockState) }) {
 		return lock.closedFailure()
-	}
-	if err == nil {
-		lock.engine.ask(func() {}) // By the next turn, any command that marks a job as done has been sent.
 	}
 	return err
 }

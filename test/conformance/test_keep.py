@@ -11,6 +11,7 @@ from program import Client, Work, fails
 from servers import Server, count, renewed
 
 RENEWS = "using() and Do renew every lease"
+NO_RECIPE = "a job ends with keep, and leaving only passes a lease on"
 
 
 def begin(client: Client, servers: list[Server], **options: Any) -> Work:
@@ -63,6 +64,16 @@ def test_keep_reports_a_loss_that_no_renewal_has_found(
         work.finish()
     assert not caught.value.has_work
     assert [server.ask("GET", "job") for server in servers[:2]] == [owner, owner]
+
+
+@pytest.mark.not_in(c=NO_RECIPE, python=NO_RECIPE, nodejs=NO_RECIPE)
+def test_leaving_a_job_reports_a_loss_too(client: Client, servers: list[Server]) -> None:
+    lock = client.acquire("job", unless_held=True, ttl=60000, wait=20000)
+    until(lambda: count(servers, "job") == 3)
+    for server in servers[:2]:
+        server.ask("DEL", "job")
+    with fails("ELOST"):
+        lock.leave()
 
 
 def test_keep_succeeds_if_only_a_minority_has_lost_the_key(
