@@ -31,6 +31,7 @@ type lockState struct {
 	goroutine  string // For a Locker: how the stack trace of the goroutine that locked it begins.
 	fenced     bool
 	unlessHeld bool
+	shared     bool
 	sleeper    sleeper
 	unwatched  atomic.Pointer[anchor] // The anchor of the Lock, until it has a finalizer.
 
@@ -75,7 +76,7 @@ func newLock(e *engine, names []string, options *Options) *lockState {
 	lock.given = new(Options)
 	*lock.given = *options
 	lock.renew, lock.fenced = lock.renew || options.Renew, lock.fenced || options.Fence
-	lock.unlessHeld, lock.onWaiting = options.UnlessHeld, options.OnWaiting
+	lock.unlessHeld, lock.shared, lock.onWaiting = options.UnlessHeld, options.Shared, options.OnWaiting
 	if options.Token != "" {
 		token := options.Token
 		lock.token = &token
@@ -370,7 +371,7 @@ func (lock *Lock) Extend() error { return lock.act(opExtend) }
 // docs/leases.md.
 func (lock *Lock) Leave() error {
 	defer lock.endPolled()
-	if lock.unlessHeld && !lock.given.Shared {
+	if lock.unlessHeld && !lock.shared {
 		if why, _ := lock.act(opKeep).(*Error); why != nil && why.cause != ErrNoQuorum {
 			return why
 		}
