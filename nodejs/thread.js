@@ -43,6 +43,8 @@ function start() {
     eval: true, workerData: { compiled: compile(), slept }, resourceLimits: { codeRangeSizeMb: CODE_RANGE_MB },
     // Do not preload the program's modules into this thread.
     execArgv: [], env: { ...process.env, NODE_OPTIONS: '' },
+    // Piping these would open the program's own streams, which makes its synchronous writes to a pipe incomplete.
+    stdout: true, stderr: true,
   });
   const thread = { worker, users: new Set(), timer: undefined };
   const stopped = (why) => {

@@ -107,6 +107,8 @@ class Tls {
   #contents = {}; // A PemFile for each of the files.
   #isParsed = false;
   #last; // Options for connections, with what was read from the files.
+  // The worker thread has the environment of its latest client, which must not turn off the checks of earlier ones.
+  #wasStrict = process.env.NODE_TLS_REJECT_UNAUTHORIZED !== '0';
 
   /**
    * @param given the option `tls`.
@@ -208,15 +210,18 @@ class Tls {
     const name = (servername || host).replace(/%.*|\.$/, '');
     const defaults = otherHosts && !servername ? { checkServerIdentity: alsoAccepting(otherHosts) } : {};
     let unchecked; // The arguments of checkServerIdentity, which cannot wait for another thread.
+    defaults.rejectUnauthorized = this.#isStrict();
     if (this.#verify) defaults.checkServerIdentity = (...values) => { unchecked = values; };
     // The certificate must match `host`. SNI does not allow IP addresses, and an empty servername turns it off.
     const secure = tls.connect({ ...defaults, ...this.#last, socket, host: name, servername: servername === '' || net.isIP(name) ? '' : name });
     return secure.once('secureConnect', () => unchecked ? this.#checkElsewhere(secure, ...unchecked) : secure.emit('trusted'));
   }
 
+  #isStrict() { return this.#wasStrict || process.env.NODE_TLS_REJECT_UNAUTHORIZED !== '0'; }
+
   async #checkElsewhere(socket, host, certificate) {
     const error = await this.#verify(host, certificate);
-    const rejects = (this.#given.rejectUnauthorized ?? process.env.NODE_TLS_REJECT_UNAUTHORIZED !== '0') !== false;
+    const rejects = (this.#given.rejectUnauthorized ?? this.#isStrict()) !== false;
     if (error && rejects) socket.destroy(Object.assign(new Error(), error, { cert: error.hasCertificate && certificate }));
     else if (!socket.destroyed) socket.emit('trusted');
   }

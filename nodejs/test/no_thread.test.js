@@ -1,5 +1,5 @@
 'use strict';
-// Processes in which the worker thread cannot start, or stops.
+// Processes in which the worker thread cannot start, stops, or could be in the way.
 
 const assert = require('node:assert/strict');
 const { before, it } = require('node:test');
@@ -36,6 +36,13 @@ async function fallsBack(circumstances, reason) {
   assert.deepEqual(lines.slice(1), ['true']);
   await released(servers, 'second');
 }
+
+it('the thread leaves standard output blocking, so that a synchronous write to a slow pipe is complete', async () => {
+  const wrapper = ['sh', '-c', '"$@" | (sleep 1; wc -c)', 'sh'];
+  const lines = await play({ wrapper }, `
+    await open().using('piped', () => require('node:fs').writeSync(1, Buffer.alloc(1000000)));`);
+  assert.deepEqual(lines, ['1000000']);
+});
 
 /** @param body of the constructor of a Worker. */
 const withWorker = (body) => ({

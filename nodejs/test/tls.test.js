@@ -294,6 +294,16 @@ it('the worker thread uses the TLS defaults of the program', async (t) => {
   assert.equal(stdout, 'held\nENOQUORUM');
 });
 
+it('a later client that does not verify certificates leaves an earlier one strict', async (t) => {
+  const { servers: [{ port }] } = await start(t, 'server');
+  const strict = new Tls();
+  strict.open({});
+  t.after(() => delete process.env.NODE_TLS_REJECT_UNAUTHORIZED);
+  process.env.NODE_TLS_REJECT_UNAUTHORIZED = '0';
+  const socket = strict.connect(net.connect(port, '127.0.0.1'), 'localhost');
+  await assert.rejects(once(socket, 'secureConnect').finally(() => socket.destroy()), /certificate/);
+});
+
 // Node.js for Windows is simulated: its platform, its paths, and a file system with these names.
 describe('paths of Windows', together, () => {
   const WINDOWS = `const fs = require('node:fs'), path = require('node:path');
