@@ -251,7 +251,6 @@ static int close_with(struct redlock_blocking *client, void (*run)(struct rlk_ca
 	if (client == NULL) {
 		return 0;
 	}
-	assert(!client->closed && "this client was already closed");
 	if (rlk_blocking_is_forked(client)) {
 		return REDLOCK_EFORKED;
 	}
@@ -284,6 +283,7 @@ static int close_with(struct redlock_blocking *client, void (*run)(struct rlk_ca
 
 int redlock_blocking_close(struct redlock_blocking *client)
 {
+	assert((client == NULL || !client->closed) && "this client was already closed");
 	return close_with(client, run_close);
 }
 

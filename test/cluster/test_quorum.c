@@ -119,6 +119,7 @@ END_TEST
  * as the whole operation took. */
 static void assert_validity(void (*start_operation)(void), uint64_t drift_ms)
 {
+	const unsigned early_ms = 2; /* The library's timer ends a lease this much early. */
 	const unsigned min_elapsed_ms = 200;
 	uint64_t start_ms, max_elapsed_ms;
 
@@ -130,8 +131,8 @@ static void assert_validity(void (*start_operation)(void), uint64_t drift_ms)
 	assert_status(result(), REDLOCK_OK);
 	max_elapsed_ms = now_ms() - start_ms + 1; /* Rounded up. */
 
-	ck_assert_uint_le(reported_validity_ms(), TTL_MS - min_elapsed_ms - drift_ms);
-	ck_assert_uint_ge(reported_validity_ms(), TTL_MS - max_elapsed_ms - drift_ms);
+	ck_assert_uint_le(reported_validity_ms(), TTL_MS - min_elapsed_ms - drift_ms - early_ms);
+	ck_assert_uint_ge(reported_validity_ms(), TTL_MS - max_elapsed_ms - drift_ms - early_ms);
 	ck_assert_uint_le(redlock_lock_validity_ms(lock), reported_validity_ms());
 }
 

@@ -40,6 +40,7 @@ struct user {
 	struct call *calls[OPERATIONS]; /* Those that are pending. */
 	bool has_lease;			/* As far as the program has been told. */
 	bool may_be_releasing;		/* After a release without a callback. */
+	bool has_left;			/* It has been told of no lease since it left one. */
 	int64_t slot;
 };
 
@@ -76,6 +77,7 @@ static void set_lease(struct user *user, bool has_lease)
 {
 	user->client->leases += (unsigned)has_lease - (unsigned)user->has_lease;
 	user->has_lease = has_lease;
+	user->has_left &= !has_lease;
 }
 
 static struct call *new_call(struct client *client)
@@ -312,6 +314,7 @@ static unsigned returns_of(const struct user *user, enum operation operation)
 	if (user->has_lease) { /* Its on_lost may be due. */
 		return STATUS(OK) | if_rough(STATUS(EEXPIRED) | STATUS(EBUSY));
 	}
+	also |= user->has_left && operation == RELEASE ? STATUS(EEXPIRED) : 0;
 	return also | (needs_lease ? STATUS(EEXPIRED) : drained ? 0 : STATUS(OK) | if_rough(0));
 }
 
@@ -374,6 +377,7 @@ static void leave(struct user *user)
 	if (!world.calm && redlock_leave(user->lock) == 0) {
 		note("#%u leave", user->id);
 		give_up_lease(user);
+		user->has_left = true;
 	}
 }
 
