@@ -40,6 +40,7 @@ struct sim_key {
 	uint64_t line_dies_ms, wait_dies_ms; /* And of the key that tells of it. */
 	uint64_t due_ms;		     /* The value of that key; 0: it is empty. */
 	bool was_notified;		     /* That value has half a millisecond more. */
+	bool is_unmarked; /* Other data kept that key from being set, so the waiters poll. */
 	size_t name_len, token_len;
 	char name[SIM_NAME_MAX];
 	char token[RLK_TOKEN_MAX];

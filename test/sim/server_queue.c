@@ -178,7 +178,8 @@ void sim_line_update_marker(struct sim_key *key)
 
 void sim_line_reset_marker(struct sim_key *key)
 {
-	key->wait_dies_ms = sim_key_has_data(key, SIM_MARKER) ? 0 : key->line_dies_ms;
+	key->is_unmarked = sim_key_has_data(key, SIM_MARKER);
+	key->wait_dies_ms = key->is_unmarked ? 0 : key->line_dies_ms;
 	key->due_ms = 0;
 }
 
@@ -266,6 +267,7 @@ void sim_line_join(struct sim_server *server, struct sim_key *key,
 	}
 	left = sim_server_left_ms(server, key);
 	key->line_dies_ms = dies_ms > had_ms ? dies_ms : had_ms;
+	key->is_unmarked = !has_marker;
 	key->wait_dies_ms = has_marker ? key->line_dies_ms : 0;
 	if (beside_readers) {
 		wait_beside_readers(server, key, command);
