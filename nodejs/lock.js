@@ -105,6 +105,8 @@ class Holding {
       if (event === 'released') this.#drop();
       return Promise.reject(this.#loss ?? new RedlockError('EEXPIRED', NOT_HELD, this.name));
     }
+    // The result of the release could overtake the worker thread's refusal, and cancel this call.
+    if (this.#pending.released) return Promise.reject(new RedlockError('EBUSY', 'the lock is being released', this.name));
     if (event === 'released') this.#isDone = true;
     if (this.#renewsByDefault) this.#owner.awaits(this.id, true);
     const promise = this.expect(event);
