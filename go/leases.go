@@ -130,18 +130,6 @@ func (e *engine) expire(lock *lockState) {
 	}
 }
 
-func (e *engine) leave(lock *lockState) error {
-	if lock.lease == 0 {
-		return lock.loss()
-	}
-	if e.module.Xleave(lock.lease) != 0 {
-		return lock.failure(e.refusal())
-	}
-	lock.finish(nil) // Do this first, or other goroutines could see a lock that is not held and assume that it expired.
-	lock.handle(released, nil)
-	return nil
-}
-
 // The library reports a validity that ends this long before the lease does, and expires the lease in between. Held goes
 // by the later time, so that it agrees with the results of Unlock and Leave. See lib/core/validity.h.
 const earlyEnd = 2 * time.Millisecond

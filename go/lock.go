@@ -363,25 +363,21 @@ func (lock *Lock) Unlock() error {
 func (lock *Lock) Extend() error { return lock.act(opExtend) }
 
 // Leave gives up the lock without releasing it on the servers. No other client can acquire the lock until its lease
-// expires, but another process can take it over with [Client.Adopt]. With Options.UnlessHeld, Leave ends a job as
-// Options.Keep does: it asks the servers, and returns [ErrLost] if the lock was not held to the end.
+// expires, but another process can take it over with [Client.Adopt]. Like Unlock, it returns [ErrExpired] or [ErrLost]
+// if the lock was not held to the end. It succeeds if too few servers respond, because the lease was still valid.
 //
 // To pass the lease on, read [Lock.Token] (and [Lock.Fence]), call Leave, and only if it succeeds, send them to one
 // process, once. Any other way can give the lock two holders: see "Passing a lease to another process" in
 // docs/leases.md.
 func (lock *Lock) Leave() error {
+	if lock.shared || lock.Permit() >= 0 { // The lock must stay held, and act would end it.
+		return lock.failure(&Error{Words: "a reader or a permit cannot be left", cause: ErrUnsupported})
+	}
 	defer lock.endPolled()
-	if lock.unlessHeld && !lock.shared {
-		if why, _ := lock.act(opKeep).(*Error); why != nil && why.cause != ErrNoQuorum {
-			return why
-		}
-		return nil
+	if why, _ := lock.act(opKeep).(*Error); why != nil && why.cause != ErrNoQuorum {
+		return why
 	}
-	var err error
-	if !lock.engine.ask(func() { err = lock.engine.leave(lock.lockState) }) {
-		return lock.closedFailure()
-	}
-	return err
+	return nil
 }
 
 // Held reports whether the lease is currently valid. It contacts no server, so you can call it as often as you like. It

@@ -47,9 +47,8 @@ func (lock *lockState) encloses(stack string) bool {
 
 // endScope releases or keeps the lock at the end of Do.
 func (lock *Lock) endScope() error {
-	if lock.scope != scopeKeeps {
-		return lock.Unlock()
+	if lock.scope == scopeKeeps {
+		return lock.Leave()
 	}
-	defer lock.endPolled()
-	return lock.act(opKeep)
+	return lock.Unlock()
 }

@@ -2,7 +2,7 @@
 // A client that runs in the current thread. The caller assigns an ID to each lock and each other request, and is
 // notified through report(id, event, why, answer):
 //
-//   'acquired', 'extended', 'released', 'left'   the operation has finished; @why is set if it failed
+//   'acquired', 'extended', 'released'           the operation has finished; @why is set if it failed
 //   'atRisk', 'lost', 'waiting'                  as the library reports them
 //   'peeked', 'metrics', 'drained', 'changed'    the request has finished; its result is in @answer
 //   'trace', 'quorum', 'closed', 'broken'        events of the client itself
@@ -200,7 +200,6 @@ class Client {
     if (why) this.report(id, RESULTS[what], why);
   }
 
-  leave(id) { this.report(id, 'left', this.#failure(this.#change('leave', id))); }
   cancel(id) { this.#change('cancel', id); }
   /** Confirms that the program has received the lock that it asked to adopt. */
   confirm(id) { this.#call('confirm', id); }

@@ -421,7 +421,8 @@ export class Lock {
   release(): Promise<void>;
   /**
    * Gives up the lock without releasing it on the servers. It stays locked until its lease expires,
-   * and another process or thread can `adopt()` it.
+   * and another process or thread can `adopt()` it. Like `release()`, it rejects if the lock was
+   * not held to the end. It resolves if too few servers answer, because the lease was still valid.
    *
    * To pass the lease on, read `token` (and `fence`), await this call, and only if it succeeds,
    * send them to one process, once. Any other way can give the lock two holders: see "Passing a

@@ -85,13 +85,13 @@ class Redlock {
   /** @param options as lockOptions() returns them. */
   #begin(what, event, names, name, options) {
     checkStack();
-    const { signal, onWaiting, token, [SCOPE]: scope } = options;
+    const { signal, onWaiting, token, shared, [SCOPE]: scope } = options;
     throwIfAborted(signal);
     if (this.#closed) throw new RedlockError('ECLOSED', 'the client is closed', name);
     const id = this.#number();
     // Any other value of onWaiting is refused by the library.
     const holding = new Holding(this.#client, this.#owner, id, name, typeof onWaiting === 'function' ? bound(onWaiting) : undefined,
-      tokenOf(token), scope);
+      tokenOf(token), scope, shared);
     const promise = holding.expect(event);
     if (signal !== undefined) this.#cancelOn(signal, holding, promise);
     this.#holdings.set(id, holding);

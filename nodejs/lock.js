@@ -11,7 +11,7 @@ const OVER = 'the lease has expired while this process was paused or its event l
 const ENDINGS = { ELOST: 'the lock was deleted on the servers: another client may hold it', ECLOSED: 'the client is closed' };
 const NOT_HELD = 'not held: the lock was released, or its lease has expired';
 const RELEASED = 'the lock was released during this call';
-const EVENT_OF = { extend: 'extended', release: 'released', keep: 'released', leave: 'left' };
+const EVENT_OF = { extend: 'extended', release: 'released', keep: 'released' };
 const DROPPED = 'it was garbage-collected while it was held, so its lease is no longer renewed: keep the lock in a variable, and release it';
 const BY_DEFAULT = 2; // See Client.renewal().
 
@@ -45,6 +45,11 @@ async function traced(begin) {
   }
 }
 
+/** ENOQUORUM does not make finished work fail, because the library retries the other servers later, or the lease expires. */
+function unlessOutage(error) {
+  if (error.code !== 'ENOQUORUM') throw error;
+}
+
 class Holding {
   #pending = {}; // The promises of pending operations, keyed by the event that completes each.
   #controller;
@@ -53,7 +58,7 @@ class Holding {
   #loss; // The error with which the lease was lost, if it was.
   #begun = false;
   #canceled; // { reason }, if the program has canceled the wait.
-  #isDone = false; // The program has released it, or left it to another process.
+  #givenUp; // 'release' or 'keep', once the program has asked for that.
   #abort;
   #work; // For using(): { alarm }, as it was when the program asked to release or leave the lock.
   #owner;
@@ -61,6 +66,7 @@ class Holding {
   #since = Math.floor(now());
   #token;
   #scope;
+  #isShared;
   #renewsByDefault = false;
   scopeName; // For using(), once the work has begun: see scopes.js.
 
@@ -70,7 +76,7 @@ class Holding {
    * @param token the caller-supplied owner token, if any.
    * @param scope is set for using().
    */
-  constructor(client, owner, id, name, onWaiting, token, scope) {
+  constructor(client, owner, id, name, onWaiting, token, scope, isShared) {
     this.client = client;
     this.id = id;
     this.name = name;
@@ -79,6 +85,7 @@ class Holding {
     this.#onWaiting = onWaiting;
     this.#token = token;
     this.#scope = scope;
+    this.#isShared = isShared;
   }
 
   #error(why, code) { return errorOf(why, this.name, code); }
@@ -100,19 +107,24 @@ class Holding {
     // This comes first, because it may fire the signal, whose listeners may release the lock.
     if (this.#work && what !== 'extend') this.#work.alarm = this.interruption();
     const event = EVENT_OF[what];
-    if (this.#pending[event]) return this.#pending[event].promise;
+    if (this.#pending[event] && (what === 'extend' || what === this.#givenUp)) return this.#pending[event].promise;
     if (this.#ended) {
       if (event === 'released') this.#drop();
       return Promise.reject(this.#loss ?? new RedlockError('EEXPIRED', NOT_HELD, this.name));
     }
     // The result of the release could overtake the worker thread's refusal, and cancel this call.
-    if (this.#pending.released) return Promise.reject(new RedlockError('EBUSY', 'the lock is being released', this.name));
-    if (event === 'released') this.#isDone = true;
+    if (this.#pending.released) return Promise.reject(new RedlockError('EBUSY', 'the lock is being released or left', this.name));
+    if (event === 'released') this.#givenUp = what;
     if (this.#renewsByDefault) this.#owner.awaits(this.id, true);
     const promise = this.expect(event);
-    if (what === 'leave') this.client.leave(this.id);
-    else this.client.act(this.id, what);
+    this.client.act(this.id, what);
     return promise;
+  }
+
+  async leave() {
+    // The lock must stay held, and act() would end it.
+    if (this.#isShared || this.permit >= 0) throw new RedlockError('EUNSUPPORTED', 'a reader or a permit cannot be left', this.name);
+    await this.act('keep').catch(unlessOutage);
   }
 
   beginWork(scopeName) {
@@ -136,23 +148,14 @@ class Holding {
 
   /** Why the signal has fired while the work relied on the lock; undefined if it has not. */
   interruption() {
-    if (this.#isDone || this.#pending.left) return this.#work.alarm;
+    if (this.#givenUp) return this.#work.alarm;
     this.#checkLease();
     return this.#alarm;
   }
 
-  /**
-   * Releases or keeps the lock after the work is done. ENOQUORUM does not make the work fail, because the library
-   * retries the other servers later, or the lease expires.
-   */
+  /** Releases or keeps the lock after the work is done. */
   async end(what) {
-    if (this.#pending.left) await this.#pending.left.promise.catch(() => {});
-    if (this.#isDone) return;
-    try {
-      await this.act(what);
-    } catch (error) {
-      if (error.code !== 'ENOQUORUM') throw error;
-    }
+    if (!this.#givenUp) await this.act(what).catch(unlessOutage);
   }
 
   /** Cancels the wait for the lock. */
@@ -192,10 +195,9 @@ class Holding {
     delete this.#pending[event];
     // The lock may have been granted just as it was canceled. The library then releases or leaves it when it is
     // dropped.
-    const ended = !this.#begun ? error ?? canceled : event === 'released' || (event === 'left' && !error);
+    const ended = !this.#begun ? error ?? canceled : event === 'released';
     const lock = this.#begun || ended ? undefined : this.#grant();
     this.#begun = true;
-    this.#isDone ||= event === 'left' && !error;
     this.#canceled = undefined;
     if (ended) this.#finish();
     else if (this.#renewsByDefault) this.#owner.awaits(this.id, Object.keys(this.#pending).length > 0);
@@ -222,7 +224,7 @@ class Holding {
     this.#pending = {};
     if (this.#renewsByDefault) droppable.unregister(this);
     // The keys that remain after a loss or a close keep other clients out while the work stops. They are released when it ends.
-    if (loss && this.#scope && this.#begun && !this.#isDone) this.#owner.awaits(this.id, false);
+    if (loss && this.#scope && this.#begun && !this.#givenUp) this.#owner.awaits(this.id, false);
     else this.#drop();
   }
 
@@ -241,7 +243,7 @@ class Holding {
   // ---- Properties ----
 
   // A worker thread may not know yet that the lock is released or left.
-  get #isOver() { return this.#ended || this.#pending.released !== undefined || this.#pending.left !== undefined; }
+  get #isOver() { return this.#ended || this.#pending.released !== undefined; }
   ask(what, otherwise) { return this.#isOver ? otherwise : this.client[what](this.id); }
   get held() { return this.ask('held', false); }
   get permit() { return this.ask('permit', -1); }
@@ -316,7 +318,7 @@ class Lock {
   }
 
   async release() { await traced(() => this.#holding.act('release')); }
-  async leave() { await traced(() => this.#holding.act('leave')); }
+  async leave() { await traced(() => this.#holding.leave()); }
   async [dispose]() { await traced(() => this.#holding.end('release')); }
 
   [Symbol.for('nodejs.util.inspect.custom')]() {

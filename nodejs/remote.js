@@ -190,7 +190,6 @@ class Client {
 
   begin(id, what, names, options, scope) { this.#post('begin', id, what, copyOf(names), sendable(options), scope); }
   act(id, what) { this.#post('act', id, what); }
-  leave(id) { this.#post('leave', id); }
   cancel(id) { this.#post('cancel', id); }
   confirm(id) { this.#post('confirm', id); }
   forsake(id) { this.#post('forsake', id); }

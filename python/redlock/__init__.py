@@ -131,6 +131,20 @@ class Lock(BaseLock):
         """
         now(self._release(self._to_release()))
 
+    def leave(self) -> None:
+        """Give up the lock without releasing it, so that it stays taken until its lease expires.
+
+        Use this to prevent other clients from repeating the work. Raises Lost if the lock was not
+        held to the end. If you call it inside a `with` block, leaving the block does not release
+        the lock. A block renews its lease, so if the TTL is meant to count from the start of the
+        work, use keep=True or renew=False instead.
+
+        To pass the lease on, read `token` (and `fence`), call this, and only if it succeeds, send
+        them to one process, once. Any other way can give the lock two holders: see "Passing a
+        lease to another process" in docs/leases.md.
+        """
+        now(self._keep())
+
     def __enter__(self: _Self) -> _Self:
         use = Use(True, Block.entered_from(sys._getframe().f_back))
         try:

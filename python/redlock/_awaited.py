@@ -80,6 +80,14 @@ class AwaitedLock(BaseLock):
         """As redlock.Lock.release()."""
         await self._release(self._to_release())
 
+    def leave(self) -> None:
+        """Give up the lock without releasing it, to pass its lease on; see redlock.Lock.leave().
+
+        This is not awaited, so it raises Lost only for a loss that is already known. To end a job
+        that other clients must not repeat, use a block with keep=True, which asks the servers.
+        """
+        self._leave(self._to_leave())
+
     @for_its_caller
     async def lost(self) -> None:
         """Wait until the lease has expired, been lost or been released."""

@@ -272,7 +272,7 @@ class BaseClient(Unpicklable, Generic[Kind]):
             the lock was lost. If you have passed a ttl to the lock or its client, it counts from
             the start of the block, and the lease is renewed only with renew=True. For a cron job,
             choose a ttl longer than quorum_wait plus your clock skew. If you do not use `with`,
-            call leave() instead.
+            see leave().
         max_hold: let the lease expire after this total time, even if it is being renewed; by
             default, there is no limit
         at_risk: call on_at_risk when this much of the lease is left; by default, a third of the TTL

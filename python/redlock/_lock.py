@@ -476,9 +476,10 @@ class BaseLock(Unpicklable, Viewable):
             if not known:
                 self._uses.busy.pop(mutex, None)
 
-    async def _release(self, use: Optional[Use], ends_block: bool = False) -> None:
+    async def _release(
+        self, use: Optional[Use], end: int = lib.UNLOCK, ends_block: bool = False
+    ) -> None:
         mutex = None if use is None else use.mutex
-        end = self._block_end if ends_block else lib.UNLOCK
         if use is None or mutex is None:
             if self._has_left:  # A new mutex would not know that, and would release by token.
                 raise self._not_held(_errors.EEXPIRED)
@@ -514,6 +515,20 @@ class BaseLock(Unpicklable, Viewable):
         if operation.status != 0:
             raise lib.lock_error(operation.status, operation.text, self.name)
 
+    async def _keep(self) -> None:
+        """Leave the lock, and ask the servers whether it was held to the end."""
+        use = self._to_leave()
+        if use is None or not use.held or self._shared or self._permits:
+            return self._leave(use)  # It raises the reason.
+        try:
+            use.left = True
+            await self._release(use, lib.KEEP)
+        except NoQuorum:
+            pass  # The lease was still valid.
+        except Error:
+            use.left = False
+            raise
+
     def _not_held(self, status: int) -> NotHeld:
         if self._is_ambiguous():
             return NotHeld(status, _AMBIGUOUS, self.name)
@@ -538,9 +553,9 @@ class BaseLock(Unpicklable, Viewable):
                 try:
                     self._leave(use)
                 except Cancelled:  # The client is closed, and has kept the keys for this block.
-                    await self._release(use, ends_block=True)
+                    await self._release(use, self._block_end, ends_block=True)
             else:
-                await self._release(use, ends_block=True)
+                await self._release(use, self._block_end, ends_block=True)
         except NoQuorum:
             pass  # The work is done. The client retries the other servers, or the lease expires.
         except Error as exc:
@@ -560,20 +575,10 @@ class BaseLock(Unpicklable, Viewable):
 
     # Methods that contact no server.
 
-    def leave(self) -> None:
-        """Give up the lock without releasing it, so that it stays taken until its lease expires.
-
-        Use this to prevent other clients from repeating the work. If you call it inside a `with`
-        block, leaving the block does not release the lock. A block renews its lease, so if the TTL
-        is meant to count from the start of the work, use keep=True or renew=False instead.
-
-        To pass the lease on, read `token` (and `fence`), call this, and only if it succeeds, send
-        them to one process, once. Any other way can give the lock two holders: see "Passing a
-        lease to another process" in docs/leases.md.
-        """
+    def _to_leave(self) -> Optional[Use]:
         if self._is_ambiguous():
             raise self._not_held(_errors.EEXPIRED)
-        self._leave(self._my_use())
+        return self._my_use()
 
     def _leave(self, use: Optional[Use]) -> None:
         mutex = None if use is None else use.mutex

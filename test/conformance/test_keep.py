@@ -11,7 +11,8 @@ from program import Client, Work, fails
 from servers import Server, count, renewed
 
 RENEWS = "using() and Do renew every lease"
-NO_RECIPE = "a job ends with keep, and leaving only passes a lease on"
+if_leaving_waits = pytest.mark.not_in(
+    c="redlock_mutex_keep() is the function that waits", python_asyncio="leave() is not awaited")
 
 
 def begin(client: Client, servers: list[Server], **options: Any) -> Work:
@@ -66,14 +67,42 @@ def test_keep_reports_a_loss_that_no_renewal_has_found(
     assert [server.ask("GET", "job") for server in servers[:2]] == [owner, owner]
 
 
-@pytest.mark.not_in(c=NO_RECIPE, python=NO_RECIPE, nodejs=NO_RECIPE)
-def test_leaving_a_job_reports_a_loss_too(client: Client, servers: list[Server]) -> None:
-    lock = client.acquire("job", unless_held=True, ttl=60000, wait=20000)
+@if_leaving_waits
+@pytest.mark.parametrize("unless_held", [False, True])
+def test_leaving_a_lock_reports_a_loss_too(
+    client: Client, servers: list[Server], unless_held: bool
+) -> None:
+    lock = client.acquire("job", unless_held=unless_held, ttl=60000, wait=20000)
     until(lambda: count(servers, "job") == 3)
     for server in servers[:2]:
         server.ask("DEL", "job")
     with fails("ELOST"):
         lock.leave()
+
+
+@if_leaving_waits
+def test_a_scope_that_ends_by_leaving_a_lost_lock_fails(
+    client: Client, servers: list[Server]
+) -> None:
+    work = client.run("job", ttl=60000)
+    until(lambda: count(servers, "job") == 3)
+    for server in servers[:2]:
+        server.ask("DEL", "job")
+    with fails("ELOST"):
+        work.finish("leave")
+
+
+def test_leaving_succeeds_though_too_few_servers_answer(
+    client: Client, servers: list[Server]
+) -> None:
+    lock = client.acquire("job", ttl=60000)
+    until(lambda: count(servers, "job") == 3)
+    end = servers[2].expiry("job")
+    for server in servers[:2]:
+        server.end()
+    lock.leave()
+    client.close()
+    assert servers[2].expiry("job") == end
 
 
 def test_keep_succeeds_if_only_a_minority_has_lost_the_key(

@@ -104,6 +104,17 @@ TEST(keeping_a_lease_reports_that_a_majority_has_lost_it)
 	}
 }
 
+TEST(a_close_waits_for_the_answers_about_a_lease_that_is_kept)
+{
+	struct sim_lock *lock = alice_holds(3, scene_ours);
+
+	ck_assert_int_eq(sim_keep(lock), 0);
+	sim_client_close(alice);
+	ck_assert_int_eq(sim_heard(lock, RLK_RELEASED), 0);
+	ck_assert_uint_eq(scene_keys_after(1 * S), 3);
+	ck_assert(alice->stopped);
+}
+
 TEST(a_lock_that_has_left_its_lease_cannot_release_it_until_it_adopts_it)
 {
 	struct sim_lock *lock = alice_holds(3, scene_ours);
