@@ -165,9 +165,9 @@ func (lock *lockState) cancelCause() error {
 	return lock.rung
 }
 
-// hasEnded reports whether the program has released or left the lock.
-func (lock *lockState) hasEnded() bool {
+// hasEnded reports whether the program has released or left the lock, and returns any loss that this revealed.
+func (lock *lockState) hasEnded() (bool, *Error) {
 	lock.guard.Lock()
 	defer lock.guard.Unlock()
-	return lock.over == errReleased
+	return lock.over == errReleased, lock.lost
 }

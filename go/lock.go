@@ -49,6 +49,7 @@ type lockState struct {
 	spare  chan *Error   // An empty channel to reuse in waits, or nil.
 	until  time.Duration // The last known expiry time on the clock of now(), or 0 if the lock is not held.
 	over   *Error        // Why the lock can no longer be used; errReleased if the program has released or left it.
+	lost   *Error        // The loss that was found only when the program released or left the lock, or nil.
 	fence  uint64
 	permit int
 	alarm  *alarm        // Created for the first context.
@@ -515,6 +516,9 @@ func (lock *lockState) answer(kind int32, why *Error) {
 	if kind == atRisk {
 		lock.risked = lock.until
 		lock.ring(&Error{Words: why.Words, Answers: why.Answers, Lists: why.Lists, cause: ErrAtRisk})
+	}
+	if kind == released && why != nil && why.cause == ErrLost {
+		lock.lost = why
 	}
 	if kind <= released && lock.waits[kind] != nil {
 		lock.sleeper.wake(lock.engine)

@@ -276,7 +276,9 @@ func (lock *Lock) run(ctx context.Context, work func(context.Context, *Lock) err
 	lease := lock.context(ctx)
 	defer func() {
 		why, _ := lease.alarm.reason().(*Error) // After a release, the reason is context.Canceled, so why is nil.
-		if !lock.hasEnded() {
+		if ended, lost := lock.hasEnded(); ended && why == nil {
+			why = lost // The work may have ignored that error.
+		} else if !ended {
 			late, _ := lock.endScope().(*Error)
 			switch {
 			case late == nil || late.cause == ErrNoQuorum: // The library asks the other servers later, so the work has not failed.

@@ -112,8 +112,10 @@ class Holding {
       if (event === 'released') this.#drop();
       return Promise.reject(this.#loss ?? new RedlockError('EEXPIRED', NOT_HELD, this.name));
     }
-    // The result of the release could overtake the worker thread's refusal, and cancel this call.
-    if (this.#pending.released) return Promise.reject(new RedlockError('EBUSY', 'the lock is being released or left', this.name));
+    if (this.#pending.released) { // Its result could overtake the worker thread's refusal, and cancel this call.
+      const refuse = () => { throw this.#loss ?? new RedlockError('EBUSY', 'the lock is being released or left', this.name); };
+      return this.#pending.released.promise.then(refuse, refuse);
+    }
     if (event === 'released') this.#givenUp = what;
     if (this.#renewsByDefault) this.#owner.awaits(this.id, true);
     const promise = this.expect(event);
@@ -199,6 +201,7 @@ class Holding {
     const lock = this.#begun || ended ? undefined : this.#grant();
     this.#begun = true;
     this.#canceled = undefined;
+    if (this.#work && event === 'released' && error?.code === 'ELOST') this.#work.alarm ??= error; // The work may ignore it.
     if (ended) this.#finish();
     else if (this.#renewsByDefault) this.#owner.awaits(this.id, Object.keys(this.#pending).length > 0);
     if (canceled && (!error || error.code === 'ECANCELED')) wait.reject(canceled.reason);

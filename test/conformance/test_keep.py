@@ -81,15 +81,16 @@ def test_leaving_a_lock_reports_a_loss_too(
 
 
 @if_leaving_waits
-def test_a_scope_that_ends_by_leaving_a_lost_lock_fails(
-    client: Client, servers: list[Server]
+@pytest.mark.parametrize("how", ["leave", "release"])
+def test_a_scope_fails_if_its_work_gives_up_a_lost_lock_and_ignores_the_error(
+    client: Client, servers: list[Server], how: str
 ) -> None:
     work = client.run("job", ttl=60000)
     until(lambda: count(servers, "job") == 3)
     for server in servers[:2]:
         server.ask("DEL", "job")
-    with fails("ELOST"):
-        work.finish("leave")
+    with fails("ELOST", "EEXPIRED"):  # A Python block finds that it no longer has the lock.
+        work.finish(how)
 
 
 def test_leaving_succeeds_though_too_few_servers_answer(
