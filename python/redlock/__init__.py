@@ -65,6 +65,7 @@ Logging
     In addition, it warns once about each of the following:
     - Other clients with conflicting settings, which could give a lock two holders.
     - A lease that expires or is lost inside a `with` block or a decorated function.
+    - A lease that is no longer renewed, because the program has dropped its Lock object.
     - Settings that have no effect: TLS settings without a rediss:// server, and environment
       variables that are named like settings.
     - A thread or task that waits indefinitely for a lock that it holds through another Lock object.

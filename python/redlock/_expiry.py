@@ -1,4 +1,4 @@
-"""Logs a lease that ends while its `with` block is still running.
+"""Logs a lease that ends while its `with` block is still running, or whose lock was dropped.
 
 One thread polls the open blocks, and exits when there are none. A REDLOCK_UNTIL_LOST operation
 would wake a thread at the end of every block, and an event loop cannot log while it is blocked.
@@ -12,7 +12,7 @@ import contextlib
 import sys
 import threading
 import weakref
-from typing import TYPE_CHECKING, Dict, Optional
+from typing import TYPE_CHECKING, Dict, Optional, Union
 
 from ._errors import quoted
 from ._forks import forget_after_fork, notice_fork
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 INTERVAL_S = 0.1
 
 # Signal handlers and finalizers use locks too, so these rely on atomic operations, not on a mutex.
-_watched: Dict[Expiry, bool] = {}
+_watched: Dict[Union[Expiry, Dropped], bool] = {}
 _pollers: Dict[str, Optional[_Poller]] = {}  # At most one entry, which is None after the exit.
 forget_after_fork(_watched.clear)
 forget_after_fork(_pollers.clear)
@@ -36,9 +36,7 @@ class Expiry:
 
     def __init__(self, mutex: Mutex, name: str) -> None:
         self.mutex, self.name = weakref.ref(mutex), name
-        _watched[self] = True
-        if not _pollers and not _is_uwsgi_master():
-            run_with_mask(ALL_SIGNALS, _Poller().start)
+        _watch(self)
 
     def check(self) -> None:
         mutex = self.mutex()
@@ -54,6 +52,29 @@ class Expiry:
     def stop(self) -> None:
         self.check()
         _watched.pop(self, False)
+
+
+class Dropped:
+    """A lease that is no longer renewed, because the program has dropped its lock. The finalizer
+    does not log that itself: a script drops its lock when main() returns, and then exits."""
+
+    def __init__(self, name: str) -> None:
+        self.name = name
+        _watch(self)
+
+    def check(self) -> None:
+        if _watched.pop(self, False):
+            log.warning(
+                "lock %s: it was garbage-collected while it was held, so its lease is no longer "
+                "renewed: keep the lock in a variable, and release it",
+                quoted(self.name),
+            )
+
+
+def _watch(lease: Union[Expiry, Dropped]) -> None:
+    _watched[lease] = True
+    if not _pollers and not _is_uwsgi_master():
+        run_with_mask(ALL_SIGNALS, _Poller().start)
 
 
 def _is_uwsgi_master() -> bool:

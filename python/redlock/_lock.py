@@ -223,7 +223,8 @@ class BaseLock(Unpicklable, Viewable):
         status = client.call(make)
         if status != 0:
             lib.check(status, why, self.name)
-        return Mutex(client, handle, scope, self._own_token)
+        report_as = None if self._options.auto_renew == 1 else self._name
+        return Mutex(client, handle, scope, self._own_token, report_as)
 
     def _get_unused(self, in_block: bool) -> Mutex:
         client = self._client._open_client()

@@ -30,7 +30,7 @@ from typing import Any, Callable, Dict, List, Optional, Sequence, Set, Tuple
 from . import _anchor, _errors
 from . import _library as lib
 from ._callbacks import ENTRY_POINTS, Callbacks, in_callback, keep, register, unregister
-from ._expiry import Expiry
+from ._expiry import Dropped, Expiry
 from ._forks import forget_after_fork, notice_fork
 
 
@@ -336,15 +336,21 @@ class _Remains:
     lock. This object is created during that collection, so it is not finalized by it.
     """
 
-    def __init__(self, handle: ctypes.c_void_p, callbacks: int) -> None:
-        self.handle, self.callbacks = handle, callbacks
+    def __init__(self, mutex: Mutex) -> None:
+        self.handle, self.callbacks = mutex.handle, mutex.client.callbacks
+        self.report_as = mutex.report_as if lib.mutex_renews(mutex.handle) else None
 
-    def detach(self, detach: Callable[..., Any] = lib.mutex_detach) -> None:
+    def detach(self, detach: Callable[..., Any] = lib.mutex_detach) -> bool:
         address, self.handle.value = self.handle.value, None  # The Mutex shares the handle.
-        detach(address)  # The library keeps a lease that is still held.
+        return bool(detach(address))  # The library keeps a lease that is still held.
 
-    def __del__(self, end: Callable[[], Optional[_AtExit]] = weakref.ref(_anchor.end)) -> None:
-        self.detach()
+    def __del__(
+        self,
+        end: Callable[[], Optional[_AtExit]] = weakref.ref(_anchor.end),
+        is_finalizing: Callable[[], bool] = sys.is_finalizing,
+    ) -> None:
+        if self.detach() and self.report_as is not None and not is_finalizing():
+            Dropped(self.report_as)
         cleanup = end()
         if cleanup is not None:  # This mutex may have been all that kept its client open.
             cleanup.close_unused()
@@ -355,13 +361,19 @@ class Mutex:
 
     __slots__ = (
         "client", "handle", "acquired", "ending", "closing", "expiry", "remains", "scope",
-        "__weakref__",
+        "report_as", "__weakref__",
     )  # fmt: skip
 
     def __init__(
-        self, client: OpenClient, handle: ctypes.c_void_p, scope: int, acquired: bool
+        self,
+        client: OpenClient,
+        handle: ctypes.c_void_p,
+        scope: int,
+        acquired: bool,
+        report_as: Optional[str],
     ) -> None:
         self.client, self.handle, self.scope = client, handle, scope
+        self.report_as = report_as  # The lock's name, unless renewal goes on when it is dropped.
         # Whether there is something to release. With a caller-supplied token, that may be the lease
         # of another process.
         self.acquired = acquired
@@ -413,7 +425,7 @@ class Mutex:
     ) -> None:
         cleanup = end()
         if cleanup is not None and not is_finalizing() and self.held:
-            self.remains = _Remains(self.handle, self.client.callbacks)
+            self.remains = _Remains(self)
             cleanup.remains[id(self)] = self.remains
             return
         detach(self.handle)

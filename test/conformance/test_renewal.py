@@ -99,15 +99,19 @@ def test_renewal_can_be_turned_off_even_in_a_scope(client: Client, servers: list
         work.finish()
 
 
-def test_a_lock_that_the_program_has_dropped_expires(
-    program: Program, client: Client, servers: list[Server]
+def test_a_lock_that_the_program_has_dropped_expires_with_a_warning(
+    program: Program, client: Client, servers: list[Server], family: str
 ) -> None:
     client.acquire("asked", renew=True).drop()
+    client.acquire("chosen", ttl=TTL).drop()
     client.acquire("job").drop()
     client.acquire("permit", permits=1).drop()
     for key in "job", "permit#0":
         until(lambda: program.ask("collect") and count(servers, key) == 0)
     assert renewed(servers[0], "asked")
+    if family != "c":  # There, only a language binding detaches a lock.
+        until(lambda: all(program.warnings(key, "no longer renewed") for key in ("job", "permit")))
+        assert len(program.warnings("no longer renewed")) == 2
 
 
 def test_renewal_by_default_keeps_no_process_alive(
