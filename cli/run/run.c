@@ -37,6 +37,9 @@ static int check(struct args *args)
 	if (args->run.shell_command != NULL && args->operand_count > 1) {
 		return out_usage("run", "-c and COMMAND cannot be combined");
 	}
+	if (args->run.shell_command != NULL && args->run.shell_command[0] == '\0') {
+		return out_usage("run", "-c: must not be empty (was a variable not set?)");
+	}
 	if (args->run.shell_command == NULL && args->run.empty_command) {
 		return out_usage("run", "--: expected a COMMAND after it (was a variable not "
 					"set?); to hold the lock without one, leave out the '--'");

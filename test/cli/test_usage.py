@@ -18,6 +18,7 @@ SLIPS = [
     ("--ttl 5s lock a", "--ttl: must follow a subcommand"),
     ("run", "missing argument: expected NAME [COMMAND"),
     ("run a --", "--: expected a COMMAND after it"),
+    ("run -c '' job", "-c: must not be empty (was a variable not set?)"),
     ("run '' true", "NAME: must not be empty (was a variable not set?)"),
     ("run -n -w 1 a true", "-n and -w"),
     ("run -nw1 a true", "-n and -w"),
