@@ -96,7 +96,8 @@ def test_a_late_write_is_refused(urls):
     late = run("redlock", "run", "--fence", "-c", "echo $REDLOCK_FENCE", "daily")
     for _ in range(2):
         assert run("sh", "-euc", manual.block(PAGE, "sh fence")).splitlines()[-1] == "INSERT 0 1"
-    assert sql(write, "-v", f"fence={late}", "-v", "body=late").splitlines()[-1] == "INSERT 0 0"
+    with pytest.raises(subprocess.CalledProcessError, match="status 3"):
+        sql(write, "-v", f"fence={late}", "-v", "body=late")
     assert sql("SELECT body FROM reports") == "done"
 
 
