@@ -24,7 +24,7 @@ func New(v0 Xhost, v1 Xwasi_snapshot_preview1) *Module {
 	m._wasi_snapshot_preview1 = v1
 	m.t0 = make([]any, 216)
 	m.memory = make([]byte, 0x80000)
-	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._read_witness, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn138, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._prepare_node, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._check_node, m._review_node, m._exchange, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._describe, m._heard, m._on_patience, m._on_node_alarm, m._on_tick, m._gone, m._done, m.fn393, fn492, m.fn535, m._on_alarm, m._heard_remaining, m._on_serve, m.fn590, m._on_answer, m._on_throttle_alarm, m.fn624, m._leave_attempt, m._abandon_attempt, m.fn631, m.fn634, m.fn635, m.fn655, m._free_look, m._on_survey_done, m._on_survey_answer, m._done_with_report, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._on_event, m._on_freed, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._create_slot, m._park_seat, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_verdict, m._on_scanned, m._on_both, m._on_replication, m._on_run_id, m._on_uptime, m._on_time, m._on_stats, m._on_config, m._on_incarnation, m._on_lookups_answered, m.fn777, m._on_vanished, m._rlk_witness_resolved, m._rlk_target_of, m._on_ready, m.fn783, m._rlk_link_heard_list, m._on_exchanged, m._rlk_witness_ask, m._rlk_witness_hang_up, m._rlk_witness_forget, m._rlk_group_explain, m._rlk_group_warn, m._warn_of_url, m._on_nodes, m._on_written, m._on_role, m._on_read, m._on_retry, m._on_long_reply, m._on_reply, m._target_of, m.fn877, m.fn878, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_status, m._on_closed, m._on_ttl, m._on_type, m._on_found, m.fn939, m.fn945, m._on_pong, m.fn946, m.fn948, m._on_hello, m._on_auth, m._on_select, m._on_first_info, m._on_info, m._on_sections, m.fn957, m._on_tag_shard, m._blame, m._compare, m.fn991, m.fn992, m._on_lives, m.fn1010, m.fn1006, m.fn1007, m._on_enrolled, m._finish_by_script, m._on_greeted, m._on_subscribed, m.fn1061, m.fn1054, m.fn1055, m.fn1058, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn1153, m.fn1155, m._on_changed, m._on_peeked, m.fn1168, m.fn1169, m.fn1170, m.fn1172, m.fn1173, m.fn1174, m._strcmp, m.fn1238, m.fn1269, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
+	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._read_witness, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn138, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._prepare_node, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._check_node, m._review_node, m._exchange, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._describe, m._heard, m._on_patience, m._on_node_alarm, m._on_tick, m._gone, m._done, m.fn393, fn492, m.fn535, m._on_alarm, m._heard_remaining, m._on_serve, m.fn590, m._on_answer, m._on_throttle_alarm, m.fn624, m._leave_attempt, m._abandon_attempt, m.fn631, m.fn634, m.fn635, m.fn655, m._free_look, m._on_survey_done, m._on_survey_answer, m._done_with_report, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._on_event, m._on_freed, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._create_slot, m._park_seat, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_verdict, m._on_scanned, m._on_both, m._on_replication, m._on_run_id, m._on_uptime, m._on_time, m._on_stats, m._on_config, m._on_incarnation, m._on_lookups_answered, m.fn777, m._on_vanished, m._rlk_witness_resolved, m._rlk_target_of, m._on_ready, m.fn783, m._rlk_link_heard_list, m._on_exchanged, m._rlk_witness_ask, m._rlk_witness_hang_up, m._rlk_witness_forget, m._rlk_group_explain, m._rlk_group_warn, m._warn_of_url, m._on_nodes, m._on_written, m._on_role, m._on_read, m._on_retry, m._on_long_reply, m._on_reply, m._target_of, m.fn877, m.fn878, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_status, m._on_closed, m._on_ttl, m._on_type, m._on_found, m.fn939, m.fn945, m._on_pong, m.fn946, m.fn948, m._on_hello, m._on_auth, m._on_select, m._on_first_info, m._on_info, m._on_sections, m.fn957, m._on_tag_shard, m._blame, m._compare, m.fn991, m.fn992, m._on_lives, m.fn1010, m.fn1006, m.fn1007, m._on_enrolled, m._finish_by_script, m._on_greeted, m._on_subscribed, m.fn1061, m.fn1054, m.fn1055, m.fn1058, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn1153, m.fn1155, m._on_changed, m._on_peeked, m.fn1168, m.fn1169, m.fn1170, m.fn1172, m.fn1173, m.fn1174, m._strcmp, m.fn1237, m.fn1268, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
 	table_init(m.t0, m.elements[0], i32(1), 0, len(m.elements[0]))
 	m.elements[0] = nil
 	memory_init(m.memory, data0, uint32(i32(1024)), 0, len(data0))
@@ -59993,7 +59993,11 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 					if v6 != i32(7) {
 						goto l56
 					}
-					if v4&i32(255) == 0 {
+					if v4&i32(255) != 0 {
+						goto l41
+					}
+					t132 := int32(mem[uint64(uint32(v1))+187])
+					if t132 == 0 {
 						goto l57
 					}
 					goto l41
@@ -60002,8 +60006,8 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 				if v4&i32(255) == 0 {
 					goto l57
 				}
-				t132 := int32(load32(mem, uint64(uint32(v1))+232))
-				if t132 == 0 {
+				t133 := int32(load32(mem, uint64(uint32(v1))+232))
+				if t133 == 0 {
 					goto l57
 				}
 				switch v6 {
@@ -60012,19 +60016,19 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 				default:
 					goto l57
 				case 6:
-					t133 := int64(load64(mem, uint64(uint32(v1))+216))
-					if t133 == 0 {
+					t134 := int64(load64(mem, uint64(uint32(v1))+216))
+					if t134 == 0 {
 						goto l57
 					}
 					fallthrough
 				case 5:
-					t134 := int32(mem[uint64(uint32(v1))+188])
-					if t134 != 0 {
+					t135 := int32(mem[uint64(uint32(v1))+188])
+					if t135 != 0 {
 						goto l57
 					}
-					t135 := m._rlk_event_is_due(v1, i32(0))
+					t136 := m._rlk_event_is_due(v1, i32(0))
 					mem = m.memory
-					if t135 == 0 {
+					if t136 == 0 {
 						goto l61
 					}
 				}
@@ -60035,13 +60039,13 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 			goto l41
 		l61:
 			{
-				t136 := int32(mem[uint64(uint32(v1))+236])
-				switch t136 + i32(-5) {
+				t137 := int32(mem[uint64(uint32(v1))+236])
+				switch t137 + i32(-5) {
 				default:
 					goto l58
 				case 1:
-					t137 := int64(load64(mem, uint64(uint32(v1))+216))
-					if t137 == 0 {
+					t138 := int64(load64(mem, uint64(uint32(v1))+216))
+					if t138 == 0 {
 						goto l58
 					}
 					fallthrough
@@ -60055,25 +60059,25 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 				}
 			}
 		l58:
-			t138 := int32(mem[uint64(uint32(v1))+101])
-			if t138 != i32(2) {
+			t139 := int32(mem[uint64(uint32(v1))+101])
+			if t139 != i32(2) {
 				goto l41
 			}
-			t139 := int32(load32(mem, uint64(uint32(v1))+232))
-			m._rlk_attempt_leave(t139)
+			t140 := int32(load32(mem, uint64(uint32(v1))+232))
+			m._rlk_attempt_leave(t140)
 			mem = m.memory
 			store32(mem, uint64(uint32(v1))+232, uint32(i32(0)))
 			m._set_idle(v1)
 			mem = m.memory
 			goto l41
 		case 24:
-			t140 := int32(load32(mem, uint64(uint32(v2))+4))
-			m._end(v1, t140)
+			t141 := int32(load32(mem, uint64(uint32(v2))+4))
+			m._end(v1, t141)
 			mem = m.memory
 			goto l41
 		default:
-			t141 := int32(load32(mem, uint64(uint32(v2))+4))
-			v2 = t141
+			t142 := int32(load32(mem, uint64(uint32(v2))+4))
+			v2 = t142
 			switch v4 + i32(-11) {
 			default:
 				goto l76
@@ -60106,8 +60110,8 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 				mem = m.memory
 				goto l76
 			case 7:
-				t142 := int32(load32(mem, uint64(uint32(v1))+232))
-				_ = m._rlk_attempt_finish(t142, i32(1))
+				t143 := int32(load32(mem, uint64(uint32(v1))+232))
+				_ = m._rlk_attempt_finish(t143, i32(1))
 				mem = m.memory
 				m._stop_holding(v1, i32(1), i32(-9))
 				mem = m.memory
@@ -112493,91 +112497,6 @@ func (m *Module) Xexpire(v0 int32) {
 	t0 := int32(load32(m.memory, uint32(v0)))
 	m._rlk_lock_time_out(t0)
 }
-func (m *Module) Xleave(v0 int32) int32 {
-	var v1, v2, v3 int32
-	t0 := m.___stack_pointer
-	v1 = t0 - i32(16)
-	m.___stack_pointer = v1
-	mem := m.memory
-	{
-		{
-			{
-				t1 := int32(mem[uint64(uint32(v0))+20])
-				if t1 == 0 {
-					goto l0
-				}
-				t2 := int32(load32(mem, uint32(v0)))
-				t3 := m._redlock_lock_held(t2)
-				mem = m.memory
-				if t3 != 0 {
-					goto l0
-				}
-				t4 := int32(load32(mem, uint64(uint32(i32(0)))+122232))
-				_ = m._rlk_cluster_deliver(t4 + i32(304))
-				mem = m.memory
-				t6 := int32(load32(mem, uint64(uint32(v0))+44))
-				v2 = t6
-				if v2 != 0 {
-					goto l1
-				}
-			}
-		l0:
-			t7 := int32(load32(mem, uint32(v0)))
-			t8 := m._redlock_leave(t7)
-			mem = m.memory
-			v2 = t8
-			if v2 != 0 {
-				goto l1
-			}
-			v0 = i32(0)
-			goto l2
-		}
-	l1:
-		t9 := int32(load32(mem, uint32(v0)))
-		t10 := m._rlk_lock_current(t9)
-		mem = m.memory
-		v3 = t10
-		{
-			if v2 != i32(-7) {
-				goto l3
-			}
-			if v3 == 0 {
-				goto l3
-			}
-			m._rlk_lock_check_expiry(v3 + i32(88))
-			mem = m.memory
-			t11 := int32(load32(mem, uint64(uint32(i32(0)))+122232))
-			_ = m._rlk_cluster_deliver(t11 + i32(304))
-			mem = m.memory
-		}
-	l3:
-		{
-			{
-				t13 := int32(load32(mem, uint64(uint32(v0))+44))
-				if t13 != v2 {
-					goto l4
-				}
-				t14 := int32(load32(mem, uint64(uint32(v0))+48))
-				v0 = t14
-				if v0 != 0 {
-					goto l5
-				}
-			}
-		l4:
-			t15 := int32(load32(mem, uint64(uint32(i32(0)))+122232))
-			t16 := m._rlk_drain_strerror(t15, v2)
-			mem = m.memory
-			v0 = t16
-		}
-	l5:
-		store32(mem, uint32(v1), uint32(v0))
-		t17 := m._rlk_error(i32(121204), v2, i32(56267), v1)
-		v0 = t17
-	}
-l2:
-	m.___stack_pointer = v1 + i32(16)
-	return v0
-}
 func (m *Module) Xforsake(v0 int32) {
 	t0 := int32(load32(m.memory, uint32(v0)))
 	m._rlk_lock_forsake(t0)
@@ -113871,7 +113790,7 @@ l0:
 func (m *Module) _rlk_resolver_close(v0 int32) {
 	m._uv_close(v0, i32(208))
 }
-func (m *Module) fn1238(v0 int32) {
+func (m *Module) fn1237(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -114280,7 +114199,7 @@ func (m *Module) _rlk_waiter_remove(v0 int32) {
 		m._rlk_timer_stop(t5+i32(400), i32(121024))
 	}
 }
-func (m *Module) fn1269(v0 int32, v1 int64) {
+func (m *Module) fn1268(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(112)
@@ -119029,7 +118948,7 @@ func (m *Module) _getenv(v0 int32) int32 {
 		return i32(0)
 	}
 }
-func fn1313(v0 int32) {
+func fn1312(v0 int32) {
 }
 func (m *Module) _fclose(v0 int32) int32 {
 	var v1, v2, v3, v4, v5 int32
@@ -119045,7 +118964,7 @@ func (m *Module) _fclose(v0 int32) int32 {
 		if t3&i32(1) != 0 {
 			goto l0
 		}
-		fn1313(v0)
+		fn1312(v0)
 		mem = m.memory
 		t4 := ___ofl_lock()
 		mem = m.memory
@@ -126683,7 +126602,7 @@ l118:
 									store64(mem, uint32(v12), math.Float64bits(v20))
 									goto l54
 								case 2:
-									m.fn1356()
+									m.fn1355()
 									mem = m.memory
 									panic("unreachable")
 								}
@@ -127219,7 +127138,7 @@ l3:
 	m.___stack_pointer = v3 + i32(304)
 	return v6
 }
-func (m *Module) fn1356() {
+func (m *Module) fn1355() {
 	_ = m._fputs(i32(105272), i32(121072))
 	_abort()
 	panic("unreachable")
@@ -129853,11 +129772,11 @@ l2:
 	m.___stack_pointer = v2 + i32(1056)
 	return v8
 }
-func fn1390(v0, v1 int32) int32 {
+func fn1389(v0, v1 int32) int32 {
 	return v0
 }
 func ___lctrans(v0, v1 int32) int32 {
-	t0 := fn1390(v0, v1)
+	t0 := fn1389(v0, v1)
 	return t0
 }
 func (m *Module) _strtod(v0, v1 int32) float64 {
