@@ -50,8 +50,8 @@ servers. A lock is a lease: it expires after its time to live (TTL) unless it is
 _/etc/redlock.conf_
 	The settings file, which lists the servers and sets defaults for *--ttl* and for most server
 	and safety options. An option on the command line overrides only the setting of the same
-	name. However, with *--node* or *--nodes-file*, the file is not read at all. See
-	*redlock.conf*(5).
+	name. However, with *--node* or *--nodes-file*, the file does not apply, apart from a few
+	safety settings. See *redlock.conf*(5).
 
 # EXAMPLES
 

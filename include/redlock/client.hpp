@@ -99,7 +99,8 @@ class client
 	// established. See redlock_client_new() for the URL format.
 	//
 	// Unless on_warning is set, the client writes REDLOCK_WARNING_LOST and
-	// REDLOCK_WARNING_RENEWED to standard error, because the program has no other way to learn of them.
+	// REDLOCK_WARNING_RENEWED to standard error, because the program has no other way to learn
+	// of them.
 	explicit client(const std::vector<std::string> &urls, const options &given = options())
 	{
 		const std::vector<const char *> list = texts_of(urls);
