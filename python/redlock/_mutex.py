@@ -337,7 +337,8 @@ class _Remains:
     """
 
     def __init__(self, mutex: Mutex) -> None:
-        self.handle, self.callbacks = mutex.handle, mutex.client.callbacks
+        self.handle: ctypes.c_void_p = mutex.handle
+        self.callbacks: int = mutex.client.callbacks
         self.report_as = mutex.report_as if lib.mutex_renews(mutex.handle) else None
 
     def detach(self, detach: Callable[..., Any] = lib.mutex_detach) -> bool:
