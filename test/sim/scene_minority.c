@@ -63,24 +63,41 @@ static double contended_p99_ms(const char *nodes, enum contest_kind kind)
 	return (double)contest.waits_us[p99] / MS;
 }
 
-TEST(a_slow_or_hung_minority_does_not_double_the_contended_p99)
+/* Under the sanitizers, one scene for all kinds would come close to the time limit. */
+static void expect_p99_within_twice(enum contest_kind kind)
 {
 	static const char *const rows[] = {"ooo", "soo", "ooh", "ooooo", "soooo", "osoos", "hohoo"};
 	double healthy_ms = 1, worst = 0;
 
-	for (unsigned kind = 0; kind < COUNT(kinds); kind++) {
-		for (unsigned i = 0; i < COUNT(rows); i++) {
-			double ms = contended_p99_ms(rows[i], (enum contest_kind)kind);
+	for (unsigned i = 0; i < COUNT(rows); i++) {
+		double ms = contended_p99_ms(rows[i], kind);
 
-			healthy_ms = strpbrk(rows[i], "sh") == NULL ? ms : healthy_ms;
-			worst = ms / healthy_ms > worst ? ms / healthy_ms : worst;
-			if (getenv("SIM_FIGURES") != NULL) {
-				fprintf(stderr, "p99 %s %s: %.0f ms, %.2f\n", kinds[kind], rows[i],
-					ms, ms / healthy_ms);
-			}
+		healthy_ms = strpbrk(rows[i], "sh") == NULL ? ms : healthy_ms;
+		worst = ms / healthy_ms > worst ? ms / healthy_ms : worst;
+		if (getenv("SIM_FIGURES") != NULL) {
+			fprintf(stderr, "p99 %s %s: %.0f ms, %.2f\n", kinds[kind], rows[i], ms,
+				ms / healthy_ms);
 		}
 	}
 	ck_assert_double_le(worst, 2);
+}
+
+TEST(a_slow_or_hung_minority_does_not_double_the_contended_p99)
+{
+	expect_p99_within_twice(CONTEST_PLAIN);
+	expect_p99_within_twice(CONTEST_FENCED);
+}
+
+TEST(a_slow_or_hung_minority_does_not_double_the_contended_p99_of_readers_or_several_names)
+{
+	expect_p99_within_twice(CONTEST_READERS);
+	expect_p99_within_twice(CONTEST_SEVERAL);
+}
+
+TEST(a_slow_or_hung_minority_does_not_double_the_contended_p99_of_permits_or_supplied_tokens)
+{
+	expect_p99_within_twice(CONTEST_PERMIT);
+	expect_p99_within_twice(CONTEST_SUPPLIED);
 }
 
 /* Three clients try once, at the moment at which the minority is impaired. */
