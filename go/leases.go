@@ -130,8 +130,8 @@ func (e *engine) expire(lock *lockState) {
 	}
 }
 
-// The library reports a validity that ends this long before the lease does, and expires the lease in between. Held goes
-// by the later time, so that it agrees with the results of Unlock and Leave. See lib/core/validity.h.
+// The library reports a validity that ends this long before the lease does, and then counts the lease as over. Held goes
+// by the later time, so that Unlock and Leave cannot succeed once it is false. See lib/core/validity.h.
 const earlyEnd = 2 * time.Millisecond
 
 // refresh updates the lock's expiry time, fencing token and permit from the library.

@@ -98,6 +98,21 @@ func TestALeaseDoesNotSeemToLastLongerAfterAPause(t *testing.T) {
 	})
 }
 
+func TestALeaseCannotBeExtendedOnceHeldIsFalse(t *testing.T) {
+	t.Parallel()
+	client := connected(t)
+	for round := 0; round < 5; round++ {
+		lock := taken(t, client, "last moment", &Options{TTL: 100 * time.Millisecond})
+		client.engine.ask(func() { // The engine is too busy to run its timer.
+			for lock.Held() {
+			}
+			if lock.lease != 0 && client.engine.module.Xstart(lock.lease, opExtend) == 0 {
+				t.Error("the library accepts an extension")
+			}
+		})
+	}
+}
+
 func TestAnAdoptionThatTheProgramHasNotReceivedIsLeftAtClose(t *testing.T) {
 	t.Parallel()
 	holder, heir := connected(t), connected(t)

@@ -225,6 +225,8 @@ class Client {
     return status === -1 ? 'EFAULT' : this.#code(status); // See Machine.call().
   }
   validity(id) { return this.#call('validity', id) ?? 0; }
+  /** Returns the time of clock() at which the validity ends, or 0 if the lease is not held. */
+  expiry(id) { return this.#call('expiry', id) ?? 0; }
   /** Returns 0 if the lease is not renewed, 2 if it is only by default, and otherwise 1. */
   renewal(id) { return this.#call('renewal', id) ?? 0; }
   fence(id) { return this.#call('fence', id) ?? 0; }

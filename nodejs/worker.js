@@ -13,7 +13,6 @@ const { compile } = require('./machine.js');
 // The library does not report renewals, so a timer polls each lease that is being renewed. The main thread learns of a
 // renewal within this fraction of the remaining validity, or within POLL_MIN_MS if that is longer.
 const POLL_FRACTION = 1 / 8, POLL_MIN_MS = 4;
-const NEWER_MS = 2;
 
 const { compiled, slept } = workerData;
 compile(compiled);
@@ -106,7 +105,7 @@ class Guest {
   #report(id, event, why, answer) {
     const client = this.#client;
     if ((event === 'acquired' || event === 'extended') && why === undefined) {
-      const until = clock() + client.validity(id), renewal = client.renewal(id);
+      const until = client.expiry(id), renewal = client.renewal(id);
       this.#forget(id);
       this.#held.set(id, { until, timer: undefined });
       this.#outbox.add(['lease', id, until, renewal, client.fence(id), client.permit(id), client.undisclosedToken(id)]);
@@ -120,14 +119,14 @@ class Guest {
   }
 
   #poll(id) {
-    const lease = this.#held.get(id), time = clock(), validity = this.#client.validity(id);
-    if (time + validity > lease.until + NEWER_MS) {
-      lease.until = time + validity;
-      this.#outbox.add(['until', id, lease.until]);
+    const lease = this.#held.get(id), until = this.#client.expiry(id);
+    if (until > lease.until) {
+      lease.until = until;
+      this.#outbox.add(['until', id, until]);
     }
     clearTimeout(lease.timer);
     // Node.js keeps a timer list for each distinct duration, so round to a power of two.
-    const pause = 2 ** Math.floor(Math.log2(Math.max(validity * POLL_FRACTION, POLL_MIN_MS)));
+    const pause = 2 ** Math.floor(Math.log2(Math.max((until - clock()) * POLL_FRACTION, POLL_MIN_MS)));
     lease.timer = setTimeout(() => this.#poll(id), pause);
   }
 

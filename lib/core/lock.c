@@ -84,7 +84,7 @@ static bool end_if_over(struct rlk_lock *lock, uint64_t now_us)
 {
 	uint64_t valid_us = atomic_load(&lock->valid_until_us);
 
-	if (valid_us == 0 || now_us < valid_us) {
+	if (valid_us == 0 || now_us < rlk_over_us(valid_us)) {
 		return false;
 	}
 	rlk_lock_run(lock, rlk_lease_alarm(lock, now_us));

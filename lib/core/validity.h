@@ -27,6 +27,12 @@ static inline uint64_t rlk_until(uint64_t at_us, uint64_t now_us)
 	return at_us > now_us ? at_us - now_us : 0;
 }
 
+/* Returns when a lease counts as over. */
+static inline uint64_t rlk_over_us(uint64_t valid_until_us)
+{
+	return rlk_until(valid_until_us, RLK_EARLY_US);
+}
+
 /* Returns how much of a lease's remaining time the program may plan with. The lease ends early, and
  * its keys are then released. */
 static inline uint64_t rlk_usable_ms(uint64_t left_us)

@@ -28,6 +28,22 @@ describe('when two leases end at once', together, () => {
   });
 });
 
+describe('at the moment at which `held` becomes false', () => {
+  for (const worker of [false, true]) {
+    it(`every operation fails as expired, ${worker ? 'in a thread' : 'here'}`, async (t) => {
+      const client = clientOf(t, servers, { worker });
+      for (let round = 0; round < 8; round++) {
+        for (const act of ['extend', 'leave', 'release']) {
+          const options = { ttl: 100, token: round % 2 === 0 ? undefined : 'own' };
+          const lock = await client.acquire(`over ${worker} ${round} ${act}`, options);
+          while (lock.held);
+          await assert.rejects(lock[act](), { code: 'EEXPIRED' });
+        }
+      }
+    });
+  }
+});
+
 /** acquire() returns at a quorum. An extension sets the key on a server that connected later. */
 async function acquireEverywhere(client, name) {
   const lock = await client.acquire(name, { ttl: 60000 });

@@ -6,9 +6,7 @@ pytest.register_assert_rewrite("program")
 
 import project  # noqa: E402
 from languages import DRIVERS, start_driver  # noqa: E402
-from processes import until  # noqa: E402
 from program import Native  # noqa: E402
-from servers import count  # noqa: E402
 
 # A busy machine must not look like a server that hangs.
 PATIENT = {"node_timeout": 5000}
@@ -113,15 +111,3 @@ def client(connect):
 def rival(start, urls):
     """A client of the three servers in another process, written in C."""
     return start("c").open(urls, **PATIENT)
-
-
-@pytest.fixture
-def await_expiry(language, servers):
-    """Waits until the lease of a lock on "job" has expired."""
-
-    def wait(lock):
-        until(lambda: not lock.held)
-        if language == "nodejs-worker":  # There, `held` can be false slightly early: see nodejs.md.
-            until(lambda: count(servers, "job") == 0)
-
-    return wait

@@ -72,9 +72,9 @@ def test_a_sender_that_leaves_first_cannot_disturb_the_receiver(
     assert rival.acquire("job", fence=True).fence > fence
 
 
-def test_a_lease_that_has_expired_cannot_be_left(client, await_expiry):
+def test_a_lease_that_has_expired_cannot_be_left(client):
     lock = client.acquire("job", ttl=2000)
-    await_expiry(lock)
+    until(lambda: not lock.held)
     with fails("EEXPIRED"):
         lock.leave()
 

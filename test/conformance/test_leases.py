@@ -28,11 +28,11 @@ def assert_over(lock, code, state=None):
             operation()
 
 
-def test_a_lease_is_at_risk_and_then_expires(client, family, await_expiry):
+def test_a_lease_is_at_risk_and_then_expires(client, family):
     lock = client.acquire("job", ttl=3000, at_risk=2000, fence=True, alarms=True)
     assert lock.event("alarm").codes == {"EATRISK"}
     assert lock.validity <= 2010
-    await_expiry(lock)
+    until(lambda: not lock.held)
     if family in ("c", "python"):
         alarm(lock, "EEXPIRED")
     assert_over(lock, "EEXPIRED")

@@ -1,4 +1,5 @@
 /* scene_clock.c - what clocks show, which no lease depends on. */
+#include "core/validity.h"
 #include "scene.h"
 
 static void expect_full_lease(const struct sim_lock *lock)
@@ -68,5 +69,32 @@ TEST(leases_do_not_mind_how_long_the_machine_has_been_up)
 		sim_run(30 * S);
 		ck_assert(sim_held(renewed));
 		ck_assert_uint_eq(renewed->told[RLK_AT_RISK], 0);
+	}
+}
+
+static int release(struct sim_lock *lock)
+{
+	return sim_release(lock, true);
+}
+
+/* Node.js keeps a copy of this time, and no operation may succeed once that copy has run out. */
+TEST(a_lease_is_over_at_the_same_time_whether_or_not_its_alarm_has_fired)
+{
+	static int (*const operations[])(struct sim_lock *) = {sim_extend, sim_leave, sim_keep,
+							       release};
+	struct sim_lock *lock;
+	uint64_t left_us;
+	unsigned i, is_over;
+
+	for (i = 0; i < COUNT(operations); i++) {
+		for (is_over = 0; is_over < 2; is_over++) {
+			lock = alice_holds(3, scene_lock);
+			left_us = scene_until_us(lock) - RLK_EARLY_US - sim_client_now(alice);
+			sim_client_pause(alice);
+			sim_run(is_over ? left_us : left_us - 1);
+			ck_assert(sim_held(lock));
+			ck_assert_int_eq(operations[i](lock), is_over ? REDLOCK_EEXPIRED : 0);
+			sim_client_resume(alice);
+		}
 	}
 }
