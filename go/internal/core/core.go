@@ -24,7 +24,7 @@ func New(v0 Xhost, v1 Xwasi_snapshot_preview1) *Module {
 	m._wasi_snapshot_preview1 = v1
 	m.t0 = make([]any, 216)
 	m.memory = make([]byte, 0x80000)
-	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._read_witness, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn138, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._prepare_node, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._check_node, m._review_node, m._exchange, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._describe, m._heard, m._on_patience, m._on_node_alarm, m._on_tick, m._gone, m._done, m.fn393, fn492, m.fn535, m._on_alarm, m._heard_remaining, m._on_serve, m.fn590, m._on_answer, m._on_throttle_alarm, m.fn624, m._leave_attempt, m._abandon_attempt, m.fn631, m.fn634, m.fn635, m.fn655, m._free_look, m._on_survey_done, m._on_survey_answer, m._done_with_report, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._on_event, m._on_freed, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._create_slot, m._park_seat, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_verdict, m._on_scanned, m._on_both, m._on_replication, m._on_run_id, m._on_uptime, m._on_time, m._on_stats, m._on_config, m._on_incarnation, m._on_lookups_answered, m.fn777, m._on_vanished, m._rlk_witness_resolved, m._rlk_target_of, m._on_ready, m.fn783, m._rlk_link_heard_list, m._on_exchanged, m._rlk_witness_ask, m._rlk_witness_hang_up, m._rlk_witness_forget, m._rlk_group_explain, m._rlk_group_warn, m._warn_of_url, m._on_nodes, m._on_written, m._on_role, m._on_read, m._on_retry, m._on_long_reply, m._on_reply, m._target_of, m.fn877, m.fn878, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_status, m._on_closed, m._on_ttl, m._on_type, m._on_found, m.fn939, m.fn945, m._on_pong, m.fn946, m.fn948, m._on_hello, m._on_auth, m._on_select, m._on_first_info, m._on_info, m._on_sections, m.fn957, m._on_tag_shard, m._blame, m._compare, m.fn991, m.fn992, m._on_lives, m.fn1010, m.fn1006, m.fn1007, m._on_enrolled, m._finish_by_script, m._on_greeted, m._on_subscribed, m.fn1061, m.fn1054, m.fn1055, m.fn1058, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn1153, m.fn1155, m._on_changed, m._on_peeked, m.fn1168, m.fn1169, m.fn1170, m.fn1172, m.fn1173, m.fn1174, m._strcmp, m.fn1237, m.fn1268, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
+	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._read_witness, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn138, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._prepare_node, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._check_node, m._review_node, m._exchange, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._describe, m._heard, m._on_patience, m._on_node_alarm, m._on_tick, m._gone, m._done, m.fn393, fn492, m.fn535, m._on_alarm, m._heard_remaining, m._on_serve, m.fn590, m._on_answer, m._on_throttle_alarm, m.fn624, m._leave_attempt, m._abandon_attempt, m.fn631, m.fn634, m.fn635, m.fn655, m._free_look, m._on_survey_done, m._on_survey_answer, m._done_with_report, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._on_event, m._on_freed, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._create_slot, m._park_seat, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_verdict, m._on_scanned, m._on_both, m._on_replication, m._on_run_id, m._on_uptime, m._on_time, m._on_stats, m._on_config, m._on_incarnation, m._on_lookups_answered, m.fn777, m._on_vanished, m._rlk_witness_resolved, m._rlk_target_of, m._on_ready, m.fn783, m._rlk_link_heard_list, m._on_exchanged, m._rlk_witness_ask, m._rlk_witness_hang_up, m._rlk_witness_forget, m._rlk_group_explain, m._rlk_group_warn, m._warn_of_url, m._on_nodes, m._on_written, m._on_role, m._on_read, m._on_retry, m._on_long_reply, m._on_reply, m._target_of, m.fn877, m.fn878, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_status, m._on_closed, m._on_ttl, m._on_type, m._on_found, m.fn939, m.fn945, m._on_pong, m.fn946, m.fn948, m._on_hello, m._on_auth, m._on_select, m._on_first_info, m._on_info, m._on_sections, m.fn957, m._on_tag_shard, m._blame, m._compare, m.fn991, m.fn992, m._on_lives, m.fn1010, m.fn1006, m.fn1007, m._on_enrolled, m._finish_by_script, m._on_greeted, m._on_subscribed, m.fn1061, m.fn1054, m.fn1055, m.fn1058, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn1153, m.fn1155, m._on_changed, m._on_peeked, m.fn1168, m.fn1169, m.fn1170, m.fn1172, m.fn1173, m.fn1174, m._strcmp, m.fn1238, m.fn1269, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
 	table_init(m.t0, m.elements[0], i32(1), 0, len(m.elements[0]))
 	m.elements[0] = nil
 	memory_init(m.memory, data0, uint32(i32(1024)), 0, len(data0))
@@ -39153,12 +39153,12 @@ func (m *Module) _rlk_lease_alarm(v0, v1 int32, v2 int64) {
 		}
 	l0:
 		{
-			v4 = v2 + i64(2000)
+			v4 = v3 + i64(-2000)
 			p3 := v4
-			if uint64(v4) < uint64(v2) {
-				p3 = i64(-1)
+			if uint64(v4) > uint64(v3) {
+				p3 = i64(0)
 			}
-			if uint64(p3) < uint64(v3) {
+			if uint64(p3) > uint64(v2) {
 				goto l2
 			}
 			v1 = i32(-7)
@@ -41438,40 +41438,51 @@ l0:
 func (m *Module) _end_if_over(v0 int32, v1 int64) int32 {
 	var v2 int32
 	var v3, v4 int64
+	var v5 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(32)
 	m.___stack_pointer = v2
 	mem := m.memory
 	{
 		t1 := int64(load64(mem, uint64(uint32(v0))+216))
-		v3 = t1 + i64(-1)
-		if uint64(v3) >= uint64(v1) {
+		v3 = t1
+		var p2 int32
+		if v3 == 0 {
+			p2 = 1
+		}
+		v4 = v3 + i64(-2000)
+		p3 := v4
+		if uint64(v4) > uint64(v3) {
+			p3 = i64(0)
+		}
+		var p4 int32
+		if uint64(p3) > uint64(v1) {
+			p4 = 1
+		}
+		v5 = p2 | p4
+		if v5 != 0 {
 			goto l0
 		}
 		m._rlk_lease_alarm(v2+i32(16), v0, v1)
 		mem = m.memory
-		t2 := int64(load64(mem, uint64(uint32(v2))+16))
-		t3 := v2
-		v4 = t2
-		store64(mem, uint64(uint32(t3))+24, uint64(v4))
-		if int32(v4) == 0 {
+		t5 := int64(load64(mem, uint64(uint32(v2))+16))
+		t6 := v2
+		v3 = t5
+		store64(mem, uint64(uint32(t6))+24, uint64(v3))
+		if int32(v3) == 0 {
 			goto l0
 		}
-		t4 := int64(load64(mem, uint64(uint32(v2))+24))
-		store64(mem, uint64(uint32(v2))+8, uint64(t4))
+		t7 := int64(load64(mem, uint64(uint32(v2))+24))
+		store64(mem, uint64(uint32(v2))+8, uint64(t7))
 		m._rlk_lock_carry_out(v0, v2+i32(8))
 	}
 l0:
 	m.___stack_pointer = v2 + i32(32)
-	var p5 int32
-	if uint64(v3) < uint64(v1) {
-		p5 = 1
-	}
-	return p5
+	return v5 ^ i32(1)
 }
 func (m *Module) _rlk_lock_release(v0, v1 int32) int32 {
 	var v2, v3 int32
-	var v4 int64
+	var v4, v5, v6 int64
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(48)
 	m.___stack_pointer = v2
@@ -41501,31 +41512,40 @@ func (m *Module) _rlk_lock_release(v0, v1 int32) int32 {
 		store64(mem, uint64(uint32(t5))+200, uint64(v4))
 		{
 			t10 := int64(load64(mem, uint64(uint32(v0))+216))
-			if uint64(t10+i64(-1)) >= uint64(v4) {
+			v5 = t10
+			if v5 == 0 {
+				goto l1
+			}
+			v6 = v5 + i64(-2000)
+			p11 := v6
+			if uint64(v6) > uint64(v5) {
+				p11 = i64(0)
+			}
+			if uint64(p11) > uint64(v4) {
 				goto l1
 			}
 			m._rlk_lease_alarm(v2+i32(32), v0, v4)
 			mem = m.memory
-			t11 := int64(load64(mem, uint64(uint32(v2))+32))
-			t12 := v2
-			v4 = t11
-			store64(mem, uint64(uint32(t12))+40, uint64(v4))
-			if int32(v4) == 0 {
+			t12 := int64(load64(mem, uint64(uint32(v2))+32))
+			t13 := v2
+			v5 = t12
+			store64(mem, uint64(uint32(t13))+40, uint64(v5))
+			if int32(v5) == 0 {
 				goto l1
 			}
-			t13 := int64(load64(mem, uint64(uint32(v2))+40))
-			store64(mem, uint64(uint32(v2))+24, uint64(t13))
+			t14 := int64(load64(mem, uint64(uint32(v2))+40))
+			store64(mem, uint64(uint32(v2))+24, uint64(t14))
 			m._rlk_lock_carry_out(v0, v2+i32(24))
 			mem = m.memory
 		}
 	l1:
 		{
-			t14 := int32(mem[uint64(uint32(v0))+236])
-			if t14 != 0 {
+			t15 := int32(mem[uint64(uint32(v0))+236])
+			if t15 != 0 {
 				goto l2
 			}
-			t15 := int32(load32(mem, uint64(uint32(v0))+232))
-			if t15 == 0 {
+			t16 := int32(load32(mem, uint64(uint32(v0))+232))
+			if t16 == 0 {
 				goto l2
 			}
 			store64(mem, uint64(uint32(v2))+40, uint64(i64(25)))
@@ -41535,23 +41555,23 @@ func (m *Module) _rlk_lock_release(v0, v1 int32) int32 {
 		}
 	l2:
 		{
-			t16 := int32(load32(mem, uint64(uint32(v0))+232))
-			if t16 != 0 {
+			t17 := int32(load32(mem, uint64(uint32(v0))+232))
+			if t17 != 0 {
 				goto l3
 			}
 			v3 = i32(-7)
-			t17 := int32(mem[uint32(v0+i32(100))])
-			if t17 == 0 {
+			t18 := int32(mem[uint32(v0+i32(100))])
+			if t18 == 0 {
 				goto l0
 			}
-			t18 := int32(mem[uint64(uint32(v0))+187])
-			if t18 != 0 {
+			t19 := int32(mem[uint64(uint32(v0))+187])
+			if t19 != 0 {
 				goto l0
 			}
 			v3 = i32(-2)
-			t19 := m._rlk_lock_adopt(v0)
+			t20 := m._rlk_lock_adopt(v0)
 			mem = m.memory
-			if t19 == 0 {
+			if t20 == 0 {
 				goto l0
 			}
 		}
@@ -41592,7 +41612,7 @@ l0:
 }
 func (m *Module) _prepare_to_leave(v0 int32) int32 {
 	var v1, v2 int32
-	var v3 int64
+	var v3, v4, v5 int64
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(32)
 	m.___stack_pointer = v1
@@ -41631,27 +41651,36 @@ func (m *Module) _prepare_to_leave(v0 int32) int32 {
 	l1:
 		{
 			t11 := int64(load64(mem, uint64(uint32(v0))+216))
-			if uint64(t11+i64(-1)) >= uint64(v3) {
+			v4 = t11
+			if v4 == 0 {
+				goto l2
+			}
+			v5 = v4 + i64(-2000)
+			p12 := v5
+			if uint64(v5) > uint64(v4) {
+				p12 = i64(0)
+			}
+			if uint64(p12) > uint64(v3) {
 				goto l2
 			}
 			m._rlk_lease_alarm(v1+i32(16), v0, v3)
 			mem = m.memory
-			t12 := int64(load64(mem, uint64(uint32(v1))+16))
-			t13 := v1
-			v3 = t12
-			store64(mem, uint64(uint32(t13))+24, uint64(v3))
+			t13 := int64(load64(mem, uint64(uint32(v1))+16))
+			t14 := v1
+			v3 = t13
+			store64(mem, uint64(uint32(t14))+24, uint64(v3))
 			if int32(v3) == 0 {
 				goto l2
 			}
-			t14 := int64(load64(mem, uint64(uint32(v1))+24))
-			store64(mem, uint64(uint32(v1))+8, uint64(t14))
+			t15 := int64(load64(mem, uint64(uint32(v1))+24))
+			store64(mem, uint64(uint32(v1))+8, uint64(t15))
 			m._rlk_lock_carry_out(v0, v1+i32(8))
 			mem = m.memory
 		}
 	l2:
 		{
-			t15 := int32(mem[uint64(uint32(v0))+236])
-			if t15 != 0 {
+			t16 := int32(mem[uint64(uint32(v0))+236])
+			if t16 != 0 {
 				goto l3
 			}
 			v2 = i32(-7)
@@ -41710,7 +41739,7 @@ func (m *Module) _rlk_lock_stop_renewing(v0 int32) {
 }
 func (m *Module) _rlk_lock_check_expiry(v0 int32) {
 	var v1, v2 int32
-	var v3 int64
+	var v3, v4, v5 int64
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(32)
 	m.___stack_pointer = v1
@@ -41725,20 +41754,29 @@ func (m *Module) _rlk_lock_check_expiry(v0 int32) {
 	v3 = t5
 	{
 		t6 := int64(load64(mem, uint64(uint32(v0))+216))
-		if uint64(t6+i64(-1)) >= uint64(v3) {
+		v4 = t6
+		if v4 == 0 {
+			goto l0
+		}
+		v5 = v4 + i64(-2000)
+		p7 := v5
+		if uint64(v5) > uint64(v4) {
+			p7 = i64(0)
+		}
+		if uint64(p7) > uint64(v3) {
 			goto l0
 		}
 		m._rlk_lease_alarm(v1+i32(16), v0, v3)
 		mem = m.memory
-		t7 := int64(load64(mem, uint64(uint32(v1))+16))
-		t8 := v1
-		v3 = t7
-		store64(mem, uint64(uint32(t8))+24, uint64(v3))
-		if int32(v3) == 0 {
+		t8 := int64(load64(mem, uint64(uint32(v1))+16))
+		t9 := v1
+		v4 = t8
+		store64(mem, uint64(uint32(t9))+24, uint64(v4))
+		if int32(v4) == 0 {
 			goto l0
 		}
-		t9 := int64(load64(mem, uint64(uint32(v1))+24))
-		store64(mem, uint64(uint32(v1))+8, uint64(t9))
+		t10 := int64(load64(mem, uint64(uint32(v1))+24))
+		store64(mem, uint64(uint32(v1))+8, uint64(t10))
 		m._rlk_lock_carry_out(v0, v1+i32(8))
 	}
 l0:
@@ -112235,150 +112273,176 @@ func (m *Module) fn1170(v0, v1, v2, v3 int32) {
 	}
 }
 func (m *Module) Xstart(v0, v1 int32) int32 {
-	var v2, v3 int32
+	var v2, v3, v4 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(16)
 	m.___stack_pointer = v2
 	mem := m.memory
+	t1 := int32(load32(mem, uint32(v0)))
+	t2 := m._rlk_lock_current(t1)
+	mem = m.memory
+	v3 = t2
+	{
+		t3 := int32(mem[uint64(uint32(v0))+20])
+		v4 = t3
+		if v4 == 0 {
+			goto l0
+		}
+		if v3 == 0 {
+			goto l0
+		}
+		m._rlk_lock_check_expiry(v3 + i32(88))
+		mem = m.memory
+		t4 := int32(mem[uint64(uint32(v0))+20])
+		v4 = t4
+	}
+l0:
 	{
 		{
 			{
 				{
-					t1 := int32(mem[uint64(uint32(v0))+20])
-					if t1 == 0 {
-						goto l0
-					}
-					t2 := int32(load32(mem, uint32(v0)))
-					t3 := m._redlock_lock_held(t2)
-					mem = m.memory
-					if t3 != 0 {
-						goto l0
-					}
-					t4 := int32(load32(mem, uint64(uint32(i32(0)))+122232))
-					_ = m._rlk_cluster_deliver(t4 + i32(304))
-					mem = m.memory
-					t6 := int32(load32(mem, uint64(uint32(v0))+44))
-					v3 = t6
-					if v3 != 0 {
-						if v1 != i32(2) {
-							goto l6
+					{
+						if v4&i32(255) == 0 {
+							goto l1
 						}
-						if v3 != i32(-10) {
-							goto l6
-						}
-						t11 := int32(load32(mem, uint32(v0)))
-						_ = m._redlock_release(t11, i32(0), i32(0))
+						t5 := int32(load32(mem, uint32(v0)))
+						t6 := m._redlock_lock_held(t5)
 						mem = m.memory
-						v3 = i32(-10)
-						goto l6
+						if t6 != 0 {
+							goto l1
+						}
+						t7 := int32(load32(mem, uint64(uint32(i32(0)))+122232))
+						_ = m._rlk_cluster_deliver(t7 + i32(304))
+						mem = m.memory
+						t9 := int32(load32(mem, uint64(uint32(v0))+44))
+						v4 = t9
+						if v4 != 0 {
+							if v1 != i32(2) {
+								goto l7
+							}
+							if v4 != i32(-10) {
+								goto l7
+							}
+							t14 := int32(load32(mem, uint32(v0)))
+							_ = m._redlock_release(t14, i32(0), i32(0))
+							mem = m.memory
+							v4 = i32(-10)
+							goto l9
+						}
 					}
-				}
-			l0:
-				switch v1 {
-				case 0:
-					t13 := int32(load32(mem, uint32(v0)))
-					t14 := int64(load64(mem, uint64(uint32(v0))+8))
-					t15 := m._redlock_acquire(t13, t14, i32(205), v0)
-					mem = m.memory
-					v3 = t15
-					if v3 != 0 {
-						goto l6
-					}
-					t16 := int32(load32(mem, uint64(uint32(v0))+16))
-					store32(mem, uint64(uint32(v0))+16, uint32(t16+i32(1)))
-					v3 = i32(0)
-					t17 := int32(mem[uint64(uint32(v0))+22])
-					if t17 != 0 {
+				l1:
+					switch v1 {
+					case 0:
+						t16 := int32(load32(mem, uint32(v0)))
+						t17 := int64(load64(mem, uint64(uint32(v0))+8))
+						t18 := m._redlock_acquire(t16, t17, i32(205), v0)
+						mem = m.memory
+						v4 = t18
+						if v4 != 0 {
+							goto l7
+						}
+						t19 := int32(load32(mem, uint64(uint32(v0))+16))
+						store32(mem, uint64(uint32(v0))+16, uint32(t19+i32(1)))
+						v4 = i32(0)
+						t20 := int32(mem[uint64(uint32(v0))+22])
+						if t20 != 0 {
+							goto l10
+						}
+						m._rlk_waiter_add(v0 + i32(24))
+						mem = m.memory
+						goto l10
+					case 1:
+						goto l4
+					case 3:
+						t10 := int32(load32(mem, uint32(v0)))
+						t11 := m._redlock_keep(t10, i32(204), v0)
+						mem = m.memory
+						v4 = t11
+						if v4 != 0 {
+							goto l7
+						}
+						goto l8
+					default:
+						t12 := int32(load32(mem, uint32(v0)))
+						t13 := m._redlock_release(t12, i32(204), v0)
+						mem = m.memory
+						v4 = t13
+						if v4 != 0 {
+							goto l7
+						}
 						goto l8
 					}
-					m._rlk_waiter_add(v0 + i32(24))
+				l4:
+					t21 := int32(load32(mem, uint32(v0)))
+					t22 := m._redlock_extend(t21, i32(206), v0)
 					mem = m.memory
-					goto l8
-				case 1:
-					goto l3
-				case 3:
-					t7 := int32(load32(mem, uint32(v0)))
-					t8 := m._redlock_keep(t7, i32(204), v0)
-					mem = m.memory
-					v3 = t8
-					if v3 != 0 {
-						goto l6
+					v4 = t22
+					if v4 != 0 {
+						goto l7
 					}
-					goto l7
-				default:
-					t9 := int32(load32(mem, uint32(v0)))
-					t10 := m._redlock_release(t9, i32(204), v0)
-					mem = m.memory
-					v3 = t10
-					if v3 != 0 {
-						goto l6
-					}
-					goto l7
 				}
-			l3:
-				t18 := int32(load32(mem, uint32(v0)))
-				t19 := m._redlock_extend(t18, i32(206), v0)
-				mem = m.memory
-				v3 = t19
-				if v3 != 0 {
-					goto l6
+			l8:
+				t23 := int32(load32(mem, uint64(uint32(v0))+16))
+				store32(mem, uint64(uint32(v0))+16, uint32(t23+i32(1)))
+				v4 = i32(0)
+				if v1&i32(-2) != i32(2) {
+					goto l10
 				}
+				store32(mem, uint64(uint32(v0))+44, uint32(i32(-3)))
+				goto l10
 			}
 		l7:
-			t20 := int32(load32(mem, uint64(uint32(v0))+16))
-			store32(mem, uint64(uint32(v0))+16, uint32(t20+i32(1)))
-			v3 = i32(0)
-			if v1&i32(-2) != i32(2) {
-				goto l8
-			}
-			store32(mem, uint64(uint32(v0))+44, uint32(i32(-3)))
-			goto l8
-		}
-	l6:
-		t21 := int32(load32(mem, uint32(v0)))
-		t22 := m._rlk_lock_current(t21)
-		mem = m.memory
-		v1 = t22
-		{
-			if v3 != i32(-7) {
+			if v4 != i32(-7) {
 				goto l9
 			}
-			if v1 == 0 {
-				goto l9
+			t24 := int32(load32(mem, uint32(v0)))
+			t25 := m._rlk_lock_current(t24)
+			mem = m.memory
+			v4 = t25
+			{
+				t26 := int32(mem[uint64(uint32(v0))+20])
+				if t26 == 0 {
+					goto l11
+				}
+				if v4 == 0 {
+					goto l11
+				}
+				m._rlk_lock_check_expiry(v4 + i32(88))
+				mem = m.memory
 			}
-			m._rlk_lock_check_expiry(v1 + i32(88))
+		l11:
+			t27 := int32(load32(mem, uint64(uint32(i32(0)))+122232))
+			_ = m._rlk_cluster_deliver(t27 + i32(304))
 			mem = m.memory
-			t23 := int32(load32(mem, uint64(uint32(i32(0)))+122232))
-			_ = m._rlk_cluster_deliver(t23 + i32(304))
-			mem = m.memory
+			v4 = i32(-7)
 		}
 	l9:
 		{
 			{
-				t25 := int32(load32(mem, uint64(uint32(v0))+44))
-				if t25 != v3 {
-					goto l10
+				t29 := int32(load32(mem, uint64(uint32(v0))+44))
+				if t29 != v4 {
+					goto l12
 				}
-				t26 := int32(load32(mem, uint64(uint32(v0))+48))
-				v0 = t26
+				t30 := int32(load32(mem, uint64(uint32(v0))+48))
+				v0 = t30
 				if v0 != 0 {
-					goto l11
+					goto l13
 				}
 			}
-		l10:
-			t27 := int32(load32(mem, uint64(uint32(i32(0)))+122232))
-			t28 := m._rlk_drain_strerror(t27, v3)
+		l12:
+			t31 := int32(load32(mem, uint64(uint32(i32(0)))+122232))
+			t32 := m._rlk_drain_strerror(t31, v4)
 			mem = m.memory
-			v0 = t28
+			v0 = t32
 		}
-	l11:
+	l13:
 		store32(mem, uint32(v2), uint32(v0))
-		t29 := m._rlk_error(i32(121204), v3, i32(56267), v2)
-		v3 = t29
+		t33 := m._rlk_error(i32(121204), v4, i32(56267), v2)
+		v4 = t33
 	}
-l8:
+l10:
 	m.___stack_pointer = v2 + i32(16)
-	return v3
+	return v4
 }
 func (m *Module) fn1172(v0, v1, v2, v3 int32) {
 	var v4 int32
@@ -112571,6 +112635,35 @@ func (m *Module) Xvalidity(v0 int32) float64 {
 	t0 := int32(load32(m.memory, uint32(v0)))
 	t1 := m._redlock_lock_validity_ms(t0)
 	return float64(uint64(t1))
+}
+func (m *Module) Xexpiry(v0 int32) float64 {
+	var v1 float64
+	var v2 int32
+	var v3, v4 int64
+	v1 = float64(0)
+	{
+		t0 := int32(load32(m.memory, uint32(v0)))
+		t1 := m._rlk_lock_current(t0)
+		v2 = t1
+		if v2 == 0 {
+			goto l0
+		}
+		t2 := int32(load32(m.memory, uint32(v0)))
+		t3 := m._redlock_lock_held(t2)
+		if t3 == 0 {
+			goto l0
+		}
+		t4 := int64(load64(m.memory, uint32(v2+i32(304))))
+		v3 = t4
+		v4 = v3 + i64(-2000)
+		p5 := v4
+		if uint64(v4) > uint64(v3) {
+			p5 = i64(0)
+		}
+		v1 = float64(float64(uint64(p5)) / float64(1000))
+	}
+l0:
+	return v1
 }
 func (m *Module) Xrenewal(v0 int32) int32 {
 	mem := m.memory
@@ -113790,7 +113883,7 @@ l0:
 func (m *Module) _rlk_resolver_close(v0 int32) {
 	m._uv_close(v0, i32(208))
 }
-func (m *Module) fn1237(v0 int32) {
+func (m *Module) fn1238(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -114199,7 +114292,7 @@ func (m *Module) _rlk_waiter_remove(v0 int32) {
 		m._rlk_timer_stop(t5+i32(400), i32(121024))
 	}
 }
-func (m *Module) fn1268(v0 int32, v1 int64) {
+func (m *Module) fn1269(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(112)
@@ -118948,7 +119041,7 @@ func (m *Module) _getenv(v0 int32) int32 {
 		return i32(0)
 	}
 }
-func fn1312(v0 int32) {
+func fn1313(v0 int32) {
 }
 func (m *Module) _fclose(v0 int32) int32 {
 	var v1, v2, v3, v4, v5 int32
@@ -118964,7 +119057,7 @@ func (m *Module) _fclose(v0 int32) int32 {
 		if t3&i32(1) != 0 {
 			goto l0
 		}
-		fn1312(v0)
+		fn1313(v0)
 		mem = m.memory
 		t4 := ___ofl_lock()
 		mem = m.memory
@@ -126602,7 +126695,7 @@ l118:
 									store64(mem, uint32(v12), math.Float64bits(v20))
 									goto l54
 								case 2:
-									m.fn1355()
+									m.fn1356()
 									mem = m.memory
 									panic("unreachable")
 								}
@@ -127138,7 +127231,7 @@ l3:
 	m.___stack_pointer = v3 + i32(304)
 	return v6
 }
-func (m *Module) fn1355() {
+func (m *Module) fn1356() {
 	_ = m._fputs(i32(105272), i32(121072))
 	_abort()
 	panic("unreachable")
@@ -129772,11 +129865,11 @@ l2:
 	m.___stack_pointer = v2 + i32(1056)
 	return v8
 }
-func fn1389(v0, v1 int32) int32 {
+func fn1390(v0, v1 int32) int32 {
 	return v0
 }
 func ___lctrans(v0, v1 int32) int32 {
-	t0 := fn1389(v0, v1)
+	t0 := fn1390(v0, v1)
 	return t0
 }
 func (m *Module) _strtod(v0, v1 int32) float64 {
