@@ -67,6 +67,23 @@ it('an exit releases a lock that was granted while the loop was blocked', async 
   await until(async () => await count(servers, 'blocked') <= 1);
 });
 
+it('an exit releases a lock that was granted while the library sent other requests', async () => {
+  await Promise.all(servers.map((server) => server.ask('SET', 'taken', 'other', 'PX', 60000)));
+  const ended = await javascript(`
+    const [tlsCaFile, ...servers] = args;
+    const client = new Redlock(servers, { tlsCaFile, worker: false });
+    await client.acquire('connected too');
+    await new Promise((resolve) => setTimeout(() => setImmediate(resolve), 100));
+    client.acquire('taken'); // Its refusals are read with the other's grants, and it joins the queue.
+    const granted = client.acquire('beside', { ttl: 60000 });
+    await new Promise(process.nextTick);
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 30);
+    await granted;
+    process.exit();`, args).end();
+  assert.equal(ended.status, 0, ended.stderr);
+  await until(async () => await count(servers, 'beside') <= 1);
+});
+
 /** A program that holds a lock, and exits after its frozen servers have got several requests. */
 async function exitWhileFrozen(t, name) {
   const program = javascript(`
