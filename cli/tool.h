@@ -56,6 +56,8 @@ int verb_lock(struct args *args);
 int verb_extend(struct args *args);
 int verb_unlock(struct args *args);
 int verb_status(struct args *args);
+int verb_list(struct args *args);
+int verb_revoke(struct args *args);
 int verb_cluster(struct args *args);
 int verb_admit(struct args *args);
 

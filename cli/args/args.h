@@ -26,7 +26,7 @@ enum option_group {
 };
 
 /* As messages have them. */
-#define VERB_NAMES "run, lock, extend, unlock, status, admit, cluster or help"
+#define VERB_NAMES "run, lock, extend, unlock, status, list, revoke, admit, cluster or help"
 
 struct verb {
 	const char *name;

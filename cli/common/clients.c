@@ -97,8 +97,7 @@ static void describe_role(const struct client_shown *client, size_t position, ch
 	}
 }
 
-/* Format the time of day, and include the date unless it is today. */
-static void describe_time(int64_t unix_ms, char *text, size_t size)
+void clients_time(int64_t unix_ms, char *text, size_t size)
 {
 	time_t at = (time_t)(unix_ms / 1000);
 	time_t now = time(NULL);
@@ -116,7 +115,7 @@ static void add_client(struct table *table, const struct client_shown *client, s
 	char asked[32];
 	char name[900];
 	describe_role(client, position, role, sizeof role);
-	describe_time(client->asked_ms, asked, sizeof asked);
+	clients_time(client->asked_ms, asked, sizeof asked);
 	name_client(client, name, sizeof name);
 	const char *cells[] = {"", role, asked, name};
 	table_add(table, cells);
@@ -150,10 +149,10 @@ static const char *role_name(enum redlock_role role)
 	return names[role];
 }
 
-static void client_json(struct json *json, const struct client_shown *client)
+static void client_json(struct json *json, const char *key, const struct client_shown *client)
 {
 	bool known = client->unknown[0] == '\0';
-	json_open(json, NULL, '{');
+	json_open(json, key, '{');
 	json_string(json, "role", role_name(client->role));
 	if (client->role == REDLOCK_ROLE_PERMIT) {
 		json_uint(json, "slot", client->slot);
@@ -174,13 +173,20 @@ static void client_json(struct json *json, const struct client_shown *client)
 	json_close(json, '{');
 }
 
+void clients_json_of(struct json *json, const char *key, const struct redlock_client_info *info)
+{
+	struct client_shown client;
+	copy_client(&client, info);
+	client_json(json, key, &client);
+}
+
 void clients_json(struct json *json, const struct clients *clients)
 {
 	json_uint(json, "readers", clients->readers);
 	json_uint(json, "permits", clients->permits);
 	json_open(json, "clients", '[');
 	for (size_t i = 0; i < clients->listed; i++) {
-		client_json(json, &clients->at[i]);
+		client_json(json, NULL, &clients->at[i]);
 	}
 	json_close(json, '[');
 }

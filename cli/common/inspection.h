@@ -163,6 +163,10 @@ void clients_take(struct clients *clients, struct session *session, const char *
 
 /* "report.sh, process 4711 of bob on web1"; or why that is not known. */
 void clients_name(const struct redlock_client_info *info, char *text, size_t size);
+/* Format the time of day, and include the date unless it is today. */
+void clients_time(int64_t unix_ms, char *text, size_t size);
+/* One client as the object @key. */
+void clients_json_of(struct json *json, const char *key, const struct redlock_client_info *info);
 /* One line for each. */
 void clients_print(const struct clients *clients);
 /* The members "clients", "readers" and "permits". */

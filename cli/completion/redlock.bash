@@ -102,6 +102,18 @@ _redlock_options()
 			--tls-key --credentials-file --max-ttl --node-timeout --node-may-change \
 			--unseen-failovers --mismatch
 		;;
+	list)
+		echo --json -v --verbose -q --quiet -h --help -V --version --node --nodes-file \
+			--no-restart-guard --key-format --tls-ca --tls-cert --tls-key \
+			--credentials-file --max-ttl --node-timeout --node-may-change \
+			--unseen-failovers --mismatch
+		;;
+	revoke)
+		echo --json -v --verbose -q --quiet -h --help -V --version --node --nodes-file \
+			--no-restart-guard --key-format --tls-ca --tls-cert --tls-key \
+			--credentials-file --max-ttl --node-timeout --node-may-change \
+			--unseen-failovers --mismatch
+		;;
 	admit)
 		echo --json -v --verbose -q --quiet -h --help -V --version --node --nodes-file \
 			--no-restart-guard --key-format --tls-ca --tls-cert --tls-key \
@@ -127,7 +139,7 @@ _redlock()
 {
 	local cur=${COMP_WORDS[COMP_CWORD]} before=${COMP_WORDS[COMP_CWORD - 1]}
 	local verb name command
-	local verbs="run lock extend unlock status admit cluster help"
+	local verbs="run lock extend unlock status list revoke admit cluster help"
 	COMPREPLY=()
 	[ "$before" != : ] || return
 	_redlock_walk

@@ -25,7 +25,7 @@ function __redlock_behind_name
 	test $count -ge 2
 end
 
-set -l verbs run lock extend unlock status admit cluster help
+set -l verbs run lock extend unlock status list revoke admit cluster help
 set -l on_run '__fish_seen_subcommand_from run'
 set -l on_cluster '__fish_seen_subcommand_from cluster'
 
@@ -35,6 +35,8 @@ complete -c redlock -n "not __fish_seen_subcommand_from $verbs" -a lock -d 'acqu
 complete -c redlock -n "not __fish_seen_subcommand_from $verbs" -a extend -d 'renew a lock'
 complete -c redlock -n "not __fish_seen_subcommand_from $verbs" -a unlock -d 'release a lock'
 complete -c redlock -n "not __fish_seen_subcommand_from $verbs" -a status -d 'show servers and holders'
+complete -c redlock -n "not __fish_seen_subcommand_from $verbs" -a list -d 'list the held locks'
+complete -c redlock -n "not __fish_seen_subcommand_from $verbs" -a revoke -d 'end a stuck lease safely'
 complete -c redlock -n "not __fish_seen_subcommand_from $verbs" -a admit -d 'let new servers vote now'
 complete -c redlock -n "not __fish_seen_subcommand_from $verbs" -a cluster -d 'run local test servers'
 complete -c redlock -n "not __fish_seen_subcommand_from $verbs" -a help -d 'print help'
@@ -80,7 +82,7 @@ complete -c redlock -n 'not __fish_seen_subcommand_from cluster help' -l credent
 complete -c redlock -n 'not __fish_seen_subcommand_from cluster help' -l max-ttl -x -d 'longest TTL that any client uses'
 complete -c redlock -n '__fish_seen_subcommand_from run lock extend' -l ttl -x -d 'length of the lease'
 complete -c redlock -n 'not __fish_seen_subcommand_from cluster help' -l node-timeout -x -d 'how long to wait for a server\'s reply'
-complete -c redlock -n '__fish_seen_subcommand_from run lock status' -l node-may-change -d 'expect running servers to take over the addresses'
-complete -c redlock -n '__fish_seen_subcommand_from run lock status' -l unseen-failovers -x -a 'accept refuse' -d 'whether to use servers that cannot be checked for lost locks'
-complete -c redlock -n '__fish_seen_subcommand_from run lock status' -l mismatch -x -a 'tell refuse ignore' -d 'what to do if other clients use different settings'
+complete -c redlock -n '__fish_seen_subcommand_from run lock status list revoke' -l node-may-change -d 'expect running servers to take over the addresses'
+complete -c redlock -n '__fish_seen_subcommand_from run lock status list revoke' -l unseen-failovers -x -a 'accept refuse' -d 'whether to use servers that cannot be checked for lost locks'
+complete -c redlock -n '__fish_seen_subcommand_from run lock status list revoke' -l mismatch -x -a 'tell refuse ignore' -d 'what to do if other clients use different settings'
 # END generated

@@ -176,8 +176,15 @@ void table_init(struct table *table, size_t columns)
 
 void table_add(struct table *table, const char *const *texts)
 {
-	if (table->rows == TABLE_ROWS_MAX) {
-		return;
+	if (table->rows == table->room) {
+		void *cells = realloc((void *)table->cells,
+				      (2 * table->room + 16) * sizeof *table->cells);
+		if (cells == NULL) {
+			out_error(NULL, "out of memory: a row is missing");
+			return;
+		}
+		table->cells = cells;
+		table->room = 2 * table->room + 16;
 	}
 	for (size_t i = 0; i < table->columns; i++) {
 		table->cells[table->rows][i] = strdup(texts[i]);
@@ -240,5 +247,6 @@ void table_write(struct table *table, FILE *file)
 			free(table->cells[row][i]);
 		}
 	}
-	table->rows = 0;
+	free((void *)table->cells);
+	table_init(table, table->columns);
 }

@@ -67,12 +67,11 @@ bool out_flush(void);
 /* ---- Tables ---------------------------------------------------------------------------------- */
 
 #define TABLE_COLUMNS_MAX 10
-#define TABLE_ROWS_MAX 200
 
 struct table {
 	size_t columns;
-	size_t rows;
-	char *cells[TABLE_ROWS_MAX][TABLE_COLUMNS_MAX];
+	size_t rows, room;
+	char *(*cells)[TABLE_COLUMNS_MAX];
 };
 
 /* Start a table with this many columns. The first row is the head. */

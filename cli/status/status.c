@@ -161,6 +161,10 @@ static void print_name(const struct view *view)
 		printf(", together with %s", shown);
 	}
 	printf("\n");
+	if (view->holder.state == HOLDER_FREE && strpbrk(view->name, "*?[") != NULL) {
+		printf("this name is not a pattern: to search for locks, use 'redlock list "
+		       "PATTERN'\n");
+	}
 	clients_print(&view->clients);
 	if (view->holder.state != HOLDER_UNKNOWN &&
 	    !majority_blocked(&view->inspection.majority, view->inspection.refused)) {

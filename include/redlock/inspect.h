@@ -390,6 +390,112 @@ typedef void (*redlock_clients_cb)(struct redlock_client *client, int status,
 REDLOCK_API int redlock_find_clients(struct redlock_client *client, const void *resource,
 				     size_t resource_len, redlock_clients_cb cb, void *data);
 
+/* ---- redlock_find_locks(3): list the distributed locks that are held, or revoke one ---------- */
+
+/* The state of the lease on a lock. The values never change. */
+enum redlock_lease_state {
+	/* A client holds the lease, or did until it died. */
+	REDLOCK_LEASE_HELD = 0,
+	/* The lease was revoked, and the lock is free when its remaining time has passed. */
+	REDLOCK_LEASE_REVOKED = 1,
+	/* The key is the record of a finished job. See redlock_remember(). */
+	REDLOCK_LEASE_RECORD = 2
+};
+
+/* A lock and one of its holders. */
+struct redlock_lock_info {
+	/* The NUL-terminated name of the lock, without the key format. Permit 3 of the semaphore
+	 * "a" is the lock "a#3". */
+	const char *resource;
+	/* The length of that name, which can contain any byte. */
+	size_t resource_len;
+	/* The state of the lease. */
+	enum redlock_lease_state state;
+	/* The number of clients in the queue. Clients that wait by polling are not counted. */
+	size_t waiting;
+	/* The holder and its remaining time, as described in redlock_find_clients(3). However, the
+	 * two functions report different values as its @lease. */
+	const struct redlock_client_info *holder;
+};
+
+/* The result of redlock_find_locks() or redlock_revoke(). It is valid only until the callback
+ * returns. */
+struct redlock_locks {
+	/* The number of nodes. */
+	size_t node_count;
+	/* The number of nodes that answered every question. */
+	size_t answers;
+	/* The address and the error of a node that did not, or an empty string. */
+	const char *error;
+	/* The code of that error. */
+	enum redlock_node_error error_code;
+	/* The number of elements in @locks. */
+	size_t count;
+	/* The locks, ordered by name. A shared lock has one element for each reader, up to 100. */
+	const struct redlock_lock_info *const *locks;
+};
+
+/* The callback that receives the result of redlock_find_locks() or redlock_revoke(). */
+typedef void (*redlock_locks_cb)(struct redlock_client *client, int status,
+				 const struct redlock_locks *locks, void *data);
+
+/* The callback that is told roughly how many keys have been searched on each node so far. */
+typedef void (*redlock_scan_cb)(struct redlock_client *client, uint64_t keys, void *data);
+
+/**
+ * Lists the locks in the client's key format that are held on a quorum of the nodes.
+ *
+ * The query does not modify the nodes. It searches their keys with SCAN, a thousand at a time, and
+ * calls @on_scan after each batch unless that is NULL. The node's user needs the permissions +scan
+ * and +strlen. A lock that is held during the whole search is always listed, provided that the
+ * nodes of its quorum answer.
+ *
+ * Only owner tokens that this library has generated are recognized. The lock of another library, or
+ * one with a token that the program has supplied, looks like application data and is not listed.
+ *
+ * Returns 0 if the operation was started. Otherwise no callback is called, and the function returns
+ * REDLOCK_EINVAL if @client or @cb is NULL, REDLOCK_ECLOSED or REDLOCK_ENOMEM.
+ *
+ * @cb receives the status 0 on success, or one of the following errors:
+ *
+ *   REDLOCK_ENOQUORUM  Too few nodes answered or can vote, so locks may be missing from the list.
+ *   REDLOCK_ECLOSED    redlock_client_close() was called.
+ *   REDLOCK_ENOMEM     Memory could not be allocated.
+ */
+REDLOCK_API int redlock_find_locks(struct redlock_client *client, redlock_scan_cb on_scan,
+				   redlock_locks_cb cb, void *data);
+
+/**
+ * Ends the leases that other clients have on @resource, without giving the lock a second holder.
+ *
+ * This revokes the lease of the writer, of all readers, or of all permits of a semaphore with that
+ * name. A lease on several resources is revoked on all of them, which takes the same search as
+ * redlock_find_locks().
+ *
+ * The holder's next renewal fails, and it is notified as for any other loss. No client can acquire
+ * the lock until the lease would have expired, even if the holder releases it. A holder that
+ * ignores the loss, and works beyond that time, can be stopped only by fencing tokens. The record
+ * of a finished job is deleted immediately.
+ *
+ * The result lists what was revoked, and is empty if @resource was not held. The remaining time of
+ * each holder is the time until the lock is free.
+ *
+ * Returns 0 if the operation was started. Otherwise no callback is called, and the function returns
+ * the same errors as redlock_find_clients().
+ *
+ * @cb receives the status 0 on success, or one of the following errors:
+ *
+ *   REDLOCK_ENOQUORUM   Too few nodes answered or can vote, so a lease may go on. That is safe,
+ *                       and the call can be repeated.
+ *   REDLOCK_EOTHERDATA  Nothing was changed, because the key has no expiry or a value that this
+ *                       library has not generated, or because its token is in too many keys.
+ *   REDLOCK_ECLOSED     redlock_client_close() was called.
+ *   REDLOCK_ENOMEM      Memory could not be allocated.
+ */
+REDLOCK_API int redlock_revoke(struct redlock_client *client, const void *resource,
+			       size_t resource_len, redlock_scan_cb on_scan, redlock_locks_cb cb,
+			       void *data);
+
 #ifdef __cplusplus
 }
 #endif

@@ -77,6 +77,16 @@ static struct rlk_name *name_of(struct redlock_client *client, size_t len)
 	return name;
 }
 
+uint16_t rlk_key_tail_len(const struct redlock_client *client)
+{
+	const char *format = client->key_format;
+
+	while (format[0] != '%' || format[1] != 's') {
+		format += format[0] == '%' ? 2 : 1;
+	}
+	return (uint16_t)rlk_format_key(format + 2, "", 0, NULL);
+}
+
 struct rlk_name *rlk_key(struct redlock_client *client, const void *resource, size_t given_len)
 {
 	size_t len = rlk_name_len(resource, given_len);

@@ -27,6 +27,7 @@ struct rlk_neighbor {
 
 struct rlk_neighbors {
 	unsigned count;
+	uint32_t max_ttl_ms; /* The highest of any other client that the nodes have recorded. */
 	uint64_t culprit;    /* The profile that has last hindered a round. */
 	uint64_t blocked_us; /* Since when a loose notice has blocked all acquires; or 0. */
 	struct rlk_neighbor at[RLK_NEIGHBORS_MAX];

@@ -21,6 +21,7 @@ struct rlk_finding {
 	uint32_t rtt_us;
 	int64_t remaining_ms;
 	int32_t in_line;
+	uint64_t cursor; /* The question, for RLK_LOOK_SCAN. */
 	size_t owner_len;
 	char owner[RLK_OWNER_MAX]; /* The beginning of it, if it is longer. */
 };
@@ -39,7 +40,13 @@ struct rlk_survey {
 	bool settled; /* The asker knows enough: see rlk_survey_settle(). */
 	bool tries;   /* Have each node say, too, whether it would grant a lock: node->refusal. */
 	uint8_t look; /* What to ask for: enum rlk_look. */
-	uint16_t tail_len; /* As in struct rlk_command. */
+	bool revokes; /* Send REVOKE, whose answer has the mark as the owner. */
+	/* These five are as in struct rlk_command, where the text is the token. */
+	uint16_t tail_len;
+	uint32_t ttl_ms, longest_ms;
+	const char *text;
+	size_t text_len;
+	void *data; /* The asker's. */
 	/* An answer or an error, also to TRY; may be NULL. Never called after done. */
 	void (*heard)(struct rlk_survey *survey, unsigned node, const struct rlk_answer *answer);
 	/* All is known, or as much as will be; called once. */
@@ -65,6 +72,12 @@ static inline size_t rlk_survey_size(const struct rlk_cluster *cluster)
  */
 void rlk_survey_start(struct rlk_survey *survey, struct rlk_cluster *cluster,
 		      struct rlk_name *name);
+/* Start a copy of @model, with a copy of its text and another reference to @name, which may be
+ * NULL. The survey frees itself. Returns NULL if out of memory. */
+struct rlk_survey *rlk_survey_spawn(const struct rlk_survey *model, struct rlk_cluster *cluster,
+				    struct rlk_name *name);
+/* Do not ask these nodes. Call this right after the start. */
+void rlk_survey_skip(struct rlk_survey *survey, uint32_t nodes);
 /* Wait for no other node: done() follows soon. heard() may call this. */
 void rlk_survey_settle(struct rlk_survey *survey);
 /* End all surveys, as closed. */

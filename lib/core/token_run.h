@@ -3,11 +3,13 @@
  * A lock with unless_held that renews its lease writes two things into its token (g is 0, v is 15):
  *
  *   letters 11 to 16  when it asked for the lock: the seconds of its Unix time, modulo 2^24
- *   letters 27 to 32  "runisr" while the job is running, and "runiso" once it is over
+ *   letters 27 to 32  "runisr" while the job is running; once it is over, "runisl" if the lease was
+ *                     kept or left, and "runiso" if it has become a record
  *
- * Both forms are the same token. The client only ever has the first; the nodes turn it into the
- * second when the lease is kept, left or remembered. To other clients, either is as good as random,
- * and one in 8 million of their tokens has such an ending by chance. */
+ * All forms are the same token. The client only ever has the first, and the nodes turn it into the
+ * others. Another process may adopt a lease that was left, so only a record is safe to delete. To
+ * other clients, each form is as good as random, and one in 5 million of their tokens has such an
+ * ending by chance. */
 #ifndef RLK_TOKEN_RUN_H
 #define RLK_TOKEN_RUN_H
 
@@ -16,14 +18,15 @@
 #include "ports.h"
 
 #define RLK_RUN_MARKER "runis"
+#define RLK_RECORD_ENDING "runiso"
 #define RLK_RUN_STATE_AT (RLK_TOKEN_LEN - 1)
 #define RLK_RUN_MARKER_AT (RLK_RUN_STATE_AT - (sizeof RLK_RUN_MARKER - 1))
 /* The same place as in every other token: see client/identity.h. */
 #define RLK_RUN_SINCE_AT 10
 #define RLK_RUN_SINCE_LEN 6
 
-/* The values of the last two are the letters in the token. */
-enum rlk_run { RLK_RUN_UNMARKED, RLK_RUN_RUNNING = 'r', RLK_RUN_DONE = 'o' };
+/* The values of the last three are the letters in the token. */
+enum rlk_run { RLK_RUN_UNMARKED, RLK_RUN_RUNNING = 'r', RLK_RUN_LEFT = 'l', RLK_RUN_DONE = 'o' };
 
 /* Returns true if this library, in any version, may have generated @token. */
 static inline bool rlk_token_is_generated(const char *token, size_t len)
@@ -41,7 +44,7 @@ static inline enum rlk_run rlk_token_run(const char *token, size_t len)
 {
 	if (len != RLK_TOKEN_LEN ||
 	    (token[RLK_RUN_STATE_AT] != RLK_RUN_RUNNING &&
-	     token[RLK_RUN_STATE_AT] != RLK_RUN_DONE) ||
+	     token[RLK_RUN_STATE_AT] != RLK_RUN_LEFT && token[RLK_RUN_STATE_AT] != RLK_RUN_DONE) ||
 	    memcmp(token + RLK_RUN_MARKER_AT, RLK_RUN_MARKER, sizeof RLK_RUN_MARKER - 1) != 0 ||
 	    !rlk_token_is_generated(token, len)) {
 		return RLK_RUN_UNMARKED;
@@ -49,7 +52,7 @@ static inline enum rlk_run rlk_token_run(const char *token, size_t len)
 	return (enum rlk_run)token[RLK_RUN_STATE_AT];
 }
 
-/* Returns true if two tokens of @len bytes are equal, or the two forms of one token. */
+/* Returns true if two tokens of @len bytes are equal, or two forms of one token. */
 static inline bool rlk_token_is_same(const char *a, const char *b, size_t len)
 {
 	return memcmp(a, b, len) == 0 ||

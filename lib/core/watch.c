@@ -6,6 +6,7 @@
  *   done                          skip
  *   running, since this period    watch the key for a sign of life, and then skip
  *   running, since an earlier one an error: that run has not finished
+ *   revoked (token_mark.h)        an error: the job was interrupted
  *   no marker                     skip: an older client, or a lease that is not renewed
  *   not a generated token         an error, if the job's machines use only generated ones
  *
@@ -17,7 +18,7 @@
 #include "watch.h"
 
 #include "holder.h"
-#include "token_run.h"
+#include "token_mark.h"
 #include "validity.h"
 
 /* A token has the time in whole seconds. */
@@ -41,8 +42,9 @@ static uint32_t find_nodes(const struct rlk_survey *survey, const char *token)
 static bool says_done(const struct rlk_survey *survey, uint32_t nodes)
 {
 	for (unsigned i = 0; i < survey->node_count; i++) {
-		if ((nodes >> i & 1) != 0 &&
-		    rlk_token_run(survey->findings[i].owner, RLK_TOKEN_LEN) == RLK_RUN_DONE) {
+		enum rlk_run run = rlk_token_run(survey->findings[i].owner, RLK_TOKEN_LEN);
+
+		if ((nodes >> i & 1) != 0 && (run == RLK_RUN_DONE || run == RLK_RUN_LEFT)) {
 			return true;
 		}
 	}
@@ -111,6 +113,9 @@ enum rlk_verdict_on_run rlk_watch_begin(struct rlk_run_watch *watch,
 	if (watch->expects_generated && !rlk_token_is_generated(holder->owner, holder->owner_len)) {
 		return RLK_WATCH_OTHER_DATA;
 	}
+	if (rlk_token_is_mark(holder->owner, holder->owner_len)) {
+		return RLK_WATCH_GAVE_UP;
+	}
 	if (rlk_token_run(holder->owner, holder->owner_len) == RLK_RUN_UNMARKED ||
 	    rlk_watch_is_done(survey, holder)) {
 		return RLK_WATCH_SKIP;
@@ -131,6 +136,7 @@ enum rlk_verdict_on_run rlk_watch_go_on(struct rlk_run_watch *watch,
 {
 	const struct rlk_cluster *cluster = survey->cluster;
 	uint32_t nodes = find_nodes(survey, watch->token);
+	char mark[RLK_TOKEN_LEN];
 	uint64_t age_ms;
 
 	if (says_done(survey, nodes) || note_keys(watch, survey, nodes)) {
@@ -138,6 +144,10 @@ enum rlk_verdict_on_run rlk_watch_go_on(struct rlk_run_watch *watch,
 	}
 	if (rlk_holder_may_hold(survey, nodes)) {
 		return RLK_WATCH_ON;
+	}
+	rlk_token_mark_write(mark, watch->token);
+	if (find_nodes(survey, mark) != 0) {
+		return RLK_WATCH_GAVE_UP;
 	}
 	if (!was_released(watch, survey, nodes)) {
 		return RLK_WATCH_DIED;

@@ -1,27 +1,23 @@
 /* find_clients.c - redlock_find_clients(): the clients that hold a resource or wait for it.
  *
- * This takes two surveys. The first asks each node for its owner tokens, and a token counts if a
- * quorum reports it. If any token is from this library, the second asks each node for its
- * connections, whose names describe the client that created the token. See client/identity.h. */
+ * Each node is asked for its owner tokens, and a token counts if a quorum reports it. identify.c
+ * then finds the clients that created those tokens. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "../client/client.h"
-#include "../client/identity.h"
 #include "../client/loop.h"
 #include "../client/memory.h"
 #include "../core/survey.h"
-#include "../text/acl.h"
+#include "identify.h"
 
 #define DIGEST_LEN 8 /* Too short to reveal the token. */
 
 /* A client that holds the resource or waits for it, as the nodes have reported it so far. */
 struct party {
-	struct redlock_client_info info;
-	struct rlk_identity identity;
-	char digest[DIGEST_LEN + 1], head[RLK_TOKEN_HEAD_LEN + 1];
+	struct rlk_party who;
+	char digest[DIGEST_LEN + 1];
 	uint32_t node_mask; /* A bit mask of the nodes that report this client. */
 	uint64_t since_us;  /* When the client began to wait, by the clocks of the nodes. */
 	int64_t left_ms[REDLOCK_NODES_MAX];
@@ -33,7 +29,6 @@ struct parties {
 	struct redlock_client *client;
 	struct party *first; /* Unordered until sort() is called. */
 	size_t readers[REDLOCK_NODES_MAX], waiting[REDLOCK_NODES_MAX], answers;
-	char refusal[RLK_NODE_ERROR_MAX]; /* Why a node did not list its connections. */
 };
 
 /* ---- Parsing owner tokens -------------------------------------------------------------------- */
@@ -59,8 +54,8 @@ static struct party *find(struct parties *parties, enum redlock_role role, unsig
 	struct party *party;
 
 	for (party = parties->first; party != NULL; party = party->next) {
-		if (party->info.role == role && party->info.slot == slot &&
-		    strcmp(party->digest, digest) == 0 && strcmp(party->head, head) == 0) {
+		if (party->who.info.role == role && party->who.info.slot == slot &&
+		    strcmp(party->digest, digest) == 0 && strcmp(party->who.head, head) == 0) {
 			return party;
 		}
 	}
@@ -69,11 +64,11 @@ static struct party *find(struct parties *parties, enum redlock_role role, unsig
 		return NULL;
 	}
 	memset(party->left_ms, -1, sizeof party->left_ms);
-	party->info.role = role;
-	party->info.slot = slot;
+	party->who.info.role = role;
+	party->who.info.slot = slot;
 	snprintf(party->digest, sizeof party->digest, "%s", digest);
-	snprintf(party->head, sizeof party->head, "%s", head);
-	party->info.lease = (uint32_t)strtoul(digest, NULL, 16);
+	snprintf(party->who.head, sizeof party->who.head, "%s", head);
+	party->who.info.lease = (uint32_t)strtoul(digest, NULL, 16);
 	party->next = parties->first;
 	parties->first = party;
 	return party;
@@ -100,10 +95,10 @@ static bool note_line(struct parties *parties, unsigned node, const char *line)
 	if (party == NULL) {
 		return false;
 	}
-	party->info.nodes++;
+	party->who.info.nodes++;
 	party->node_mask |= UINT32_C(1) << node;
 	party->left_ms[node] = ms;
-	party->since_us = party->info.role == REDLOCK_ROLE_WAITING ? (uint64_t)ms : 0;
+	party->since_us = party->who.info.role == REDLOCK_ROLE_WAITING ? (uint64_t)ms : 0;
 	return true;
 }
 
@@ -119,42 +114,6 @@ static bool note_holders(struct parties *parties, unsigned node, const char *tex
 		text++;
 	}
 	return false;
-}
-
-static bool is_ours(const struct party *party)
-{
-	return strlen(party->head) == RLK_TOKEN_HEAD_LEN;
-}
-
-/* Returns true if any party has an owner token of this library. */
-static bool any_is_ours(const struct parties *parties)
-{
-	const struct party *party;
-
-	for (party = parties->first; party != NULL; party = party->next) {
-		if (is_ours(party)) {
-			return true;
-		}
-	}
-	return false;
-}
-
-/* ---- Parsing connections --------------------------------------------------------------------- */
-
-/* Parse a node's reply to CLIENT LIST. */
-static void note_connections(struct parties *parties, const char *text)
-{
-	const char *name, *mark;
-	struct party *party;
-
-	while ((name = rlk_identity_next(&text, &mark)) != NULL) {
-		for (party = parties->first; party != NULL; party = party->next) {
-			if (party->identity.pid == 0 &&
-			    memcmp(party->head, mark, RLK_MARK_LEN) == 0) {
-				rlk_identity_read(name, mark, &party->identity);
-			}
-		}
-	}
 }
 
 /* ---- The result ------------------------------------------------------------------------------ */
@@ -190,11 +149,11 @@ static bool comes_before(const struct party *a, const struct party *b,
 	    rlk_lists_any_agrees(lists, b->node_mask)) {
 		return rlk_lists_any_agrees(lists, a->node_mask);
 	}
-	if (a->info.role != b->info.role) {
-		return a->info.role < b->info.role;
+	if (a->who.info.role != b->who.info.role) {
+		return a->who.info.role < b->who.info.role;
 	}
-	if (a->info.slot != b->info.slot) {
-		return a->info.slot < b->info.slot;
+	if (a->who.info.slot != b->who.info.slot) {
+		return a->who.info.slot < b->who.info.slot;
 	}
 	return a->since_us != b->since_us ? a->since_us < b->since_us
 					  : strcmp(a->digest, b->digest) < 0;
@@ -221,66 +180,6 @@ static size_t sort(struct parties *parties)
 	return count;
 }
 
-static const char *why_unknown(const struct parties *parties, const struct party *party)
-{
-	if (party->identity.pid != 0) {
-		return "";
-	}
-	if (!is_ours(party)) {
-		return "its owner token comes from another library, or was supplied by the program";
-	}
-	return parties->refusal[0] != '\0' ? parties->refusal : "it is not connected any more";
-}
-
-static void complete(const struct parties *parties, struct party *party)
-{
-	uint64_t now_us = parties->client->cluster.ports->wall_us(parties->client);
-	struct redlock_client_info *info = &party->info;
-
-	info->remaining_ms = quorum_value(parties->client, party->left_ms);
-	info->asked_ms = -1;
-	if (info->role == REDLOCK_ROLE_WAITING) {
-		info->remaining_ms = -1;
-		info->asked_ms = (int64_t)(party->since_us / 1000);
-	} else if (party->identity.pid != 0) {
-		info->asked_ms = 1000 * (int64_t)rlk_asked_read(party->head + RLK_MARK_LEN,
-								now_us / 1000000);
-	}
-	info->host = party->identity.host;
-	info->user = party->identity.user;
-	info->purpose = party->identity.purpose;
-	info->pid = party->identity.pid;
-	info->unknown = why_unknown(parties, party);
-	party->head[8] = '\0'; /* A longer prefix would add no information. */
-	info->token = party->head;
-}
-
-/* Fill in @clients with the parties that are on a quorum of the nodes. The caller must free
- * @clients->clients. Returns false if out of memory. */
-static bool list_parties(struct parties *parties, struct redlock_clients *clients)
-{
-	const struct redlock_client_info **list;
-	size_t i, count = sort(parties);
-	struct party *party;
-
-	/* NOLINTNEXTLINE(*-sizeof-expression): it is an array of pointers. */
-	list = rlk_calloc(parties->client, (count + 1) * sizeof *list);
-	clients->clients = list;
-	if (list == NULL) {
-		return false;
-	}
-	for (i = 0, party = parties->first; i < count && party != NULL; i++, party = party->next) {
-		complete(parties, party);
-		list[i] = &party->info;
-		clients->permits += party->info.role == REDLOCK_ROLE_PERMIT;
-	}
-	clients->count = count;
-	clients->answers = parties->answers;
-	clients->readers = quorum_count(parties->client, parties->readers);
-	clients->waiting = quorum_count(parties->client, parties->waiting);
-	return true;
-}
-
 static void free_parties(struct parties *parties)
 {
 	struct party *party;
@@ -291,109 +190,68 @@ static void free_parties(struct parties *parties)
 	}
 }
 
-/* ---- Surveys --------------------------------------------------------------------------------- */
+/* ---- The search ------------------------------------------------------------------------------ */
 
 struct search {
 	redlock_clients_cb cb;
 	void *data;
 	int status;
 	struct parties parties;
+	struct rlk_identification all; /* The parties that are on a quorum of the nodes. */
+	const struct redlock_client_info **list; /* The same, in order. */
 };
 
-/* A survey of a search. It may outlive the search, since late answers refer to it. */
-struct look {
-	struct search *search;
-	struct redlock_client *client;
-	struct rlk_survey survey; /* Must be last, because it ends in a flexible array. */
-};
-
-static struct look *look_of(struct rlk_survey *survey)
+static void finish_search(struct rlk_identification *all, int status)
 {
-	return RLK_CONTAINER_OF(survey, struct look, survey);
-}
-
-static void gone(struct rlk_survey *survey)
-{
-	struct look *look = look_of(survey);
-	rlk_free(look->client, look);
-}
-
-/* @survey is a template with the members that differ between the two surveys. Returns false if out
- * of memory. */
-static bool start_survey(struct search *search, struct rlk_name *name,
-			 const struct rlk_survey *survey)
-{
-	struct redlock_client *client = search->parties.client;
-	struct look *look = rlk_calloc(client, offsetof(struct look, survey) +
-						       rlk_survey_size(&client->cluster));
-
-	if (look == NULL) {
-		return false;
-	}
-	look->search = search;
-	look->client = client;
-	look->survey = *survey;
-	look->survey.gone = gone;
-	rlk_survey_start(&look->survey, &client->cluster, name);
-	rlk_client_wake(client);
-	return true;
-}
-
-static void finish_search(struct search *search)
-{
-	struct redlock_client *client = search->parties.client;
+	struct search *search = RLK_CONTAINER_OF(all, struct search, all);
+	struct redlock_client *client = all->client;
 	struct redlock_clients clients = {
 		.node_count = client->shown_count,
 		.quorum = rlk_lists_fewest(&client->cluster.lists),
+		.answers = search->parties.answers,
+		.count = all->count,
+		.clients = search->list,
+		.readers = quorum_count(client, search->parties.readers),
+		.waiting = quorum_count(client, search->parties.waiting),
 	};
 
-	if (!list_parties(&search->parties, &clients)) {
-		search->status = REDLOCK_ENOMEM;
+	for (size_t i = 0; i < all->count; i++) {
+		clients.permits += search->list[i]->role == REDLOCK_ROLE_PERMIT;
 	}
-	search->cb(client, search->status, &clients, search->data);
-	rlk_free(client, (void *)clients.clients);
+	search->cb(client, status, &clients, search->data);
+	rlk_free(client, (void *)search->list);
+	rlk_free(client, (void *)all->parties);
 	free_parties(&search->parties);
 	rlk_free(client, search);
 }
 
-/* ---- Second survey: connections -------------------------------------------------------------- */
-
-static void note_refusal(struct parties *parties, unsigned node, const struct rlk_answer *answer)
+/* Returns false if out of memory. */
+static bool list_parties(struct search *search)
 {
-	if (rlk_acl_has_command(parties->client->link[node].lacks, "+client")) {
-		snprintf(parties->refusal, sizeof parties->refusal,
-			 "the user of the nodes lacks the permission +client|list");
-	} else {
-		snprintf(parties->refusal, sizeof parties->refusal, "CLIENT LIST: %.*s",
-			 (int)answer->text_len, answer->text);
+	struct rlk_identification *all = &search->all;
+	size_t count = sort(&search->parties);
+	struct party *party = search->parties.first;
+
+	search->list = rlk_calloc(all->client, (count + 1) * sizeof(void *));
+	all->parties = rlk_calloc(all->client, (count + 1) * sizeof(void *));
+	if (search->list == NULL || all->parties == NULL) {
+		return false;
 	}
-}
+	for (; all->count < count && party != NULL; all->count++, party = party->next) {
+		struct redlock_client_info *info = &party->who.info;
+		bool waits = info->role == REDLOCK_ROLE_WAITING;
 
-static void on_connections(struct rlk_survey *survey, unsigned node,
-			   const struct rlk_answer *answer)
-{
-	struct parties *parties = &look_of(survey)->search->parties;
-
-	if (answer->kind == RLK_ERROR) {
-		note_refusal(parties, node, answer);
-	} else if (answer->kind == RLK_VALUE && answer->text != NULL) {
-		note_connections(parties, answer->text);
+		info->remaining_ms = waits ? -1 : quorum_value(all->client, party->left_ms);
+		info->asked_ms = (int64_t)(party->since_us / 1000);
+		search->list[all->count] = info;
+		all->parties[all->count] = &party->who;
 	}
+	return true;
 }
 
-static void done_connections(struct rlk_survey *survey, bool closed)
+static void heard(struct rlk_survey *survey, unsigned node, const struct rlk_answer *answer)
 {
-	struct search *search = look_of(survey)->search;
-
-	search->status = closed ? rlk_client_refusal(search->parties.client) : search->status;
-	finish_search(search);
-}
-
-/* ---- First survey: owner tokens -------------------------------------------------------------- */
-
-static void on_holders(struct rlk_survey *survey, unsigned node, const struct rlk_answer *answer)
-{
-	struct search *search = look_of(survey)->search;
+	struct search *search = survey->data;
 
 	if (answer->kind == RLK_VALUE && answer->text != NULL &&
 	    !note_holders(&search->parties, node, answer->text)) {
@@ -401,54 +259,44 @@ static void on_holders(struct rlk_survey *survey, unsigned node, const struct rl
 	}
 }
 
-static void done_holders(struct rlk_survey *survey, bool closed)
+static void done(struct rlk_survey *survey, bool closed)
 {
-	static const struct rlk_survey connections = {
-		.look = RLK_LOOK_CLIENTS, .heard = on_connections, .done = done_connections};
-	struct search *search = look_of(survey)->search;
+	struct search *search = survey->data;
+	int status = closed ? rlk_client_refusal(search->all.client) : search->status;
 
-	search->status = closed ? rlk_client_refusal(search->parties.client) : search->status;
-	if (search->status != 0 || !any_is_ours(&search->parties)) {
-		finish_search(search);
-	} else if (!start_survey(search, NULL, &connections)) {
-		search->status = REDLOCK_ENOMEM;
-		finish_search(search);
+	if (status == 0 && list_parties(search)) {
+		rlk_identify(&search->all);
+	} else {
+		finish_search(&search->all, status != 0 ? status : REDLOCK_ENOMEM);
 	}
-}
-
-/* Returns the length of the suffix that the key format appends to a name. */
-static uint16_t tail_len(const char *format)
-{
-	while (format[0] != '%' || format[1] != 's') {
-		format += format[0] == '%' ? 2 : 1;
-	}
-	return (uint16_t)rlk_format_key(format + 2, "", 0, NULL);
 }
 
 int redlock_find_clients(struct redlock_client *client, const void *resource, size_t resource_len,
 			 redlock_clients_cb cb, void *data)
 {
-	struct rlk_survey holders = {
-		.look = RLK_LOOK_HOLDERS, .heard = on_holders, .done = done_holders};
+	struct rlk_survey holders = {.look = RLK_LOOK_HOLDERS, .heard = heard, .done = done};
 	struct search *search;
 	struct rlk_name *name;
-	int refusal;
+	int status;
 
-	refusal =
-		cb == NULL ? REDLOCK_EINVAL : rlk_resource_refusal(client, resource, resource_len);
-	if (refusal != 0) {
-		return refusal;
+	status = cb == NULL ? REDLOCK_EINVAL : rlk_resource_refusal(client, resource, resource_len);
+	if (status != 0) {
+		return status;
 	}
-	holders.tail_len = tail_len(client->key_format);
-	search = rlk_calloc(client, sizeof *search);
+	holders.tail_len = rlk_key_tail_len(client);
+	holders.data = search = rlk_calloc(client, sizeof *search);
 	name = rlk_key(client, resource, resource_len);
-	if (search != NULL) {
-		*search = (struct search){.cb = cb, .data = data, .parties.client = client};
-	}
-	if (search == NULL || name == NULL || !start_survey(search, name, &holders)) {
+	if (search == NULL || name == NULL ||
+	    rlk_survey_spawn(&holders, &client->cluster, name) == NULL) {
 		rlk_free(client, name);
 		rlk_free(client, search);
 		return REDLOCK_ENOMEM;
 	}
+	rlk_name_drop(&client->cluster, name);
+	*search = (struct search){.cb = cb,
+				  .data = data,
+				  .parties.client = client,
+				  .all = {.client = client, .done = finish_search}};
+	rlk_client_wake(client);
 	return 0;
 }

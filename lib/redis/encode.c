@@ -70,6 +70,8 @@ static enum rlk_script_id script_for_several(enum rlk_op op)
 		return RLK_SCRIPT_EXTEND_ALL;
 	case RLK_OP_RELEASE:
 		return RLK_SCRIPT_RELEASE_ALL;
+	case RLK_OP_REVOKE:
+		return RLK_SCRIPT_REVOKE;
 	default:
 		return RLK_SCRIPTS;
 	}
@@ -92,7 +94,21 @@ static enum rlk_script_id script_for_reader(enum rlk_op op)
 	}
 }
 
-/* Returns true if the keys may have the other form of a job's token. The holder of a running job
+static enum rlk_script_id script_for_look(const struct rlk_command *command)
+{
+	switch (command->look) {
+	case RLK_LOOK_HOLDERS:
+		return RLK_SCRIPT_HOLDERS;
+	case RLK_LOOK_SCAN:
+		return RLK_SCRIPT_SCAN_LOCKS;
+	case RLK_LOOK_LOCKS:
+		return RLK_SCRIPT_READ_LOCKS;
+	default:
+		return command->name != NULL ? RLK_SCRIPT_INSPECT : RLK_SCRIPTS;
+	}
+}
+
+/* Returns true if the keys may have another form of a job's token. The holder of a running job
  * knows that they do not, and an adopted lease has neither readers nor a fencing token. */
 static bool has_two_forms(const struct rlk_command *command)
 {
@@ -132,10 +148,9 @@ enum rlk_script_id rlk_wire_script(const struct rlk_command *command)
 	case RLK_OP_RELEASE:
 		return RLK_SCRIPT_RELEASE;
 	case RLK_OP_INSPECT:
-		if (command->look == RLK_LOOK_HOLDERS) {
-			return RLK_SCRIPT_HOLDERS;
-		}
-		return command->name != NULL ? RLK_SCRIPT_INSPECT : RLK_SCRIPTS;
+		return script_for_look(command);
+	case RLK_OP_REVOKE:
+		return RLK_SCRIPT_REVOKE;
 	case RLK_OP_TRY:
 	case RLK_OP_REMAINING:
 		break;
@@ -217,7 +232,7 @@ static void add_token(struct args *args, const struct rlk_command *command)
 {
 	if (command->finished) {
 		memcpy(args->done, command->token, RLK_TOKEN_LEN);
-		args->done[RLK_RUN_STATE_AT] = RLK_RUN_DONE;
+		args->done[RLK_RUN_STATE_AT] = command->stays ? RLK_RUN_LEFT : RLK_RUN_DONE;
 	}
 	add(args, command->finished ? args->done : command->token, command->token_len);
 }
@@ -362,13 +377,23 @@ static void add_ticket(struct args *args, const struct rlk_command *command)
 	add(args, args->ticket, RLK_TICKET_LEN);
 }
 
+static void add_look_args(struct args *args, const struct rlk_command *command)
+{
+	if (command->look != RLK_LOOK_OWNER) {
+		add_number(args, command->tail_len);
+	}
+	if (command->look == RLK_LOOK_SCAN) {
+		add_number(args, command->cursor);
+	} else if (command->look == RLK_LOOK_LOCKS) {
+		add(args, command->token, command->token_len);
+	}
+}
+
 static void add_script_args(struct args *args, const struct rlk_command *command,
 			    const struct rlk_wire_node *node)
 {
 	if (command->op == RLK_OP_INSPECT) {
-		if (command->look == RLK_LOOK_HOLDERS) {
-			add_number(args, command->tail_len);
-		}
+		add_look_args(args, command);
 		return;
 	}
 	if (command->op == RLK_OP_JOIN) {
@@ -389,6 +414,10 @@ static void add_script_args(struct args *args, const struct rlk_command *command
 		return;
 	}
 	add_number(args, command->ttl_ms);
+	if (command->op == RLK_OP_REVOKE) {
+		add_number(args, command->longest_ms);
+		return;
+	}
 	if (rlk_wire_script(command) == RLK_SCRIPT_CONFIRM) {
 		add_ticket(args, command);
 		return;
@@ -451,6 +480,8 @@ static void encode_several(struct rlk_wire *wire, const struct rlk_command *comm
 	}
 	if (id == RLK_SCRIPT_TAKE_ALL) {
 		add_text(&args, command->op == RLK_OP_REPAIR ? "1" : "0");
+	} else if (id == RLK_SCRIPT_REVOKE) {
+		add_number(&args, command->longest_ms);
 	}
 	put_all(wire, &args);
 }

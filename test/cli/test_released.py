@@ -657,6 +657,19 @@ def test_a_stored_record_makes_the_other_version_skip_the_job(
     assert (skipped.code, skipped.out) == (0, "")
 
 
+@pytest.mark.parametrize("options", ["--also other", "--fence", "--shared", "--permits 1"])
+def test_a_holder_of_the_release_stops_before_its_revoked_lock_is_granted(
+    release: Version, options: str, urls: list[str]
+) -> None:
+    job = ["sh", "-c", "trap '' TERM; echo $$; exec sleep 600"]
+    holder = Program(*release.command, "run", "--ttl", "3s", *options.split(), "job", *job)
+    pid = until(lambda: holder.out).strip()
+    assert call(CURRENT, "revoke job").code == 0
+    wanted = {"--also other": "other", "--permits 1": "--permits 1 job"}.get(options, "job")
+    assert call(release, f"run {wanted} test ! -e /proc/{pid}/cwd").code == 0
+    assert holder.wait().code == 79
+
+
 def test_a_running_job_makes_the_other_version_skip_it(
     pair: tuple[Version, Version], durable: list[Server]
 ) -> None:

@@ -132,7 +132,8 @@ def test_a_list_without_a_node_is_named(monkeypatch):
 
 
 def test_every_verb_has_a_help():
-    for verb in ("run", "lock", "extend", "unlock", "status", "admit", "cluster", "help"):
+    for verb in ("run", "lock", "extend", "unlock", "status", "list", "revoke", "admit", "cluster",
+                 "help"):
         result = redlock(f"{verb} --help")
         assert (result.code, result.err) == (0, "")
         assert "Exit status" in result.out

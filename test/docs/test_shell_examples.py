@@ -11,18 +11,18 @@ import pytest
 
 import manual
 import readme
+from processes import Program, until
 from servers import program
 
 # A page, a text that identifies its example, and what that example prints exactly once.
 EXAMPLES = [
     ("recipes.md", "--once 10s", [" runs the job"]),
-    ("recipes.md", "unlock invoices", ["first run", "second run"]),
+    ("recipes.md", "revoke -q invoices", ["first run", "second run"]),
     ("recipes.md", "--quorum-wait", ["exported"]),
     ("recipes.md", "redlock extend", ["released"]),
     ("recipes.md", "--permits", [f"film {film} in slot " for film in range(1, 7)]),
     ("recipes.md", "--also", ["archive/letter"]),
     ("recipes.md", "--shared", ["reader 1", "reader 2", "now one writes"]),
-    ("troubleshooting.md", "status report", ["report: held by ", "redlock, process "]),
 ]
 TOO_EARLY = re.compile(
     r"lock .* restarted node, votes in \d+ s\. Next: wait for the startup delay$")
@@ -53,14 +53,6 @@ def test_a_recipe_does_not_run_its_input_as_shell_code(urls, place, containing):
     assert not (place / "ran").exists()
 
 
-@pytest.mark.parametrize("separator", [",", " "])
-def test_one_command_frees_the_lock_of_a_dead_holder(urls, monkeypatch, separator):
-    monkeypatch.setenv("REDLOCK_NODES", separator.join(urls))
-    run("redlock", "lock", "--ttl", "1m", "report")
-    run("sh", "-c", manual.block("docs/troubleshooting.md", "sh", containing="redlock unlock"))
-    run("redlock", "run", "-w", "10s", "report", "true")
-
-
 def test_a_lease_that_is_passed_on_again_in_python_outlives_its_sender(urls):
     code = manual.block("docs/python.md", "python", heading="Hand a lock to another process")
     code, changes = re.subn(r"release\(\)  # .* call (\S+) instead\.", r"\1", code)
@@ -69,15 +61,30 @@ def test_a_lease_that_is_passed_on_again_in_python_outlives_its_sender(urls):
     assert subprocess.run(["redlock", "run", "-n", "import", "true"], check=False).returncode == 75
 
 
-def test_a_job_can_be_run_again_with_a_password_and_a_key_format(
-        installed, new_servers, place, monkeypatch):
-    """With the settings of deployments.md, and the two changes that the recipe asks for."""
-    (server,) = new_servers(1, "requirepass PASSWORD", fresh=True)
-    (place / "conf").write_text(f"nodes = redis://:PASSWORD@{server.address}\nkey-format = lock:%s")
+@pytest.fixture
+def operated(installed, new_servers, place, monkeypatch):
+    """A server with the user and the key format of operations.md."""
+    (server,) = new_servers(1, fresh=True)
+    rules = manual.block("docs/operations.md", containing="ACL SETUSER lock on")
+    for rule in re.findall(r"^ACL .*", rules, re.MULTILINE):
+        server.ask(*rule.split())
+    url = f"redis://lock:PASSWORD@{server.address}"
+    (place / "conf").write_text(f"nodes = {url}\nkey-format = lock:%s", encoding="utf-8")
     monkeypatch.setenv("REDLOCK_CONFIG", str(place / "conf"))
     run("redlock", "admit")
-    code = manual.block("docs/recipes.md", containing="unlock invoices")
-    code = re.sub(r"=.+ # .* (\S+)\.\n", r"=\1\n", code).replace("HOST", server.address)
+
+
+def test_three_commands_clear_a_stuck_lock(operated):
+    stuck = Program("redlock", "run", "--ttl", "3s", "report", "sh", "-c", "echo $$; exec sleep 60")
+    job = until(lambda: stuck.out).strip()
+    said = run("sh", "-ec", manual.block("docs/troubleshooting.md", "sh", containing="revoke"))
+    assert said.count(f"process {stuck.pid} of ") == 3
+    run("redlock", "run", "-w", "10s", "report", "test", "!", "-e", f"/proc/{job}/cwd")
+    assert stuck.wait().code == 79
+
+
+def test_a_job_can_be_run_again_with_a_restricted_user(operated):
+    code = manual.block("docs/recipes.md", containing="revoke -q invoices")
     assert run("sh", "-c", code) == "first run\nsecond run\n"
 
 

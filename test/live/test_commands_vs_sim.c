@@ -247,7 +247,11 @@ START_TEST(whatever_another_program_keeps_there_is_another_owners)
 			server_do(twin.server, "SET " OTHER " %s", command.token);
 		}
 		reply = twin_ask(&command, false, &answer);
-		ck_assert_int_eq(answer.kind, command.op == RLK_OP_REMAINING ? RLK_VALUE : RLK_NO);
+		ck_assert_int_eq(answer.kind,
+				 command.op == RLK_OP_REMAINING || command.op == RLK_OP_REVOKE
+					 ? RLK_VALUE
+					 : RLK_NO);
+		ck_assert(!answer.held);
 		ck_assert(left_ms < 0 ? answer.remaining_ms == -1
 				      : command.op != RLK_OP_JOIN || answer.remaining_ms > left_ms);
 		freeReplyObject(reply);

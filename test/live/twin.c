@@ -1,7 +1,7 @@
 /* twin.c - a real server, the commands that it gets, and its subscribers. */
 #include "twin.h"
 
-#include "core/token_run.h"
+#include "core/token_mark.h"
 
 #include "client/client.h"
 #include "client/memory.h"
@@ -32,10 +32,12 @@ const struct twin_kind twin_kinds[TWIN_KINDS] = {
 	 .ops = {VOTES, RLK_OP_JOIN}},
 	{"queued, fenced", .queued = true, .fenced = true, .op_count = 5,
 	 .ops = {VOTES, RLK_OP_JOIN}},
-	{"job", .is_job = true, .op_count = 3,
-	 .ops = {RLK_OP_ACQUIRE, RLK_OP_EXTEND, RLK_OP_RELEASE}},
-	{"job, several", .is_job = true, .several = true, .op_count = 3,
-	 .ops = {RLK_OP_ACQUIRE, RLK_OP_EXTEND, RLK_OP_RELEASE}},
+	{"job", .is_job = true, .op_count = 4,
+	 .ops = {RLK_OP_ACQUIRE, RLK_OP_EXTEND, RLK_OP_RELEASE, RLK_OP_REVOKE}},
+	{"job, several", .is_job = true, .several = true, .op_count = 4,
+	 .ops = {RLK_OP_ACQUIRE, RLK_OP_EXTEND, RLK_OP_RELEASE, RLK_OP_REVOKE}},
+	{"revocation", .op_count = 1, .ops = {RLK_OP_REVOKE}},
+	{"revocation, several", .several = true, .op_count = 1, .ops = {RLK_OP_REVOKE}},
 };
 
 static const char *const tokens[TWIN_OWNERS] = {"ghghghghghghghghghghghghghghghgh",
@@ -170,6 +172,7 @@ static struct rlk_command for_job(struct rlk_command command, unsigned owner)
 struct rlk_command twin_command(const struct twin_kind *kind, enum rlk_op op, unsigned owner,
 				unsigned name)
 {
+	static char mark[RLK_TOKEN_LEN + 1];
 	struct rlk_command command = {
 		.op = op,
 		.name = names[kind->several ? TWIN_NAMES : name],
@@ -185,7 +188,16 @@ struct rlk_command twin_command(const struct twin_kind *kind, enum rlk_op op, un
 		.ticket = {TWIN_WAITERS - owner, kind->queued ? owner + 1 : 0, 9000},
 	};
 
-	return kind->is_job ? for_job(command, owner) : command;
+	command = kind->is_job ? for_job(command, owner) : command;
+	if (op == RLK_OP_REVOKE) {
+		rlk_token_mark_write(mark, command.token_len == RLK_TOKEN_LEN
+						   ? command.token
+						   : RLK_LEASE_OF_READERS);
+		command.token = mark;
+		command.token_len = RLK_TOKEN_LEN;
+		command.finished = false;
+	}
+	return command;
 }
 
 redisReply *twin_ask(const struct rlk_command *command, bool native, struct rlk_answer *answer)

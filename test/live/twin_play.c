@@ -109,7 +109,7 @@ static bool are_alike(const struct rlk_answer *a, const struct rlk_answer *b, en
 	if (a->kind != b->kind || a->kind == RLK_ERROR) {
 		return a->kind == b->kind;
 	}
-	if (op == RLK_OP_INSPECT) {
+	if (op == RLK_OP_INSPECT || op == RLK_OP_REVOKE) {
 		return a->in_line == b->in_line && a->held == b->held &&
 		       (!a->held ||
 			(a->text_len == b->text_len && memcmp(a->text, b->text, a->text_len) == 0 &&

@@ -249,9 +249,9 @@ void sim_rules_ended(const struct sim_lock *lock)
 {
 	const struct sim_client *client = lock->client;
 	/* Law of loss: an address that leads to another server looks like a node whose keys were
-	 * deleted. */
+	 * deleted, and so does a revocation. */
 	bool is_lost =
-		(sim->forgot || has_erasures() ||
+		(sim->forgot || sim->revokes || has_erasures() ||
 		 sim_was_astray(client, lock->leases[0].since_us - lock->leases[0].ttl_us)) &&
 		lock->core->reason == REDLOCK_ELOST;
 

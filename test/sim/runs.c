@@ -1,6 +1,6 @@
 /* runs.c - what a node does with the token of a job that is done: lib/core/token_run.h.
  *
- * sim_key_is() takes both forms of such a token for the same, as the scripts run_*.lua do. So the
+ * sim_key_is() takes all forms of such a token for the same, as the scripts run_*.lua do. So the
  * ordinary commands serve, and only the marking is left to do. */
 #include "core/token_run.h"
 #include "sim.h"
@@ -36,7 +36,8 @@ enum rlk_answer_kind sim_run_mark_done(struct sim_server *server, const struct s
 	}
 	for (unsigned i = 0; i < SIM_PARTS_MAX && i < sim_command_parts(command); i++) {
 		if (ours[i] != NULL) {
-			ours[i]->token[RLK_RUN_STATE_AT] = RLK_RUN_DONE;
+			ours[i]->token[RLK_RUN_STATE_AT] =
+				command->stays ? RLK_RUN_LEFT : RLK_RUN_DONE;
 		} else {
 			kind = RLK_NO;
 		}

@@ -14,15 +14,11 @@
 const char *sim_op_name(enum rlk_op op)
 {
 	static const char *const names[] = {
-		[RLK_OP_ACQUIRE] = "acquire",
-		[RLK_OP_EXTEND] = "extend",
-		[RLK_OP_REPAIR] = "repair",
-		[RLK_OP_RELEASE] = "release",
-		[RLK_OP_REMAINING] = "remaining",
-		[RLK_OP_ADVANCE] = "advance",
-		[RLK_OP_JOIN] = "join the line for",
-		[RLK_OP_INSPECT] = "inspect",
-		[RLK_OP_TRY] = "say whether it grants",
+		[RLK_OP_ACQUIRE] = "acquire",	     [RLK_OP_EXTEND] = "extend",
+		[RLK_OP_REPAIR] = "repair",	     [RLK_OP_RELEASE] = "release",
+		[RLK_OP_REMAINING] = "remaining",    [RLK_OP_ADVANCE] = "advance",
+		[RLK_OP_JOIN] = "join the line for", [RLK_OP_INSPECT] = "inspect",
+		[RLK_OP_REVOKE] = "revoke",	     [RLK_OP_TRY] = "say whether it grants",
 	};
 	return names[op];
 }
@@ -224,8 +220,16 @@ static void execute(struct sim_server *server, const struct sim_command *command
 {
 	struct sim_key *key;
 
+	if (sim_revoke_has_deleted(server, command)) {
+		answer->kind = RLK_NO;
+		return;
+	}
 	if (command->stays) {
 		answer->kind = sim_run_mark_done(server, command);
+		return;
+	}
+	if (command->op == RLK_OP_REVOKE) {
+		sim_revoke_execute(server, command, answer);
 		return;
 	}
 	if (command->part_count > 0) {
@@ -258,6 +262,8 @@ static void execute(struct sim_server *server, const struct sim_command *command
 		break;
 	case RLK_OP_TRY:
 		answer->kind = RLK_NO; /* The key is there, and another's. */
+		break;
+	case RLK_OP_REVOKE:
 		break;
 	}
 }
@@ -380,7 +386,8 @@ void sim_server_execute(struct sim_server *server, const struct sim_command *com
 		bool had = command->op == RLK_OP_EXTEND && sim_server_has(server, command);
 		bury_dead(server, command);
 		execute(server, command, answer);
-		if (command->finished && rlk_is_vote(command->op)) {
+		if (command->finished && rlk_is_vote(command->op) &&
+		    !sim_revoke_has_deleted(server, command)) {
 			sim_run_mark_done(server, command);
 		}
 		sim_fail_if(command->op == RLK_OP_EXTEND && answer->kind == RLK_YES && !had,

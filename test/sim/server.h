@@ -25,6 +25,14 @@ struct sim_reader {
 
 #define SIM_READERS 12
 
+/* The note that a revocation has deleted a job's record. */
+struct sim_deletion {
+	char lease_id[RLK_LEASE_ID_LEN];
+	uint64_t dies_ms;
+};
+
+#define SIM_DELETIONS 4
+
 /* The helper keys of a lock, as bits. */
 enum sim_helper {
 	SIM_LINE = 1,
@@ -47,6 +55,7 @@ struct sim_key {
 	uint64_t dies_ms; /* By the node's clock; 0: no key. */
 	bool stray;	  /* Set by a command of a connection that had gone. */
 	uint64_t fence;	  /* Highest fencing token of the name; 0: none. Lives on. */
+	struct sim_deletion deletions[SIM_DELETIONS];
 	unsigned reader_count;
 	struct sim_reader readers[SIM_READERS];
 	unsigned other_data;	 /* The helper keys in which an application has its data... */
@@ -239,6 +248,14 @@ struct sim_command {
 /* runs.c: let the keys that have the command's token say that its job is done. */
 enum rlk_answer_kind sim_run_mark_done(struct sim_server *server,
 				       const struct sim_command *command);
+
+/* server_revoke.c */
+void sim_revoke_execute(struct sim_server *server, const struct sim_command *command,
+			struct rlk_answer *answer);
+/* Is the command about a job's record that a revocation has deleted? */
+bool sim_revoke_has_deleted(struct sim_server *server, const struct sim_command *command);
+/* Does the key have the mark of the lease with this token, or of all readers? */
+bool sim_key_is_mark_of(const struct sim_key *key, const char *token, size_t len, bool shared);
 
 /* server_set.c: set the key, if it may be. */
 void sim_server_set(struct sim_server *server, struct sim_key *key,

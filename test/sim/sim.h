@@ -12,6 +12,7 @@
 #include "assumptions.h"
 #include "core/lock.h"
 #include "core/parts.h"
+#include "core/token_mark.h"
 #include "core/unless_held.h"
 #include "random.h"
 
@@ -433,6 +434,7 @@ struct sim {
 	bool names_differ;  /* No two clients have the same name for a server. */
 
 	bool forgot;	   /* A test has deleted keys, against SIM_VISIBLE_LOSS. */
+	bool revokes;	   /* A client has begun to revoke a lease. */
 	bool loose;	   /* A test has broken an assumption, and expects two holders. */
 	bool thorough;	   /* The judge looks at everything after every event. */
 	unsigned overlaps; /* How often there were two holders, if so. */

@@ -1,10 +1,10 @@
--- Extend the locks of a job, whose token has two forms (lib/core/token_run.h), and mark the job as
+-- Extend the locks of a job, whose token has several forms (lib/core/token_run.h), and mark the job as
 -- done if the caller's token says so. A job that is done never becomes running again.
 --
 -- KEYS     the locks
 -- ARGV     1 owner token, 2 TTL in ms
 -- Returns  1   extended
---          0   a key has another owner
+--          0   a key has another owner, or revoke.lua has deleted it
 --          -1  otherwise, if a key is missing
 
 --#include parts/is_same_run.lua
@@ -13,11 +13,13 @@ local owners, all = {}, true
 for i, key in ipairs(KEYS) do
   owners[i] = redis.call('GET', key)
   if owners[i] and not is_same_run(owners[i]) then return 0 end
+  if not owners[i] and redis.pcall('GET', key .. ':revoked:' .. string.sub(ARGV[1], 1, 24)) == ''
+    then return 0 end
   all = all and owners[i]
 end
 
 -- Mark the remaining keys even if some are missing, or they would refuse the repair.
-local is_done = string.sub(ARGV[1], 32) == 'o'
+local is_done = string.sub(ARGV[1], 32) ~= 'r'
 for i, key in ipairs(KEYS) do
   local ms = math.max(redis.call('PTTL', key), all and tonumber(ARGV[2]) or 1)
 

@@ -1,0 +1,149 @@
+/* locks.c - run a search for locks, and print them as a table or as JSON. */
+#include "locks.h"
+
+#include "../tool.h"
+#include "inspection.h"
+
+#include <inttypes.h>
+#include <string.h>
+#include <unistd.h>
+
+#define PROGRESS_EVERY_MS 250
+
+/* ---- The search ------------------------------------------------------------------------------ */
+
+static void on_scan(struct redlock_client *client, uint64_t keys, void *data)
+{
+	struct locks_search *search = data;
+	char line[80];
+	(void)client;
+	if (clock_ms() >= search->shown_ms + PROGRESS_EVERY_MS) {
+		search->shown_ms = clock_ms();
+		snprintf(line, sizeof line, "redlock: searched %" PRIu64 " keys", keys);
+		out_show_line(line, sizeof line);
+	}
+}
+
+static void on_found(struct redlock_client *client, int status, const struct redlock_locks *locks,
+		     void *data)
+{
+	struct locks_search *search = data;
+	(void)client;
+	out_hide_line();
+	for (size_t i = 0; i < locks->node_count && locks->answers == locks->node_count; i++) {
+		out_logged_in(i);
+	}
+	search->done = true;
+	if (status == REDLOCK_ENOMEM) {
+		out_error(NULL, "out of memory");
+		search->code = CODE_SYSTEM;
+	} else {
+		search->code = search->report(search, status, locks);
+	}
+}
+
+int locks_search(struct locks_search *search, struct args *args)
+{
+	bool shows_progress = isatty(STDERR_FILENO) && !args->manner.quiet;
+	struct session session;
+	int code = args_find_nodes(args);
+	if (code == 0) {
+		code = session_open(&session, args);
+	}
+	if (code != 0) {
+		return code;
+	}
+	search->args = args;
+	search->shown_ms = clock_ms();
+	int status =
+		search->start(search, session.client, shows_progress ? on_scan : NULL, on_found);
+	if (status == 0) {
+		session_run(&session, &search->done);
+	} else if (status == REDLOCK_EINVAL) {
+		search->code = out_usage(args->verb->name, "NAME: empty, or longer than 64 KiB");
+	} else {
+		out_error(NULL, "%s", redlock_strerror(status));
+		search->code = CODE_SYSTEM;
+	}
+	session_close(&session);
+	return out_flush() || search->code != CODE_OK ? search->code : CODE_OUTPUT;
+}
+
+/* ---- The result ------------------------------------------------------------------------------ */
+
+static const char *kind_of(const struct redlock_lock_info *lock)
+{
+	if (lock->state != REDLOCK_LEASE_HELD) {
+		return lock->state == REDLOCK_LEASE_REVOKED ? "revoked" : "finished";
+	}
+	return lock->holder->role == REDLOCK_ROLE_READER   ? "shared"
+	       : lock->holder->role == REDLOCK_ROLE_PERMIT ? "permit"
+							   : "exclusive";
+}
+
+static void add_lock(struct table *table, const struct redlock_lock_info *lock)
+{
+	char name[1024], left[32], waiting[32], asked[32], holder[900];
+	out_escape(name, sizeof name, lock->resource, lock->resource_len);
+	snprintf(left, sizeof left, "%.1f s", (double)lock->holder->remaining_ms / 1000);
+	snprintf(waiting, sizeof waiting, "%zu", lock->waiting);
+	clients_time(lock->holder->asked_ms, asked, sizeof asked);
+	clients_name(lock->holder, holder, sizeof holder);
+	const char *cells[] = {name, kind_of(lock), left, waiting, asked, holder};
+	table_add(table, cells);
+}
+
+void locks_print(const struct redlock_locks *locks)
+{
+	static const char *const head[] = {"NAME", "KIND", "LEFT", "WAITING", "ASKED AT", "HOLDER"};
+	struct table table;
+	if (locks->count == 0) {
+		return;
+	}
+	table_init(&table, sizeof head / sizeof *head);
+	table_add(&table, head);
+	for (size_t i = 0; i < locks->count; i++) {
+		add_lock(&table, locks->locks[i]);
+	}
+	table_write(&table, stdout);
+}
+
+void locks_json(const char *event, const struct redlock_locks *locks, int status, int code,
+		const char *message)
+{
+	struct json json;
+	json_begin(&json, stdout);
+	json_string(&json, "event", event);
+	json_string(&json, "status", redlock_status_name(status));
+	json_int(&json, "exit", code);
+	json_string(&json, "message", message);
+	json_uint(&json, "answers", locks->answers);
+	json_open(&json, "locks", '[');
+	for (size_t i = 0; i < locks->count; i++) {
+		const struct redlock_lock_info *lock = locks->locks[i];
+		json_open(&json, NULL, '{');
+		json_string(&json, "name", lock->resource);
+		json_string(&json, "kind", kind_of(lock));
+		json_int(&json, "remaining_ms", lock->holder->remaining_ms);
+		json_uint(&json, "waiting", lock->waiting);
+		clients_json_of(&json, "holder", lock->holder);
+		json_close(&json, '{');
+	}
+	json_close(&json, '[');
+	json_end(&json);
+}
+
+void locks_describe_answers(const struct redlock_locks *locks, char *text, size_t size)
+{
+	char shown[512], error[800];
+	if (locks->error[0] == '\0') {
+		snprintf(
+			text, size,
+			"too few nodes can vote, so they may have lost keys: see 'redlock status'");
+		return;
+	}
+	out_escape_string(shown, sizeof shown, locks->error);
+	out_node_error(error, sizeof error, shown, locks->error_code);
+	snprintf(text, size, "%zu of %zu nodes answered; %s", locks->answers, locks->node_count,
+		 error);
+}
