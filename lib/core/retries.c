@@ -36,9 +36,12 @@ static bool might_grant(const struct rlk_lock *lock, unsigned i, int status, uin
 		return status == REDLOCK_ENOQUORUM && !is_supplied &&
 		       rlk_node_is_stale(node, lock->asked_us, now_us);
 	}
-	/* Other nodes' failures have kept rlk_fence_mend() from choosing a better token. */
+	/* Other nodes' failures have kept rlk_fence_mend() from choosing a better token, or the
+	 * attempts of rivals keep raising the node's floor, which is a split vote in effect. */
 	if (note->fence != RLK_FENCE_FINE) {
-		return rlk_round_reason(&lock->round) == RLK_NO_QUORUM;
+		return rlk_round_reason(&lock->round) == RLK_NO_QUORUM ||
+		       (status == REDLOCK_ENOQUORUM &&
+			(rlk_fence_out_of_reach(lock) >> i & 1) == 0);
 	}
 	switch (note->vote) {
 	case REDLOCK_VOTE_UNREACHABLE:
@@ -115,6 +118,7 @@ bool rlk_retries_repeat(struct rlk_lock *lock, int status, bool will_queue, uint
 		}
 	}
 	acquiring->repeats++;
+	acquiring->fence_retries = 0;
 	return true;
 }
 

@@ -170,6 +170,35 @@ TEST(a_token_is_found_in_the_window_that_a_quorum_shares)
 	}
 }
 
+/* The attempts of a rival leave their tokens on node 1, and no keys. Its clock is a second ahead of
+ * Alice's, and it also skips ahead @leaps times, each time just after it has refused her. */
+static int try_beside_rival(unsigned leaps)
+{
+	struct sim_lock *lock;
+
+	scene_fast_node(0);
+	lock = scene_fenced(alice);
+	ck_assert_int_eq(sim_acquire(lock, 0), 0);
+	while (lock->pending[RLK_ACQUIRED] > 0) {
+		unsigned asked = sim->servers[1].asked[RLK_OP_ACQUIRE];
+
+		sim_key_find_or_make(&sim->servers[1], JOB, strlen(JOB))->fence =
+			sim_clock_read(&alice->wall) + S + (asked < leaps ? asked : leaps) * S;
+		ck_assert(sim_step());
+	}
+	return lock->status[RLK_ACQUIRED];
+}
+
+TEST(a_token_catches_up_with_a_rival_whose_clock_is_ahead)
+{
+	ck_assert_int_eq(try_beside_rival(0), REDLOCK_OK);
+}
+
+TEST(tokens_that_a_rival_keeps_outbidding_are_no_outage)
+{
+	ck_assert_int_eq(try_beside_rival(10), REDLOCK_OK);
+}
+
 TEST(the_clock_of_a_node_that_refuses_every_token_does_not_widen_the_window)
 {
 	scene_new(3);
