@@ -46,7 +46,8 @@ static bool might_grant(const struct rlk_lock *lock, unsigned i, int status, uin
 	switch (note->vote) {
 	case REDLOCK_VOTE_UNREACHABLE:
 	case REDLOCK_VOTE_TIMED_OUT:
-		return node->lost_us >= lock->round.start_us;
+		/* It is back, or the round was lost without it and has not waited for it. */
+		return !lock->round.ran_out || node->lost_us >= lock->round.start_us;
 	case REDLOCK_VOTE_ERROR: /* The node may only have been skipped for a pending release. */
 		return is_supplied && status == REDLOCK_EHELD && !note->failed;
 	default:

@@ -42,6 +42,7 @@ struct rlk_round {
 	struct rlk_lists lists;	 /* As they were when it began. */
 	enum rlk_verdict verdict : 8;
 	bool closed;  /* The time is up. */
+	bool ran_out; /* It was up before failures had ruled out a quorum. */
 	bool tops_up; /* It extends a lease that was just won: see rlk_votes_came_late(). */
 };
 

@@ -364,6 +364,28 @@ TEST(an_early_vote_for_a_new_lease_stays_early_when_the_guard_ends)
 	}
 }
 
+/* Nodes 0 and 1 vote early, so node 2 is needed too. When its login is done, their guards have
+ * ended, and it is not asked any more. The answer of node 1 is still under way. */
+TEST(a_try_waits_for_a_slow_node_after_a_guard_has_ended_during_its_round)
+{
+	struct sim_client *carol;
+
+	new_unused(3, false);
+	sim_pause(2);
+	alice = newcomer();
+	sim_run(5 * S);
+	sim_resume(2);
+	sim_run(4 * S);
+	bob = newcomer();
+	sim_run(bob->nodes[0].guard_until_us - sim_client_now(bob) - 40 * MS);
+	carol = scene_client();
+	carol->from_us[2] = 40 * MS;
+	sim_run(15 * MS);
+	ck_assert(rlk_node_guarded(&carol->nodes[0], sim_client_now(carol) + 5 * MS));
+	carol->from_us[1] = 100 * MS;
+	ck_assert_int_eq(sim_acquired(scene_lock(carol), 0), REDLOCK_OK);
+}
+
 /* A client forgets the guard of a node along with the connection. */
 TEST(an_early_vote_for_a_renewal_stays_early_when_its_connection_breaks)
 {
