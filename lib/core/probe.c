@@ -19,8 +19,8 @@
 
 #define ALL_AT_ONCE_EVERY 4
 
-/* Returns the nodes that can be asked and that answer promptly. Returns 0 if less than a quorum can
- * be asked, because a refusal from the probe node would then report an outage as "held". */
+/* Returns the nodes that can be asked and that answer promptly. Returns 0 if less than a quorum is
+ * connected, because a refusal from the probe node would then report an outage as "held". */
 static uint32_t find_prompt(const struct rlk_lock *lock, uint64_t now_us)
 {
 	const struct rlk_cluster *cluster = lock->cluster;
@@ -31,7 +31,8 @@ static uint32_t find_prompt(const struct rlk_lock *lock, uint64_t now_us)
 	for (i = 0; i < cluster->node_count; i++) {
 		uint32_t bit = voters & UINT32_C(1) << i;
 
-		if (bit != 0 && rlk_reuse_excludes(lock->attempt, i)) {
+		if (bit != 0 &&
+		    (cluster->nodes[i].state != RLK_UP || rlk_reuse_excludes(lock->attempt, i))) {
 			voters &= ~bit;
 		} else if (now_us < rlk_nodes_prompt_until_us(cluster, bit)) {
 			prompt |= bit;

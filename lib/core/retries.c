@@ -15,6 +15,7 @@
 #include "early_votes.h"
 #include "lock_parts.h"
 #include "parts.h"
+#include "reconnect.h"
 #include "validity.h"
 #include "votes.h"
 
@@ -93,13 +94,17 @@ static bool repeat_hindered(struct rlk_lock *lock, int status, uint64_t now_us)
 bool rlk_retries_repeat(struct rlk_lock *lock, int status, bool will_queue, uint64_t now_us)
 {
 	struct rlk_acquiring *acquiring = &lock->acquiring;
-	struct rlk_lists needed = rlk_early_needed(lock->cluster, now_us);
+	struct rlk_lists needed;
 	uint32_t candidates = 0;
 	unsigned i;
 
 	if (lock->is_hindered && (status == REDLOCK_EHELD || status == REDLOCK_EMISMATCH)) {
 		return repeat_hindered(lock, status, now_us);
 	}
+	if (status == REDLOCK_ENOQUORUM) {
+		rlk_reconnect_search(lock->cluster, lock->asked_us);
+	}
+	needed = rlk_early_needed(lock->cluster, now_us);
 	for (i = 0; i < lock->cluster->node_count; i++) {
 		candidates |= (uint32_t)might_grant(lock, i, status, now_us) << i;
 	}

@@ -34,6 +34,8 @@ void sim_outage_checked(const struct sim_conn *conn, const struct sim_message *m
 void sim_outage_answered(const struct sim_conn *conn, const struct sim_message *message);
 /* The release of a supplied token is sent. */
 void sim_outage_releasing(const struct sim_conn *conn);
+/* Call before and after the timers of each turn. */
+void sim_outage_turn(struct sim_client *client);
 /* An operation ends with REDLOCK_ENOQUORUM: were there too few nodes? */
 void sim_outage_told(const struct sim_lock *lock, enum rlk_event news);
 

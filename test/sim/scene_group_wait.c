@@ -281,7 +281,8 @@ TEST(an_unconfirmed_group_costs_a_mixed_list_no_time)
 	for (unsigned i = 0; i < 40; i++) {
 		sim_run(300 * MS);
 		ck_assert_int_eq(sim_acquired(lock, 0), REDLOCK_ENOQUORUM);
-		ck_assert_uint_le(scene_took_us(lock, RLK_ACQUIRED), 2 * MS);
+		/* Two rounds, because it tries to connect to node 2 first. */
+		ck_assert_uint_le(scene_took_us(lock, RLK_ACQUIRED), 6 * MS);
 	}
 }
 

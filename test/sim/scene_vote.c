@@ -88,7 +88,7 @@ static const struct {
 	{"tdd..", "tdd--", REDLOCK_EHELD, 4},
 	{"tddd.", "tdddy", REDLOCK_ENOQUORUM, 2},
 	{"ddd..", "dddyy", REDLOCK_ENOQUORUM, 2},
-	{"hhh..", "hhhyy", REDLOCK_ENOQUORUM, 1020}, /* Once more, on new connections. */
+	{"hhh..", "hhhyy", REDLOCK_ENOQUORUM, 1000}, /* Once more, on new connections. */
 	{"dddhh", "dddhh", REDLOCK_ENOQUORUM, 20},   /* A report of an outage does not wait long. */
 };
 

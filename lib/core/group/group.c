@@ -33,7 +33,8 @@
 #define POLL_US 1000000
 /* The polling interval while a voter is down, failing or unconfirmed. */
 #define FAST_POLL_US 250000
-/* A failing witness is asked at doubling intervals, up to FAST_POLL_US << DOUBLINGS_MAX. */
+/* A failing witness is asked at doubling intervals, up to FAST_POLL_US << DOUBLINGS_MAX, unless a
+ * lock lacks a quorum. */
 #define DOUBLINGS_MAX 2
 #define WARN_AFTER_POLLS 10
 #define SENTINELS_MIN 3
@@ -98,7 +99,8 @@ static void drop(struct rlk_group *group, struct rlk_witness *witness)
 static bool is_due(const struct rlk_group *group, const struct rlk_witness *witness)
 {
 	unsigned doublings = witness->failures < DOUBLINGS_MAX ? witness->failures : DOUBLINGS_MAX;
-	uint64_t pause_us = doublings > 0 ? (uint64_t)FAST_POLL_US << doublings : 1;
+	bool backs_off = doublings > 0 && !group->cluster->search.armed;
+	uint64_t pause_us = backs_off ? (uint64_t)FAST_POLL_US << doublings : 1;
 
 	/* The first failure may only mean that an idle connection was closed. */
 	if (witness->failures == 1 && witness->said.total != 0) {
