@@ -8,10 +8,12 @@
  *      `--------------------------^
  *
  * The state does not change while it depends on nodes that are still connecting, because they may
- * vote soon. */
+ * vote soon. Before it leaves ENOUGH, the nodes that were already down get one more connection,
+ * because in a rolling restart they are back by now. */
 #include "health.h"
 
 #include "../core/early_votes.h"
+#include "../core/reconnect.h"
 #include "../core/validity.h"
 #include "client.h"
 #include "lock_handle.h"
@@ -120,7 +122,12 @@ bool rlk_health_check(struct redlock_client *client)
 	}
 	next_us = find_voters(client, now_us, &voters, &undecided);
 	if (rlk_lists_agree(lists, voters)) {
+		health->enough_us = now_us;
 		return health->state != RLK_ENOUGH && set_state(client, RLK_ENOUGH, now_us);
+	}
+	if (health->state == RLK_ENOUGH && !rlk_lists_agree(lists, voters | undecided)) {
+		rlk_reconnect_and_await(&client->cluster, health->enough_us + 1);
+		next_us = find_voters(client, now_us, &voters, &undecided);
 	}
 	if (health->state != RLK_TOO_FEW && !rlk_lists_agree(lists, voters | undecided)) {
 		notified = set_state(client, RLK_TOO_FEW, now_us);

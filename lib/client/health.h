@@ -11,8 +11,9 @@ enum rlk_quorum_state { RLK_UNKNOWN, RLK_ENOUGH, RLK_TOO_FEW };
 struct rlk_health {
 	bool watched; /* on_quorum is set, or a lock has quorum_wait_ms. */
 	enum rlk_quorum_state state;
-	uint64_t since_us; /* When the state last changed. */
-	uint64_t check_us; /* When the next waiting lock may have to give up. */
+	uint64_t since_us;  /* When the state last changed. */
+	uint64_t enough_us; /* When enough nodes could last vote. */
+	uint64_t check_us;  /* When the next waiting lock may have to give up. */
 	struct rlk_timer timer;
 };
 
