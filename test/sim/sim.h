@@ -189,6 +189,7 @@ struct sim_client {
 
 	/* judge_outage.c: when the release of a supplied token was last sent or answered. */
 	uint64_t released_us[SIM_SERVERS_MAX];
+	uint64_t stranded_us; /* Since when a lock has waited without a quorum of connections. */
 
 	/* peek.c */
 	enum sim_answer answer; /* To its last query. */
