@@ -24,7 +24,8 @@ struct rlk_connecting {
 	bool cut_short, second_pass;
 	struct rlk_timer patience; /* The timeout for one address, including the login. */
 	uint64_t connected_us;	   /* When the socket was connected, and any TLS handshake began. */
-	bool failed; /* The current address has failed, so the timer tries the next. */
+	bool failed;	   /* The current address has failed, so the timer tries the next. */
+	bool has_answered; /* A server has replied at this URL, on any connection. */
 	/* The remaining members are used only for the master of a group. */
 	struct rlk_routes routes;
 	bool route_hurried; /* The lookup and all addresses have only a short timeout. */

@@ -158,6 +158,13 @@ def test_a_user_that_may_not_look_for_locks_admits_no_node(three, right, monkeyp
     assert "unchanged: lacks the permission +" in result.out and right in result.out
 
 
+@pytest.mark.parametrize("command", ["TIME", "SCAN"])
+def test_a_disabled_command_is_named(new_nodes, command):
+    new_nodes(1, f'rename-command {command} ""')
+    result = redlock("admit")
+    assert result.code == 69 and f"unchanged: needs {command}: " in result.out
+
+
 # ---- Servers that are compatible with Redis, but describe themselves differently -----------------
 
 NO_RUN_ID = {r"run_id:\w+\r\n": ""}

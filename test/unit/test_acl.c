@@ -44,6 +44,9 @@ static const struct {
 	 "~", RLK_SCRIPT_ENROL},
 	{"ERR The user executing the script can't publish to the channel mentioned in the command",
 	 "&redlock:wake:*", RLK_SCRIPT_RELEASE},
+	{"ERR ACL failure in script: No permissions to access database script: 1, on "
+	 "@user_script:1.",
+	 "", RLK_SCRIPT_ENROL},
 	{"NOPERM", "", RLK_SCRIPTS},
 	{"NOPERM run the '", "", RLK_SCRIPTS},
 	{"NOPERM run the ''", "", RLK_SCRIPTS},
