@@ -25,9 +25,11 @@ struct rlk_server_info {
 	bool shows_promotions;	      /* INFO has second_repl_offset. */
 	bool was_replica;	      /* It was promoted, so its data may be an outdated copy. */
 	bool has_replicas;	      /* Replicas are connected to it. */
-	bool first_file;  /* It has not rewritten its append-only file since it started. */
-	bool has_refused; /* INFO counts a NOPERM error. See note_start() in server_info.c. */
-	bool preloads;	  /* preload-file is set, so it starts from a backup. */
+	bool first_file;   /* It has not rewritten its append-only file since it started. */
+	bool has_refused;  /* INFO counts a NOPERM error. See note_start() in server_info.c. */
+	bool hides_errors; /* INFO no longer counts errors. */
+	bool loads_freely; /* This version loads its data without checking permissions. */
+	bool preloads;	   /* preload-file is set, so it starts from a backup. */
 	char replication_id[RLK_RUN_ID_MAX];
 	bool sees_config, has_info, has_uptime;
 	char run_id[RLK_RUN_ID_MAX];
@@ -57,6 +59,8 @@ bool rlk_server_info_is_cluster(const struct rlk_link *link);
 bool rlk_server_info_durable(const struct rlk_link *link);
 /* Returns true if the process has loaded everything that was synced to disk before it started. */
 bool rlk_server_info_loaded_all(const struct rlk_link *link);
+/* Returns NULL if it has, and otherwise the reason for doubt, worded for a restarted server. */
+const char *rlk_server_info_loading_doubt(const struct rlk_link *link);
 /* Returns the effective born. This is normally the incarnation's @born_us. If the incarnation
  * cannot reveal a restart, it is no earlier than the start of the process, if that is known. */
 uint64_t rlk_server_info_born(const struct rlk_link *link, uint64_t born_us, uint64_t node_now_us);

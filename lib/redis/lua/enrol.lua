@@ -27,6 +27,7 @@
 -- (aof_last_rewrite_time_sec:-1, and no rewrite is running or scheduled), that preload-file is not
 -- set, and that INFO errorstats has no errorstat_NOPERM. While they load the file, many versions
 -- skip transactions that the default user has no permission for, and count them there.
+-- lib/redis/server_info.c knows the versions that do not.
 
 --#include parts/incarnation.lua
 --#include parts/history.lua
