@@ -291,9 +291,44 @@ static void look_at_rate(struct warnings *warnings, const struct inspection_node
 
 /* ---- Warnings about a server ----------------------------------------------------------------- */
 
-static void look_at_guard(struct warnings *warnings, const struct inspection_node *node,
-			  bool in_group)
+/* The nodes of a list are set up together, so one that is in use shows that none of them is new.
+ * Nothing is known about a node that does not answer. */
+static bool all_look_new(const struct inspection *inspection, const struct redlock_list *list)
 {
+	for (size_t i = 0; i < inspection->node_count; i++) {
+		const struct inspection_node *node = &inspection->nodes[i];
+		bool guarded = node->guard_ms > 0 || node->early_ms > 0;
+		/* admit has to know the server process. */
+		if ((list->nodes >> i & 1) &&
+		    (node->state != REDLOCK_NODE_UP || !guarded || node->held ||
+		     node->error[0] != '\0' || (node->unseen & REDLOCK_UNSEEN_PROCESS))) {
+			return false;
+		}
+	}
+	return true;
+}
+
+/* Of two lists, only the new one is admitted, and only if it shares no node with the old one. */
+static bool may_admit(const struct inspection *inspection, size_t index)
+{
+	const struct majority *majority = &inspection->majority;
+	const struct redlock_list *list = &majority->lists[majority->list_count - 1];
+	return (list->nodes >> index & 1) && all_look_new(inspection, list) &&
+	       (majority->list_count == 1 || (majority->lists[0].nodes & list->nodes) == 0);
+}
+
+static bool names_loss(enum redlock_node_error code)
+{
+	return code == REDLOCK_NODE_ERROR_GUARD_EVICTED ||
+	       code == REDLOCK_NODE_ERROR_GUARD_FLUSHED ||
+	       code == REDLOCK_NODE_ERROR_GUARD_RESTARTED || code == REDLOCK_NODE_ERROR_GUARD_TERM;
+}
+
+static void look_at_guard(struct warnings *warnings, const struct inspection *inspection,
+			  size_t index)
+{
+	const struct inspection_node *node = &inspection->nodes[index];
+	bool in_group = node->group.kind != GROUP_NONE || inspection_twin(inspection, node) != NULL;
 	if (node->guard_ms == 0 || node->state == REDLOCK_NODE_BARRED) {
 		return;
 	}
@@ -303,22 +338,20 @@ static void look_at_guard(struct warnings *warnings, const struct inspection_nod
 	if (localtime_r(&until, &parts) != NULL) {
 		strftime(when, sizeof when, "%H:%M:%S", &parts);
 	}
-	if (node->error_code == REDLOCK_NODE_ERROR_GUARD_EVICTED ||
-	    node->error_code == REDLOCK_NODE_ERROR_GUARD_FLUSHED) {
+	if (names_loss(node->error_code)) {
 		add(warnings, node->address, "does not vote until %s (%.1f s): %s", when,
 		    (double)node->guard_ms / 1000, node->error);
 		return;
 	}
-	/* admit has to know the server process. */
 	add(warnings, node->address, "does not vote until %s (%.1f s): %s. Wait%s", when,
 	    (double)node->guard_ms / 1000,
 	    in_group ? "its master is newly confirmed, and may lack locks that a former master "
 		       "granted"
 		     : "it may have restarted and lost locks",
-	    node->unseen & REDLOCK_UNSEEN_PROCESS
-		    ? " until then"
-		    : "; or, if no lock was ever acquired with this list of nodes, run "
-		      "'redlock admit' once, with the same options");
+	    may_admit(inspection, index)
+		    ? "; or, if no lock was ever acquired with this list of nodes, run "
+		      "'redlock admit' once, with the same options, but never after an outage"
+		    : " until then");
 }
 
 static void look_at_refusal(struct warnings *warnings, const struct inspection_node *node)
@@ -557,9 +590,7 @@ void warnings_find(struct warnings *warnings, const struct inspection *inspectio
 			continue;
 		}
 		look_at_role(warnings, inspection, node);
-		look_at_guard(warnings, node,
-			      node->group.kind != GROUP_NONE ||
-				      inspection_twin(inspection, node) != NULL);
+		look_at_guard(warnings, inspection, i);
 		look_at_refusal(warnings, node);
 		look_at_eviction(warnings, node);
 		look_at_clock(warnings, inspection, node);

@@ -33,9 +33,9 @@ bool rlk_node_can_vote(const struct rlk_node *node);
 /* Returns the time until the restart guard lets the node vote, even if only early, or 0 if it
  * already can. */
 uint64_t rlk_node_votes_in_us(const struct rlk_node *node, uint64_t now_us);
-/* For a node in its restart guard. If it has lost data while it kept running, returns the cause and
- * sets *@code. Otherwise, returns NULL. */
-const char *rlk_report_erasure(const struct rlk_link *link, enum redlock_node_error *code);
+/* For a node in its restart guard. If there is a sign that it may have lost locks, returns that
+ * and sets *@code. Returns NULL if the node looks new. */
+const char *rlk_report_loss(const struct rlk_link *link, enum redlock_node_error *code);
 /* Fill in @report with the last round of votes of @lock. */
 void rlk_report(struct redlock_lock *lock, struct redlock_report *report);
 /* Fill in @report with the answer that each node is currently expected to give to a lock. */

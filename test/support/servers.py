@@ -35,6 +35,7 @@ FEATURES = {
     "optional bind addresses": (6, 2),
     "channel permissions": (6, 2),
     "CLIENT PAUSE WRITE": (6, 2),
+    "error statistics": (6, 2),
     "Sentinel host names": (6, 2),
     "Sentinel users": (6, 2),
     "the event interval while loading": (7, 0),
