@@ -193,3 +193,11 @@ def test_a_path_shows_no_password_and_no_control_character(options, path, monkey
     result = redlock("status " + options.format(path))
     assert result.code == 64
     assert "hunter2" not in result.err and "\x1b" not in result.err
+
+
+def test_an_ambiguous_key_format_also_stops_a_command_with_its_own_nodes(place, monkeypatch):
+    url = f"unix://{place}/absent"
+    (place / "ambiguous.conf").write_text(f"node = {url}\nkey-format = lock:%s;\n", "utf-8")
+    monkeypatch.setenv("REDLOCK_CONFIG", str(place / "ambiguous.conf"))
+    assert "line 2: key-format: the value ends in ';'" in redlock("run -n job true").err
+    assert "would lock other keys" in redlock(f"run -n --node {url} job true").err
