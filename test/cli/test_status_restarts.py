@@ -60,7 +60,7 @@ def test_a_denied_command_is_not_blamed_for_the_wait_of_a_new_server(new_nodes):
 
 
 def test_a_denied_command_is_not_blamed_if_the_server_is_not_durable(new_nodes):
-    [server] = new_nodes(1, "appendonly yes", MONITOR)
+    [server] = new_nodes(1, "appendonly yes", "appendfsync no", MONITOR)
     put_into_service()
     restart_and_deny(server)
     text = reason(redlock("status").out)
