@@ -15,7 +15,11 @@ Each line has the form _name_ *=* _value_, where _name_ is that of an option of 
 lines are ignored. A comment starts with *#* or *;*, either at the beginning of a line or after
 whitespace, and runs to the end of the line. Quote a value that contains whitespace followed by one
 of these characters. The value of *nodes* can continue over several lines, and only *#* starts a
-comment in it. Variables are not expanded, and *//* does not start a comment.
+comment in it. Variables are not expanded.
+
+Punctuation from other file formats is an error, because it could also be part of the value. So
+quote a value that begins with *=* or *>*, that ends in a semicolon, a comma, a backslash or a lone
+quote, or that contains whitespace followed by *//*.
 
 Save this file and the credentials files as UTF-8, with or without a byte-order mark. Any line
 endings are accepted.

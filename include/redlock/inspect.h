@@ -57,7 +57,7 @@ struct redlock_node_status {
 	/* The role that the server reports, such as "master" or "replica". */
 	const char *role;
 	/* The reason why the node cannot vote or did not report the owner, or an empty string. The
-	 * restart guard is an error only if the node is seen to have lost data; see guard_ms. */
+	 * restart guard is an error only if the node shows a sign of lost data; see guard_ms. */
 	const char *error;
 	/* The round-trip time of this inspection in microseconds, or 0 if the node did not
 	 * answer. */

@@ -11,9 +11,10 @@ import time
 
 import pytest
 
-from connections import PERSISTENT, invalid, listening, refusal, write
+from connections import PERSISTENT, assert_works, invalid, listening, refusal, write
 from processes import stat, until
 from program import fails
+from rewriting_proxy import RewritingProxy
 
 
 @pytest.fixture
@@ -78,7 +79,49 @@ def test_a_command_that_is_disabled_inside_a_script_is_named(program, new_server
     server.ask("EXPIRE", "job", 50)  # A renewal leaves a key alone that has its whole TTL.
     with fails("ENOQUORUM") as failure:
         lock.extend()
-    assert re.search(r"needs .*\+pexpire.*rename-command", failure.value.text)
+    assert re.search(r"needs PTTL or PEXPIRE: .*rename-command", failure.value.text)
+
+
+def test_a_command_that_is_disabled_inside_the_login_script_is_named(program, new_servers):
+    server, = new_servers(1, 'rename-command TIME ""')
+    refusal(program.open([server.url], **PERSISTENT), "needs TIME: .*rename-command")
+
+
+@pytest.mark.parametrize("command", ["SCRIPT KILL", "FUNCTION KILL"])
+def test_a_busy_server_is_quoted_with_the_command_that_stops_its_script(program, command):
+    reply = f"-BUSY Redis is busy running a script. You can only call {command} or SHUTDOWN NOSAVE."
+    with hanging_up(f"{reply}\r\n".encode()) as port:
+        text = refusal(program.open([f"redis://127.0.0.1:{port}"], **PERSISTENT), "BUSY").text
+    assert set(re.findall("[A-Z]+ KILL", text)) == {command}
+
+
+@pytest.mark.parametrize("path, number", [("", 0), ("/2", 2)])
+def test_a_denied_database_is_named_with_the_url_and_the_rule(program, path, number):
+    with hanging_up(b"-NOPERM No permissions to access database\r\n") as port:
+        client = program.open([f"redis://127.0.0.1:{port}{path}"], **PERSISTENT)
+        refusal(client, f"rule db=.* database {number}: .*at the end of its URL")
+
+
+def test_a_port_that_has_answered_without_tls_is_not_suspected_of_it(program, new_servers):
+    server, = new_servers(1)
+    works, hang_ups = threading.Event(), []
+
+    def serve(connection):
+        if works.is_set():
+            proxy.serve(connection)
+        else:
+            hang_ups.append(connection.recv(65536))
+
+    with RewritingProxy(server, {}, {}) as proxy, listening(serve) as port:
+        client = program.open([f"redis://127.0.0.1:{port}"], **PERSISTENT)
+        refusal(client, "if that port uses TLS")
+        works.set()
+        assert_works(client)
+        works.clear()
+        server.end()
+        count = len(hang_ups)
+        until(lambda: refusal(client, "connection lost") and len(hang_ups) > count + 1)
+        assert "TLS" not in refusal(client, "connection lost").text
 
 
 def test_only_a_tls_alert_suggests_tls(program):
