@@ -1,5 +1,6 @@
 """The subcommands and options of the redlock command, on each kind of group."""
 
+import json
 import signal
 
 import pytest
@@ -40,6 +41,15 @@ def test_a_lease_passes_from_lock_to_extend_and_unlock(url):
     assert redlock("status", url, "-q --free job").code == HELD
     assert redlock("unlock", url, f"job {token}").code == 0
     assert redlock("status", url, "--free job other").code == 0
+
+
+def test_a_lease_on_two_names_is_listed_and_revoked(url):
+    holder = hold(url, "--ttl 6s --also other")
+    for verb, kind in (("list", "exclusive"), ("revoke", "revoked")):
+        locks = json.loads(redlock(verb, url, "--json " + "job" * (verb == "revoke")).out)["locks"]
+        found = [(lock["name"], lock["kind"], lock["holder"]["pid"]) for lock in locks]
+        assert found == [("job", kind, holder.pid), ("other", kind, holder.pid)]
+    assert holder.wait().code == 79
 
 
 @pytest.mark.parametrize(
