@@ -10,8 +10,9 @@ from typing import Any, Callable
 import pytest
 
 from built import SLOW_SCAN
-from jobs import UNTIL_GO, await_process, kill, run_job
+from jobs import UNTIL_GO, await_process, kill, run_job, write_script
 from processes import lives, parent, read, redlock, start, stat, until
+from server_faults import freeze
 from servers import count, preloading
 
 STARVED = pathlib.Path("starved")
@@ -21,12 +22,12 @@ STARVED = pathlib.Path("starved")
 def run(nodes, monkeypatch):
     """Starts a script under the lock, and returns redlock and the script's process ID."""
 
-    def run(script):
+    def run(script, options="--ttl 3s"):
         with monkeypatch.context() as environment:
             for name, value in preloading(SLOW_SCAN).items():
                 environment.setenv(name, value)
             environment.setenv("ASAN_OPTIONS", "verify_asan_link_order=0", prepend=":")
-            return run_job(f"{script}\n{UNTIL_GO}", "--ttl 3s"), await_process("leader")
+            return run_job(f"{script}\n{UNTIL_GO}", options), await_process("leader")
 
     yield run
     STARVED.unlink(missing_ok=True)
@@ -91,12 +92,15 @@ def test_a_job_whose_guardian_was_killed_is_halted_before_the_scan(run):
 
 
 def test_a_slow_scan_does_not_halt_a_job_whose_lease_is_renewed(run):
-    tool, _ = run("trap 'touch go' HUP; ./stubborn worker &")
+    tool, _ = run("trap '' HUP USR1; trap 'touch go' USR2; ./stubborn worker &")
     worker = await_process("worker")
     STARVED.touch()
     kill(tool.pid, signal.SIGHUP)
     await_scan()
-    time.sleep(3)
+    # These wait for the end of the scan. They must neither hide renewals nor push each other out.
+    for number in [signal.SIGUSR2] + [signal.SIGHUP, signal.SIGUSR1] * 30:
+        kill(tool.pid, number)
+        time.sleep(0.05)
     assert stat(worker)[0] == "S"
     kill(worker)
     STARVED.unlink()
@@ -104,20 +108,38 @@ def test_a_slow_scan_does_not_halt_a_job_whose_lease_is_renewed(run):
 
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGHUP])
-def test_a_halted_job_continues_if_its_lease_was_renewed_meanwhile(run, number):
-    tool, _ = run("trap '' TERM HUP USR1; ./stubborn worker &")
+def test_a_halted_job_continues_if_its_lease_was_renewed_meanwhile(nodes, run, number):
+    options = "--ttl 5s --kill-after 2250ms --node-timeout 5s"
+    tool, _ = run("trap '' TERM HUP; ./stubborn worker &", options)
     worker = await_process("worker")
     STARVED.touch()
     kill(tool.pid, number)
     await_scan()
-    kill(tool.pid, signal.SIGUSR1)  # The renewals wait behind this order until the scan is over.
+    freeze(nodes)
     until(lambda: stat(worker)[0] == "T")
-    time.sleep(1)  # Past the last deadline that the guardian knows.
+    for server in nodes:
+        server.thaw()
+    time.sleep(2)  # Past the last deadline that the guardian knows.
     STARVED.unlink()
     until(lambda: stat(worker)[0] == "S")
     kill(worker)
     pathlib.Path("go").touch()
     assert tool.wait().code == 0
+
+
+@pytest.mark.parametrize("cause, code", [("the command exits", 0), ("the keys are deleted", 79)])
+def test_a_slow_scan_is_not_deducted_from_the_time_to_exit(nodes, run, cause, code):
+    write_script("worker", "trap 'sleep 0.1; : >clean; exit' TERM; echo $$ >pid; sleep 60 & wait")
+    tool, _ = run("./worker & trap 'wait; exit' TERM", "--ttl 6s --kill-after 900ms")
+    await_process("pid")
+    pathlib.Path("slow").touch()
+    if cause == "the command exits":
+        pathlib.Path("go").touch()
+    else:
+        until(lambda: count(nodes, "job") == len(nodes))
+        for server in nodes:
+            server.ask("DEL", "job")
+    assert tool.wait().code == code and os.path.exists("clean")
 
 
 # After STOP and CONT, epoll_wait() fails with EINTR, and any thread may receive a pending TERM.
