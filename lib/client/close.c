@@ -2,7 +2,7 @@
  *
  * 1. Operations end, and their callbacks run.
  * 2. Leases are released, those of running scopes only when the scope ends. Pending releases then
- *    get at most one node timeout.
+ *    get a limited time (core/grace.c).
  * 3. Connections and handles are closed.
  * 4. The close callback runs.
  * 5. The memory is freed with the last lock.
@@ -13,7 +13,6 @@
 #include <assert.h>
 
 #include "../core/survey.h"
-#include "../core/validity.h"
 #include "../redis/connect.h"
 #include "../redis/group/groups.h"
 #include "client.h"
@@ -21,7 +20,6 @@
 #include "lock_handle.h"
 #include "loop.h"
 #include "memory.h"
-#include "ports.h"
 #include "set_nodes.h"
 
 /* ---- Freeing the client ---------------------------------------------------------------------- */
@@ -96,7 +94,7 @@ void rlk_client_io_closed(struct rlk_ios *ios)
 static void stop(struct redlock_client *client)
 {
 	client->closing.stopped = true;
-	rlk_timer_stop(&client->cluster.timers, &client->closing.grace);
+	rlk_timer_stop(&client->cluster.timers, &client->cluster.grace.timer);
 	rlk_cluster_stop(&client->cluster);
 	rlk_links_close(&client->links);
 	uv_close((uv_handle_t *)&client->loop_state.prepare, on_handle_closed);
@@ -105,25 +103,16 @@ static void stop(struct redlock_client *client)
 	uv_close((uv_handle_t *)&client->loop_state.idle, on_handle_closed);
 }
 
-static void begin_grace(struct redlock_client *client)
-{
-	rlk_timer_set(&client->cluster.timers, &client->closing.grace,
-		      rlk_later(rlk_clock_us(), rlk_us(client->cluster.config.node_timeout_ms)));
-}
-
 void rlk_client_close_when_ready(struct redlock_client *client)
 {
-	bool releasing;
-
 	if (client->closing.awaits_scopes) {
 		if (rlk_cluster_has_scopes(&client->cluster)) {
 			return;
 		}
 		client->closing.awaits_scopes = false;
-		begin_grace(client);
+		rlk_grace_begin(&client->cluster);
 	}
-	releasing = client->closing.grace.armed && rlk_cluster_owed(&client->cluster) > 0;
-	if (!releasing && !rlk_client_owes_callback(client)) {
+	if (!rlk_grace_waits(&client->cluster) && !rlk_client_owes_callback(client)) {
 		stop(client);
 	}
 }
@@ -180,19 +169,6 @@ static void close_disowned(struct redlock_client *client)
 
 /* ---- Starting to close ----------------------------------------------------------------------- */
 
-/* The timer only has to run out, one node timeout after the releases were flushed. */
-static void on_grace(struct rlk_timer *timer, uint64_t now_us)
-{
-	struct rlk_cluster *cluster =
-		&RLK_CONTAINER_OF(timer, struct redlock_client, closing.grace)->cluster;
-	uint64_t timeout_us = rlk_us(cluster->config.node_timeout_ms);
-	uint64_t end_us = rlk_nodes_flushed_us(cluster, timer->at_us - timeout_us) + timeout_us;
-
-	if (end_us > now_us) {
-		rlk_timer_set(&cluster->timers, timer, end_us);
-	}
-}
-
 int redlock_client_close(struct redlock_client *client, redlock_close_cb cb, void *data)
 {
 	if (client == NULL) {
@@ -213,7 +189,6 @@ int redlock_client_close(struct redlock_client *client, redlock_close_cb cb, voi
 	rlk_cluster_close(&client->cluster);
 	rlk_surveys_close(&client->cluster);
 	client->closing.awaits_scopes = rlk_cluster_has_scopes(&client->cluster);
-	client->closing.grace.fire = on_grace;
-	begin_grace(client);
+	rlk_grace_begin(&client->cluster);
 	return 0;
 }

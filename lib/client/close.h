@@ -4,19 +4,16 @@
 
 #include <redlock/redlock.h>
 
-#include "../core/timers.h"
-
 struct rlk_ios;
 
 /* The progress of closing a client. */
 struct rlk_closing {
-	bool requested;		/* redlock_client_close() was called. */
-	bool awaits_scopes;	/* Locks may still have keys for their scopes. */
-	bool stopped;		/* The connections and handles are being closed. */
-	bool gone;		/* They are closed, and the program was notified. */
-	bool disowned;		/* Set by rlk_client_disown() in a forked child. */
-	unsigned handles;	/* Open libuv handles of the client itself. */
-	struct rlk_timer grace; /* Limits the wait for pending releases. */
+	bool requested;	    /* redlock_client_close() was called. */
+	bool awaits_scopes; /* Locks may still have keys for their scopes. */
+	bool stopped;	    /* The connections and handles are being closed. */
+	bool gone;	    /* They are closed, and the program was notified. */
+	bool disowned;	    /* Set by rlk_client_disown() in a forked child. */
+	unsigned handles;   /* Open libuv handles of the client itself. */
 	redlock_close_cb cb;
 	void *data;
 };

@@ -72,6 +72,47 @@ RIG_TEST(a_client_that_closes_after_the_servers_have_dropped_it_releases_its_loc
 	ck_assert_uint_eq(rig_count(NAME, NULL), 3);
 }
 
+static void rig_hasty(void)
+{
+	rig_open(3, NULL);
+	rig.options.node_timeout_ms = 400;
+	rig.options.connect_timeout_ms = LOOP_DEADLINE_MS;
+	for (size_t i = 0; i < 3; i++) {
+		(void)rig_proxy(i);
+	}
+	rig_connect();
+}
+
+static void work(uv_idle_t *idle)
+{
+	(void)idle;
+	uv_sleep(250);
+}
+
+/* The login takes longer than the node timeout, because of the loop or because of the network. */
+RIG_TESTS(such_a_client_releases_its_lock_however_slow_the_login_is, rig_hasty, 0, 2)
+{
+	struct redlock_lock *lock = rig_lock_for(NAME, 60000);
+	static uv_idle_t idle;
+
+	ck_assert_int_eq(acquire_sync(&rig.loop, lock, LOOP_DEADLINE_MS, NULL), REDLOCK_OK);
+	rig_until_heard(rig.client);
+	for (size_t i = 0; i < 3; i++) {
+		proxy_cut(rig.proxies[i]);
+		proxy_delay(rig.proxies[i], PROXY_TO_CLIENT, _i == 0 ? 0 : 450);
+	}
+	uv_idle_init(&rig.loop, &idle);
+	if (_i == 0) {
+		uv_idle_start(&idle, work);
+	}
+	redlock_lock_free(lock);
+	close_sync(&rig.loop, rig.client);
+	rig.client = NULL;
+	uv_close((uv_handle_t *)&idle, NULL);
+	loop_turn(&rig.loop);
+	rig_until_gone(NAME);
+}
+
 /* ---- Those that were not idle ---------------------------------------------------------------- */
 
 static unsigned ended;

@@ -286,6 +286,79 @@ TEST(closing_waits_for_hung_nodes_no_longer_than_the_node_timeout)
 	ck_assert(alice->gone);
 }
 
+static uint64_t close_and_wait_us(void)
+{
+	uint64_t start_us = sim->now_us;
+
+	sim_client_close(alice);
+	scene_until(alice->stopped);
+	return sim->now_us - start_us;
+}
+
+/* Connecting and logging in then take longer than the node timeout. */
+static void make_distant(unsigned from, unsigned to)
+{
+	sim->stray_percent = 0;
+	for (; from < to; from++) {
+		alice->to_us[from] = alice->from_us[from] = 200 * MS;
+	}
+}
+
+TEST(closing_waits_for_new_connections_to_a_distant_majority)
+{
+	for (unsigned broken = 2; broken <= 3; broken++) {
+		alice_holds(3, scene_lock);
+		make_distant(0, 3);
+		scene_break(0, broken);
+		ck_assert_uint_lt(close_and_wait_us(), 2 * S);
+		ck_assert_uint_eq(scene_keys(), 0);
+	}
+}
+
+TEST(closing_does_not_wait_longer_for_a_new_connection_to_a_minority)
+{
+	alice_holds(3, scene_lock);
+	sim_pause(0);
+	scene_break(0, 1);
+	ck_assert_uint_le(close_and_wait_us(), 500 * MS);
+}
+
+TEST(closing_does_not_wait_longer_for_servers_that_were_silent_before)
+{
+	struct sim_lock *lock = alice_holds(3, scene_lock);
+
+	scene_pause(0, 3);
+	ck_assert_int_eq(sim_extend(lock), 0);
+	scene_until(alice->nodes[0].state == RLK_CONNECTING &&
+		    alice->nodes[1].state == RLK_CONNECTING &&
+		    alice->nodes[2].state == RLK_CONNECTING);
+	ck_assert_uint_le(close_and_wait_us(), 500 * MS);
+}
+
+TEST(closing_gives_up_on_new_connections_that_hang)
+{
+	alice_holds(3, scene_lock);
+	scene_pause(0, 3);
+	scene_break(0, 3);
+	ck_assert_uint_le(close_and_wait_us(), 1 * S + sim->config.connect_timeout_ms * MS);
+}
+
+TEST(closing_on_a_slow_loop_releases_over_new_connections)
+{
+	for (unsigned broken = 1; broken <= 3; broken++) {
+		alice_holds(3, scene_lock);
+		sim->stray_percent = 0;
+		sim_client_close(alice);
+		scene_break(0, broken);
+		sim_client_pause(alice);
+		for (unsigned turns = 0; !alice->stopped; turns++) {
+			ck_assert_uint_lt(turns, RLK_LOGIN_STEPS);
+			scene_slow_turn(600 * MS);
+		}
+		ck_assert_uint_eq(scene_keys_after(5 * MS), 0);
+	}
+}
+
 /* A stray key may be set late, and is asked for again until it has died; the client does not wait
  * for that. */
 TEST(nor_for_a_key_to_die)
