@@ -10,12 +10,13 @@ extern "C" {
 
 /* ---- redlock_client_stats(3): get statistics about a client and its nodes -------------------- */
 
-/* The statistics of a client. Members whose names end in "_now" are current values, and the others
- * are totals since the client was created. */
+/* The statistics of a client. Members with "_now" in their names are current values, and the others
+ * are totals since the client was created. At any time, grants = releases + losses + held_now. */
 struct redlock_stats {
 	/* The number of attempts to acquire a lock, each of which is one round of votes. */
 	uint64_t attempts;
-	/* The number of leases acquired, including those handed over by another lock. */
+	/* The number of leases acquired, including those that were adopted, or handed over by
+	 * another lock. */
 	uint64_t grants;
 	/* The number of attempts that failed because another owner held the lock on too many
 	 * nodes. */
@@ -24,8 +25,8 @@ struct redlock_stats {
 	uint64_t refused_no_quorum;
 	/* The number of attempts that a quorum granted too late for the lease to be usable. */
 	uint64_t refused_late;
-	/* The number of acquires that waited behind another lock of this client. An acquire that
-	 * waited in several ways counts only toward the last one. */
+	/* The number of acquires that waited behind another lock of this client. An acquire counts
+	 * when it ends, and if it waited in several ways, only toward the last one. */
 	uint64_t waits_client;
 	/* The number of acquires that waited in the queue on the nodes. */
 	uint64_t waits_line;
@@ -39,9 +40,12 @@ struct redlock_stats {
 	uint64_t renewals;
 	/* The number of renewals that failed. */
 	uint64_t renewals_failed;
-	/* The number of leases released on the nodes. */
+	/* The number of leases that the program gave up: by releasing, leaving or remembering them,
+	 * by freeing their locks, or by closing the client. It includes handed_on. A release by
+	 * token does not count unless the lock had adopted the lease. */
 	uint64_t releases;
-	/* The number of leases that expired or were lost before they were released. */
+	/* The number of leases that expired, or were found to be lost, before the program gave them
+	 * up. */
 	uint64_t losses;
 	/* The number of locks that exist. */
 	uint64_t locks_now;
@@ -51,6 +55,14 @@ struct redlock_stats {
 	uint64_t waiting_now;
 	/* The number of pending releases, summed over all nodes. */
 	uint64_t debts_now;
+	/* The number of acquires that failed with REDLOCK_ETIMEDOUT. */
+	uint64_t wait_timeouts;
+	/* The total duration of the acquires in waits_client, waits_line and waits_pauses, in
+	 * microseconds, whether they succeeded or not. */
+	uint64_t wait_sum_us;
+	/* The time for which the oldest lease has been held, in microseconds, or 0 if no lock is
+	 * held. A renewal does not reset it. */
+	uint64_t oldest_lease_now_us;
 };
 
 /* The number of buckets in the @rtt histogram of struct redlock_node_stats. */

@@ -27,9 +27,16 @@ static void count_locks(const struct rlk_cluster *cluster, struct redlock_stats 
 
 	for (lock = cluster->locks; lock != NULL; lock = lock->next) {
 		stats->locks_now++;
-		stats->held_now += atomic_load(&lock->valid_until_us) > now_us;
 		stats->waiting_now += rlk_lock_wants(lock);
+		stats->losses += rlk_lock_has_expired(lock, now_us);
+		if (atomic_load(&lock->valid_until_us) > now_us) {
+			stats->held_now++;
+			rlk_raise_to(&stats->oldest_lease_now_us,
+				     rlk_until(now_us, lock->holding.since_us));
+		}
 	}
+	/* There are many ways to give up a lease, and like this none of them can be missed. */
+	stats->releases = stats->grants - stats->losses - stats->held_now;
 }
 
 int redlock_client_stats_sized(const struct redlock_client *client, struct redlock_stats *stats,
@@ -56,8 +63,9 @@ int redlock_client_stats_sized(const struct redlock_client *client, struct redlo
 		.handed_on = counts->handed,
 		.renewals = counts->renewals,
 		.renewals_failed = counts->renewals_failed,
-		.releases = counts->released,
 		.losses = counts->lost,
+		.wait_timeouts = counts->wait_timeouts,
+		.wait_sum_us = counts->waited_us,
 	};
 	count_locks(&client->cluster, &all);
 	for (i = 0; i < client->cluster.node_count; i++) {
@@ -239,6 +247,20 @@ static void one(struct page *page, const char *name, const char *type, const cha
 	line(page, name, NULL, NULL, NULL, number);
 }
 
+static void line_of_seconds(struct page *page, const char *name, const char *node, uint64_t us)
+{
+	put(page, "redlock_%s", name);
+	put_labels(page, node, NULL, NULL);
+	put(page, "%" PRIu64 ".%06" PRIu64 "\n", us / 1000000, us % 1000000);
+}
+
+static void seconds(struct page *page, const char *name, const char *type, const char *help,
+		    uint64_t us)
+{
+	head(page, name, type, help);
+	line_of_seconds(page, name, NULL, us);
+}
+
 static void put_client(struct page *page, const struct redlock_stats *stats)
 {
 	one(page, "attempts_total", "counter", "Attempts to acquire a lease.", stats->attempts);
@@ -251,6 +273,10 @@ static void put_client(struct page *page, const struct redlock_stats *stats)
 	line(page, "waits_total", NULL, "way", "client", stats->waits_client);
 	line(page, "waits_total", NULL, "way", "line", stats->waits_line);
 	line(page, "waits_total", NULL, "way", "pauses", stats->waits_pauses);
+	seconds(page, "wait_seconds_total", "counter", "Time that those acquires took.",
+		stats->wait_sum_us);
+	one(page, "wait_timeouts_total", "counter", "Waits that timed out behind another owner.",
+	    stats->wait_timeouts);
 	one(page, "called_total", "counter", "Leases acquired after a notification from a node.",
 	    stats->called);
 	one(page, "handed_on_total", "counter", "Leases handed over within the client.",
@@ -258,10 +284,12 @@ static void put_client(struct page *page, const struct redlock_stats *stats)
 	head(page, "renewals_total", "counter", "Lease extensions, by outcome.");
 	line(page, "renewals_total", NULL, "outcome", "ok", stats->renewals);
 	line(page, "renewals_total", NULL, "outcome", "failed", stats->renewals_failed);
-	one(page, "releases_total", "counter", "Leases released.", stats->releases);
+	one(page, "releases_total", "counter", "Leases that the program gave up.", stats->releases);
 	one(page, "losses_total", "counter", "Leases that ended without a release.", stats->losses);
 	one(page, "locks", "gauge", "Lock objects.", stats->locks_now);
 	one(page, "locks_held", "gauge", "Leases that are valid.", stats->held_now);
+	seconds(page, "oldest_lease_age_seconds", "gauge",
+		"How long the oldest valid lease has been held.", stats->oldest_lease_now_us);
 	one(page, "locks_waiting", "gauge", "Acquires under way.", stats->waiting_now);
 	one(page, "debts", "gauge", "Releases that a node has not confirmed.", stats->debts_now);
 }
@@ -304,10 +332,7 @@ static void put_histogram(struct page *page, const struct redlock_node_stats *no
 		}
 		line(page, "node_rtt_seconds_bucket", node->address, "le", edge, sum);
 	}
-	put(page, "redlock_node_rtt_seconds_sum");
-	put_labels(page, node->address, NULL, NULL);
-	put(page, "%" PRIu64 ".%06" PRIu64 "\n", node->rtt_sum_us / 1000000,
-	    node->rtt_sum_us % 1000000);
+	line_of_seconds(page, "node_rtt_seconds_sum", node->address, node->rtt_sum_us);
 	line(page, "node_rtt_seconds_count", node->address, NULL, NULL, sum);
 }
 

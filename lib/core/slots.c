@@ -131,6 +131,7 @@ static bool ask(struct rlk_slot *slot)
 		slot->state = RLK_SLOT_AWAITED;
 		return true;
 	}
+	slot->lock->is_slot = true;
 	status = slot == &slots->seat
 			 ? slots->user->park(slot, slots->deadline_us)
 			 : slots->user->acquire(slot, is_waiting(slots) ? left_ms(slots) : 0);

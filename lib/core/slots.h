@@ -57,6 +57,13 @@ struct rlk_slots {
 	struct rlk_timer alarm; /* Fires at the next step or, while parked, at the deadline. */
 };
 
+/* Returns how the acquire has waited, if the slot that ended it has waited in @way. That slot may
+ * have been asked only once, at the end of the wait. */
+static inline enum redlock_way rlk_slots_way(const struct rlk_slots *slots, enum redlock_way way)
+{
+	return way == REDLOCK_WAY_NONE && slots->in_queue ? REDLOCK_WAY_CLIENT : way;
+}
+
 /* @seat is an additional lock on the first slot, which is only ever parked. */
 void rlk_slots_init(struct rlk_slots *slots, struct rlk_lock *seat,
 		    const struct rlk_slots_user *user, unsigned count);

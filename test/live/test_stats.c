@@ -45,15 +45,117 @@ RIG_TEST(what_happens_to_leases_is_counted, rig_5)
 	expect_won(&waiter);
 	ck_assert_uint_eq(stats().handed_on, 1);
 	ck_assert_uint_eq(stats().waits_client, 1);
-	ck_assert_uint_eq(stats().releases, 0);
+	ck_assert_uint_eq(stats().releases, 1);
 	finish(&waiter);
 	rig_acquire_brief(brief);
 	loop_until(&rig.loop, is_lost, NULL, "the lease is over");
 	ck_assert_uint_eq(stats().losses, 1);
 	ck_assert_uint_eq(stats().held_now, 0);
-	ck_assert_uint_eq(stats().releases, 1);
+	ck_assert_uint_eq(stats().releases, 2);
 	redlock_lock_free(brief);
 	redlock_lock_free(lock);
+}
+
+static void expect_leases(uint64_t grants, uint64_t releases, uint64_t losses, uint64_t held)
+{
+	struct redlock_stats now = stats();
+
+	ck_assert_uint_eq(now.grants, grants);
+	ck_assert_uint_eq(now.releases, releases);
+	ck_assert_uint_eq(now.losses, losses);
+	ck_assert_uint_eq(now.held_now, held);
+}
+
+static void on_closed(struct redlock_client *client, int status, const void *unused, void *data)
+{
+	(void)client, (void)status, (void)unused;
+	*(bool *)data = true;
+}
+
+RIG_TEST(a_lease_that_is_freed_left_or_closed_counts_as_released, rig_3)
+{
+	struct redlock_lock *lock = rig_lock("freed"), *adopter;
+	struct redlock_lock_options options;
+	bool closed = false;
+
+	rig_acquire(lock);
+	redlock_lock_free(lock);
+	expect_leases(1, 1, 0, 0);
+	redlock_lock_options_init(&options);
+	options.token = "ours";
+	options.token_len = 4;
+	lock = rig_lock_with(rig.client, NAME, &options);
+	adopter = rig_lock_with(rig.client, NAME, &options);
+	rig_acquire(lock);
+	ck_assert_int_eq(redlock_leave(lock), 0);
+	expect_leases(2, 2, 0, 0);
+	ck_assert_int_eq(extend_sync(&rig.loop, adopter, NULL), 0);
+	expect_leases(3, 2, 0, 1);
+	ck_assert_int_eq(redlock_client_close(rig.client, on_closed, &closed), 0);
+	expect_leases(3, 3, 0, 0);
+	rig.client = NULL;
+	loop_wait(&rig.loop, &closed);
+	redlock_lock_free(adopter);
+	redlock_lock_free(lock);
+}
+
+RIG_TEST(a_lease_that_expires_while_the_loop_is_blocked_counts_as_lost, rig_3)
+{
+	struct redlock_lock *brief = rig_lock_for(NAME, 300);
+
+	rig_acquire_brief(brief);
+	uv_sleep(300);
+	expect_leases(stats().grants, 0, stats().grants, 0);
+	redlock_lock_free(brief);
+	expect_leases(stats().grants, 0, stats().grants, 0);
+}
+
+RIG_TEST(the_age_of_the_oldest_lease_survives_renewals, rig_3)
+{
+	struct redlock_lock *old = rig_held(), *young = rig_lock("young");
+	uint64_t asked_ms, age_ms;
+
+	loop_run_ms(&rig.loop, 200);
+	asked_ms = loop_clock_ms();
+	rig_acquire(young);
+	ck_assert_int_eq(extend_sync(&rig.loop, old, NULL), 0);
+	ck_assert_uint_ge(stats().oldest_lease_now_us, 190000);
+	rig_give_back(old);
+	age_ms = stats().oldest_lease_now_us / 1000;
+	ck_assert_uint_le(age_ms, loop_clock_ms() - asked_ms + 1);
+	rig_give_back(young);
+	ck_assert_uint_eq(stats().oldest_lease_now_us, 0);
+}
+
+/* For a plain lock, and for a permit, which waits for several slots at once. */
+RIG_TESTS(a_wait_that_times_out_is_counted_once_with_its_time, rig_3, 0, 2)
+{
+	struct redlock_client *other = rig_connected_client();
+	struct redlock_lock *holders[3], *lock;
+	struct redlock_lock_options options;
+	size_t count = _i == 0 ? 1 : 3;
+	uint64_t asked_ms;
+
+	redlock_lock_options_init(&options);
+	options.permits = _i == 0 ? 0 : 3;
+	for (size_t i = 0; i < count; i++) {
+		holders[i] = rig_lock_with(other, NAME, &options);
+		rig_acquire(holders[i]);
+	}
+	lock = rig_lock_with(rig.client, NAME, &options);
+	ck_assert_int_eq(acquire_sync(&rig.loop, lock, 0, NULL), REDLOCK_EHELD);
+	ck_assert_uint_eq(stats().wait_timeouts + stats().wait_sum_us, 0);
+	asked_ms = loop_clock_ms();
+	ck_assert_int_eq(acquire_sync(&rig.loop, lock, 500, NULL), REDLOCK_ETIMEDOUT);
+	ck_assert_uint_eq(stats().wait_timeouts, 1);
+	ck_assert_uint_eq(stats().waits_client + stats().waits_line + stats().waits_pauses, 1);
+	ck_assert_uint_ge(stats().wait_sum_us, 500000);
+	ck_assert_uint_le(stats().wait_sum_us / 1000, loop_clock_ms() - asked_ms + 1);
+	redlock_lock_free(lock);
+	for (size_t i = 0; i < count; i++) {
+		redlock_lock_free(holders[i]);
+	}
+	close_sync(&rig.loop, other);
 }
 
 RIG_TEST(refusals_are_counted_by_reason, rig_5)
