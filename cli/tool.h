@@ -19,6 +19,7 @@ enum code {
 	CODE_HELD = 75,	      /* Held by another owner, or the wait is over. */
 	CODE_MISMATCH = 78,   /* A client with other settings may hold the lock. */
 	CODE_LOST = 79,	      /* The lock was lost, or the token does not hold it. */
+	CODE_MAX_HOLD = 124,  /* The command ran for too long, as with timeout(1). */
 	CODE_CANNOT_RUN = 126,
 	CODE_NOT_FOUND = 127,
 	CODE_SIGNAL = 128 /* Added to the number of a signal. */

@@ -57,7 +57,8 @@ struct wait_args {
 struct run_args {
 	int held_code;
 	uint64_t min_hold_ms;
-	uint64_t once_ms; /* 0: not given. */
+	uint64_t max_hold_ms; /* 0: no limit. */
+	uint64_t once_ms;     /* 0: not given. */
 	bool kill_after_set;
 	uint32_t kill_after_ms;
 	bool single_child;

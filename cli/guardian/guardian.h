@@ -63,6 +63,7 @@ struct order {
 	int signum;	     /* SIGNAL. */
 	uint64_t term_at_ms; /* START, LEASE: TERM then, by clock_ms(). */
 	uint64_t kill_at_ms; /* START, LEASE: KILL then. */
+	bool at_max_hold;    /* START, LEASE: these times are those of --max-hold. */
 	uint64_t fence;	     /* START: 0 without fencing. */
 	int slot;	     /* START: -1 without permits. */
 	char token[REDLOCK_TOKEN_MAX + 1];
@@ -80,10 +81,11 @@ enum news_kind {
 struct news {
 	enum news_kind kind;
 	int value;
-	bool for_lease; /* GONE: COMMAND was stopped as the lease ran out. */
-	bool by_signal; /* GONE: COMMAND was still running when it was asked to exit. */
-	bool goes_on;	/* GONE: a process of the job could not be stopped. */
-	bool no_status; /* GONE: the job was given up, so value is not its status. */
+	bool for_lease;	  /* GONE: COMMAND was stopped as the lease ran out. */
+	bool at_max_hold; /* ENDING, GONE: the lease was running out because of --max-hold. */
+	bool by_signal;	  /* GONE: COMMAND was still running when it was asked to exit. */
+	bool goes_on;	  /* GONE: a process of the job could not be stopped. */
+	bool no_status;	  /* GONE: the job was given up, so value is not its status. */
 	/* GONE: COMMAND's group was in the foreground at the end. */
 	bool had_terminal;
 };

@@ -3,6 +3,8 @@
 
 #define SLACK_MIN_MS 20
 #define SLACK_MAX_MS 500
+/* The library reports a validity 2 ms short, and both it and our clock are rounded down. */
+#define ROUNDING_MS 4
 
 static uint32_t slack_ms(uint32_t ttl_ms)
 {
@@ -24,6 +26,11 @@ void deadlines_init(struct deadlines *deadlines, uint32_t ttl_ms, bool grace_set
 	deadlines->grace_ms = grace_set ? grace_ms : ttl_ms / 3 - deadlines->slack_ms;
 	deadlines->at_risk_ms = deadlines->grace_ms + deadlines->slack_ms;
 	deadlines->step_ms = ttl_ms / 50;
+}
+
+uint64_t deadlines_max_hold_ms(const struct deadlines *deadlines, uint64_t run_ms)
+{
+	return run_ms == 0 ? 0 : run_ms + deadlines->at_risk_ms + ROUNDING_MS;
 }
 
 static uint64_t less(uint64_t value, uint64_t by)

@@ -165,6 +165,9 @@ static bool export_whole(const struct metrics *metrics, bool last, enum run_end 
 		put_outcome(page, metrics, label, label_len, "no_quorum",
 			    "Too few nodes granted the lock, and the command was not started.",
 			    end == RUN_NO_QUORUM);
+		put_outcome(page, metrics, label, label_len, "max_hold_reached",
+			    "The command ran for longer than --max-hold, and was stopped.",
+			    end == RUN_MAX_HOLD);
 		good = fclose(page) == 0 && replace(metrics->path, text, len);
 	}
 	int error = errno;

@@ -28,8 +28,28 @@
 #define REASON_MS 10
 
 #define GUARDIAN_KILLED "the process that watches the lease was killed"
+#define MAX_HOLD_PASSED "--max-hold has passed"
 
 /* ---- Options --------------------------------------------------------------------------------- */
+
+static int check_max_hold(const struct run_args *args)
+{
+	const char *longer = args->once_ms > args->max_hold_ms ? "--once" : "--min-hold";
+	if (args->max_hold_ms == 0) {
+		return 0;
+	}
+	if (args->max_hold_ms < DEADLINES_TTL_MIN_MS) {
+		return out_usage("run", "--max-hold: expected at least %d ms, or 0 for no limit",
+				 DEADLINES_TTL_MIN_MS);
+	}
+	if (args->once_ms > args->max_hold_ms || args->min_hold_ms > args->max_hold_ms) {
+		return out_usage("run",
+				 "--max-hold: shorter than %s, which has to hold the lock for its "
+				 "whole duration; shorten %s, or lengthen --max-hold",
+				 longer, longer);
+	}
+	return 0;
+}
 
 static int check(struct args *args)
 {
@@ -81,7 +101,7 @@ static int check(struct args *args)
 				 "of the TTL is reserved for renewals)",
 				 deadlines_grace_max_ms(args->client.ttl_ms), args->client.ttl_ms);
 	}
-	return 0;
+	return check_max_hold(&args->run);
 }
 
 static void warn_of_wait(const struct args *args)
@@ -214,10 +234,20 @@ static void end(struct run *run)
 	uv_timer_stop(&run->timer);
 }
 
+/* The library ends the lease, and this only tells why: it is --max-hold if TERM is due no earlier
+ * than that allows. The slack covers the delay in taking asked_at_ms. */
+static bool is_at_max_hold(const struct run *run, uint64_t now_ms, uint64_t validity_ms)
+{
+	uint64_t max_hold_ms = deadlines_max_hold_ms(&run->deadlines, run->args->run.max_hold_ms);
+	return max_hold_ms != 0 &&
+	       now_ms + validity_ms + run->deadlines.slack_ms >= run->asked_at_ms + max_hold_ms;
+}
+
 static void order_times(struct run *run, struct order *order, uint64_t now_ms, uint64_t validity_ms)
 {
 	order->term_at_ms = deadlines_term_at_ms(&run->deadlines, now_ms, validity_ms);
 	order->kill_at_ms = deadlines_kill_at_ms(&run->deadlines, now_ms, validity_ms);
+	order->at_max_hold = is_at_max_hold(run, now_ms, validity_ms);
 	run->told_ms = order->kill_at_ms;
 	control_order(&run->control, order);
 }
@@ -260,6 +290,9 @@ static void check_lease(struct run *run)
 	uint64_t now_ms = clock_ms();
 	uint64_t validity_ms = redlock_lock_validity_ms(run->lock);
 	uint64_t kill_at_ms = deadlines_kill_at_ms(&run->deadlines, now_ms, validity_ms);
+	bool is_last = is_at_max_hold(run, now_ms, validity_ms);
+	/* The renewal that reaches --max-hold may gain very little, and no other follows. */
+	uint32_t step_ms = is_last ? 1 : run->deadlines.step_ms;
 	if (run->over) {
 		return;
 	}
@@ -269,7 +302,12 @@ static void check_lease(struct run *run)
 	}
 	if (!run->started && validity_ms > run->deadlines.at_risk_ms) {
 		start(run, now_ms, validity_ms);
-	} else if (run->started && kill_at_ms >= run->told_ms + run->deadlines.step_ms) {
+	} else if (!run->started && is_last) {
+		run->at_max_hold = true;
+		run->outcome.status = REDLOCK_EEXPIRED;
+		end(run);
+		return;
+	} else if (run->started && kill_at_ms >= run->told_ms + step_ms) {
 		order_times(run, &(struct order){.kind = ORDER_LEASE}, now_ms, validity_ms);
 	}
 	arm(run, on_check_timer, deadlines_pause_ms(&run->deadlines, validity_ms));
@@ -389,6 +427,7 @@ static void on_gone(struct run *run, const struct news *news)
 	run->finished = !news->no_status;
 	run->status = news->value;
 	run->stopped_for_lease = news->for_lease;
+	run->at_max_hold = news->for_lease && news->at_max_hold;
 	run->stopped_by_signal = news->by_signal;
 	run->int_at_terminal =
 		news->had_terminal && WIFSIGNALED(run->status) && WTERMSIG(run->status) == SIGINT;
@@ -423,7 +462,8 @@ static void on_news(struct control *control, const struct news *news, void *data
 		break;
 	case NEWS_ENDING:
 		if (run_has_command(run) && !run->lost) {
-			out_note(run->name, "the lease is running out, stopping the command");
+			out_note(run->name, "%s, stopping the command",
+				 news->at_max_hold ? MAX_HOLD_PASSED : "the lease is running out");
 		}
 		break;
 	case NEWS_STOPPED:
@@ -538,7 +578,7 @@ static void hold_lock(struct run *run)
 	uv_timer_stop(&run->timer);
 	if (ran_to_its_end(run)) {
 		obey_min_hold(run);
-	} else if (run->stopped_for_lease && !run->has_reason) {
+	} else if (run->stopped_for_lease && !run->at_max_hold && !run->has_reason) {
 		wait_ms(run, REASON_MS);
 	}
 	run->held_ms = clock_ms() - run->acquired_at_ms;
@@ -562,6 +602,7 @@ static void on_acquired(struct redlock_lock *lock, int status, const struct redl
 {
 	struct run *run = data;
 	run->slot = status == 0 ? (int)report->slot : -1;
+	run->asked_at_ms = clock_ms() - report->elapsed_us / 1000;
 	outcome_on_done(lock, status, report, &run->outcome);
 }
 
@@ -572,6 +613,7 @@ static int open_lease(struct run *run)
 	redlock_lock_options_init(&options);
 	options.ttl_ms = args->client.ttl_ms;
 	options.at_risk_ms = run->deadlines.at_risk_ms;
+	options.max_hold_ms = deadlines_max_hold_ms(&run->deadlines, args->run.max_hold_ms);
 	options.auto_renew = true;
 	options.fence = args->run.fence;
 	options.shared = args->run.shared;
@@ -605,8 +647,18 @@ static int watch(struct run *run)
 	return 0;
 }
 
+/* If the keys were deleted or a process has survived, there may be two holders, and that is the
+ * more important news. */
+static bool ran_too_long(const struct run *run)
+{
+	return run->at_max_hold && !run->taken && !run->control.goes_on;
+}
+
 static enum run_end end_of(const struct run *run)
 {
+	if (ran_too_long(run)) {
+		return RUN_MAX_HOLD;
+	}
 	if (run->stopped_for_lease || run->taken) {
 		return RUN_LOST;
 	}
@@ -674,6 +726,9 @@ static int exit_code(const struct run *run)
 	if (run->refusal != 0) {
 		return run->refusal == ENOENT ? CODE_NOT_FOUND : CODE_CANNOT_RUN;
 	}
+	if (ran_too_long(run)) {
+		return CODE_MAX_HOLD;
+	}
 	if (run->guardian_died || run->stopped_for_lease) {
 		return CODE_LOST;
 	}
@@ -699,7 +754,8 @@ static bool is_broken_off(const struct run *run)
 /* The lease is left to end by itself, so that there is time to stop what relies on it. */
 static void describe_end_of_hold(const struct run *run, char *text, size_t size)
 {
-	const char *why = run->guardian_died ? GUARDIAN_KILLED : "lock lost";
+	const char *of_lease = ran_too_long(run) ? MAX_HOLD_PASSED : "lock lost";
+	const char *why = run->guardian_died ? GUARDIAN_KILLED : of_lease;
 	uint64_t left_ms = redlock_lock_validity_ms(run->lock);
 	if (left_ms > 0) {
 		snprintf(text, size, "%s: another client may have the lock in %" PRIu64 " ms", why,
@@ -718,6 +774,9 @@ static void describe(const struct run *run, char *text, size_t size)
 		snprintf(text, size, "cannot run '%s': %s", shown, strerror(run->refusal));
 	} else if (is_broken_off(run)) {
 		describe_end_of_hold(run, text, size);
+	} else if (ran_too_long(run)) {
+		snprintf(text, size, MAX_HOLD_PASSED "%s",
+			 run->started ? ", command stopped" : " before the command was started");
 	} else if (run->guardian_died) {
 		snprintf(text, size, GUARDIAN_KILLED ", %s",
 			 run->control.goes_on
@@ -766,6 +825,9 @@ static void print_result_json(const struct run *run, int code, const char *messa
 		json_int(&json, "command_signal", WTERMSIG(run->status));
 	} else if (run->finished) {
 		json_int(&json, "command_exit", WEXITSTATUS(run->status));
+	}
+	if (run->at_max_hold) {
+		json_bool(&json, "max_hold_reached", true);
 	}
 	if (run->control.goes_on) {
 		json_bool(&json, "goes_on", true);
@@ -816,7 +878,12 @@ static int report(struct run *run)
 	}
 	describe(run, message, sizeof message);
 	outcome_explain(&run->outcome, run->name);
-	if (run->finished && !run->stopped_for_lease && !run->taken) {
+	if (ran_too_long(run)) {
+		out_note(run->name, "%s", message);
+	} else if (run->at_max_hold) {
+		out_note(run->name, "%s: " MAX_HOLD_PASSED "%s", message,
+			 run->taken ? ", and the lock's keys were deleted on the servers" : "");
+	} else if (run->finished && !run->stopped_for_lease && !run->taken) {
 		out_detail(run->name, "%s with exit status %d", message, code);
 	} else if (is_refused(run) && run->outcome.reason == REDLOCK_EHELD) {
 		out_note(run->name, "not run here, so check whether it ran: %s",

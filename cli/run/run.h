@@ -44,6 +44,10 @@ uint32_t deadlines_grace_max_ms(uint32_t ttl_ms);
 void deadlines_init(struct deadlines *deadlines, uint32_t ttl_ms, bool grace_set,
 		    uint32_t grace_ms);
 
+/* Returns the library's max_hold_ms with which TERM is due after @run_ms. The lease has to outlast
+ * that by the grace and the slack. 0 is no limit for both. */
+uint64_t deadlines_max_hold_ms(const struct deadlines *deadlines, uint64_t run_ms);
+
 /* When to send TERM and KILL, for a lease with this much validity left now. */
 uint64_t deadlines_kill_at_ms(const struct deadlines *deadlines, uint64_t now_ms,
 			      uint64_t validity_ms);
@@ -118,7 +122,7 @@ void reload_stop(struct reload *reload);
 /* ---- The metrics file of --stats ------------------------------------------------------------- */
 
 /* What became of the command, as far as the lock is to blame. */
-enum run_end { RUN_WELL, RUN_LOST, RUN_NO_QUORUM };
+enum run_end { RUN_WELL, RUN_LOST, RUN_NO_QUORUM, RUN_MAX_HOLD };
 
 struct metrics {
 	struct redlock_client *client;
@@ -166,6 +170,7 @@ struct run {
 	int refusal;	 /* errno of its execution, or 0. */
 	bool has_reason; /* The outcome has the words of on_at_risk or on_lost. */
 	bool stopped_for_lease;
+	bool at_max_hold;	/* The lease ran out for that reason, not for lack of renewals. */
 	bool stopped_by_signal; /* INT, TERM, HUP or QUIT was passed on while it ran. */
 	bool interrupted;	/* One of those signals came, at any time. */
 	bool int_at_terminal;	/* The command died of INT while it had the terminal. */
@@ -177,6 +182,7 @@ struct run {
 	bool remembers;	  /* The lease has become a record, which stays after the exit. */
 	bool woken;	  /* Time to ask min_hold_next() again. */
 	uint64_t told_ms; /* Kill time that the guardian knows. */
+	uint64_t asked_at_ms; /* When the nodes were asked for the lease. */
 	uint64_t acquired_at_ms;
 	uint64_t began_at_ms; /* The command. */
 	uint64_t held_ms;

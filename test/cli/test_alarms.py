@@ -35,6 +35,15 @@ CAN_VOTE, VOTERS, UNWRITTEN, NO_QUORUM, RUN_NO_QUORUM, LOSSES, RUN_LOST, TIMEOUT
         "redlock_node_debts",
     )
 )
+AGE, MAX_HOLD, WAIT_TIMEOUTS, LONG_WAITS = (
+    next(alarm for alarm in ALARMS if alarm.startswith(start))
+    for start in (
+        "redlock_oldest_lease_age_seconds",
+        "redlock_run_max_hold_reached",
+        "rate(redlock_wait_timeouts_total",
+        "rate(redlock_wait_seconds_total",
+    )
+)
 SAMPLE = re.compile(r'^(\w+(?:\{.*\})?) ([0-9.]+)$', re.MULTILINE)
 CRON_FILE = "redlock_voters.prom"
 pytestmark = pytest.mark.skipif(
@@ -220,6 +229,25 @@ def test_lost_leases_ring(nodes, client):
     assert tool.wait().code == 79
     until(lambda: 'redlock_losses_total{client="job"} 1' in program.stats())
     prometheus.scrape().expect(LOSSES, RUN_LOST)
+
+
+def test_a_stuck_holder_and_its_waiters_ring(client):
+    holder, waiter = client(), client()
+    prometheus = Prometheus(holder).scrape()
+    waiting = Prometheus(waiter).scrape()
+    assert (holder.do("lock 0"), waiter.do("lock 700")) == ("REDLOCK_OK", "REDLOCK_ETIMEDOUT")
+    prometheus.scrape().expect()
+    waiting.scrape().expect(WAIT_TIMEOUTS)
+    # The same, if each millisecond had been a second.
+    for minute in prometheus.minutes[-1], waiting.minutes[-1]:
+        minute.update({k: f"{float(v) * 1000}" for k, v in minute.items() if "seconds" in k})
+    prometheus.expect(AGE)
+    waiting.expect(WAIT_TIMEOUTS, LONG_WAITS)
+
+
+def test_a_job_that_runs_too_long_rings(nodes):
+    assert redlock("run --max-hold 500ms --stats run.prom job sleep 600").code == 124
+    Prometheus().scrape().expect(MAX_HOLD)
 
 
 def test_a_server_that_does_not_answer_rings(nodes, client):

@@ -271,7 +271,9 @@ def test_statistics_are_kept_in_a_file(nodes):
     assert f"redlock_releases_total{labels} 1\n" in text
     assert "# TYPE redlock_node_rtt_seconds histogram\n" in text
     # A collector would take a gauge of a run that is over for what is the case now.
-    assert re.findall("# TYPE (.*) gauge", text) == ["redlock_run_lost", "redlock_run_no_quorum"]
+    assert re.findall("# TYPE (.*) gauge", text) == [
+        "redlock_run_lost", "redlock_run_no_quorum", "redlock_run_max_hold_reached",
+    ]
     assert "redlock_debts" not in text and "redlock_node_up" not in text
 
 
