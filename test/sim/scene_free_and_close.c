@@ -295,12 +295,11 @@ static uint64_t close_and_wait_us(void)
 	return sim->now_us - start_us;
 }
 
-/* Connecting and logging in then take longer than the node timeout. */
-static void make_distant(unsigned from, unsigned to)
+/* A login and a release then take longer than the node timeout. */
+static void make_distant(void)
 {
-	sim->stray_percent = 0;
-	for (; from < to; from++) {
-		alice->to_us[from] = alice->from_us[from] = 200 * MS;
+	for (unsigned i = 0; i < sim->node_count; i++) {
+		alice->to_us[i] = alice->from_us[i] = 200 * MS;
 	}
 }
 
@@ -308,8 +307,9 @@ TEST(closing_waits_for_new_connections_to_a_distant_majority)
 {
 	for (unsigned broken = 2; broken <= 3; broken++) {
 		alice_holds(3, scene_lock);
-		make_distant(0, 3);
 		scene_break(0, broken);
+		make_distant();
+		sim_run(2 * MS); /* The releases must not leave on the old connections. */
 		ck_assert_uint_lt(close_and_wait_us(), 2 * S);
 		ck_assert_uint_eq(scene_keys(), 0);
 	}
