@@ -348,7 +348,7 @@ static bool is_up(const struct redlock_client *client, size_t index)
 static void put_gauges(struct page *page, const struct redlock_client *client)
 {
 	size_t count = redlock_client_node_count(client), i;
-	struct redlock_node_stats node;
+	struct redlock_node_stats node = {0};
 	int votes;
 
 	for (votes = 0; votes < 2; votes++) {
@@ -369,7 +369,7 @@ static void put_gauges(struct page *page, const struct redlock_client *client)
 static void put_nodes(struct page *page, const struct redlock_client *client)
 {
 	size_t count = redlock_client_node_count(client), i, column;
-	struct redlock_node_stats node;
+	struct redlock_node_stats node = {0};
 
 	put_gauges(page, client);
 	for (column = 0; column < sizeof columns / sizeof columns[0]; column++) {

@@ -10,7 +10,8 @@ from program import Client, fails
 
 
 def metric(client: Client, name: str) -> float:
-    return sum(map(float, re.findall(rf"^redlock_{name}(?:{{.*}})? (\S+)$", client.metrics(), re.M)))
+    samples = re.findall(rf"^redlock_{name}(?:{{.*}})? (\S+)$", client.metrics(), re.MULTILINE)
+    return sum(map(float, samples))
 
 
 def leases(client: Client) -> list[float]:
