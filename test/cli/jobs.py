@@ -6,7 +6,9 @@ import pathlib
 import signal
 import subprocess
 
+from built import SLOW_SCAN
 from processes import read, start, started, until
+from servers import preloading
 
 # Writes its process ID to the file $1. Closing its terminal does not stop it, and neither does any
 # signal that a wrapper forwards.
@@ -37,6 +39,15 @@ def run_job(script, options="--ttl 60s --kill-after 50ms"):
     """Start a shell script under the lock "job". The script can call ./stubborn."""
     write_script("stubborn", STUBBORN)
     return start(f"run {options} job sh -c", script)
+
+
+def run_job_with_slow_scans(monkeypatch, script, options):
+    """Start a script and then UNTIL_GO with slow_scan.c, and return redlock and the script's ID."""
+    with monkeypatch.context() as environment:
+        for name, value in preloading(SLOW_SCAN).items():
+            environment.setenv(name, value)
+        environment.setenv("ASAN_OPTIONS", "verify_asan_link_order=0", prepend=":")
+        return run_job(f"{script}\n{UNTIL_GO}", options), await_process("leader")
 
 
 def await_process(name):

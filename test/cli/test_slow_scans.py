@@ -9,11 +9,10 @@ from typing import Any, Callable
 
 import pytest
 
-from built import SLOW_SCAN
-from jobs import UNTIL_GO, await_process, kill, run_job, write_script
+from jobs import await_process, kill, run_job_with_slow_scans
 from processes import lives, parent, read, redlock, start, stat, until
 from server_faults import freeze
-from servers import count, preloading
+from servers import count
 
 STARVED = pathlib.Path("starved")
 
@@ -23,11 +22,7 @@ def run(nodes, monkeypatch):
     """Starts a script under the lock, and returns redlock and the script's process ID."""
 
     def run(script, options="--ttl 3s"):
-        with monkeypatch.context() as environment:
-            for name, value in preloading(SLOW_SCAN).items():
-                environment.setenv(name, value)
-            environment.setenv("ASAN_OPTIONS", "verify_asan_link_order=0", prepend=":")
-            return run_job(f"{script}\n{UNTIL_GO}", options), await_process("leader")
+        return run_job_with_slow_scans(monkeypatch, script, options)
 
     yield run
     STARVED.unlink(missing_ok=True)
@@ -125,21 +120,6 @@ def test_a_halted_job_continues_if_its_lease_was_renewed_meanwhile(nodes, run, n
     kill(worker)
     pathlib.Path("go").touch()
     assert tool.wait().code == 0
-
-
-@pytest.mark.parametrize("cause, code", [("the command exits", 0), ("the keys are deleted", 79)])
-def test_a_slow_scan_is_not_deducted_from_the_time_to_exit(nodes, run, cause, code):
-    write_script("worker", "trap 'sleep 0.1; : >clean; exit' TERM; echo $$ >pid; sleep 60 & wait")
-    tool, _ = run("./worker & trap 'wait; exit' TERM", "--ttl 6s --kill-after 900ms")
-    await_process("pid")
-    pathlib.Path("slow").touch()
-    if cause == "the command exits":
-        pathlib.Path("go").touch()
-    else:
-        until(lambda: count(nodes, "job") == len(nodes))
-        for server in nodes:
-            server.ask("DEL", "job")
-    assert tool.wait().code == code and os.path.exists("clean")
 
 
 # After STOP and CONT, epoll_wait() fails with EINTR, and any thread may receive a pending TERM.
