@@ -161,7 +161,6 @@ struct sim_client {
 	bool paused, killed, closing, stopped, gone;
 	uint64_t wake_us;    /* When its loop will turn; RLK_NEVER: not planned. */
 	uint64_t resumed_us; /* By its clock. */
-	struct rlk_timer grace;
 	bool awaits_scopes, had_scopes; /* While it closes, and when it began to. */
 	long blocks;			/* Allocated and not freed. */
 	unsigned fail_percent;
