@@ -144,11 +144,6 @@ static void find_holder(struct explain *explain)
 	}
 }
 
-static bool is_held(const struct outcome *outcome)
-{
-	return outcome->status == REDLOCK_EHELD || outcome->status == REDLOCK_ETIMEDOUT;
-}
-
 /* Returns true if the obstacle is worth looking up. With --once, the exit status depends on it.
  * However, a held lock is then nearly always another machine's, and can be the caller's only inside
  * `redlock run`. */
@@ -164,7 +159,12 @@ void explain_find_obstacle(struct explain *explain, const struct outcome *outcom
 {
 	struct session *session = explain->session;
 	uv_timer_t timer;
-	if (!is_held(outcome) || !needs_obstacle(explain->args, outcome) ||
+	if (outcome_is_taken(outcome) && outcome->status == REDLOCK_EOTHERDATA) {
+		explain->obstacle = OBSTACLE_DATA; /* The library has seen that already. */
+		explain->query.name = explain->args->operands[0];
+		return;
+	}
+	if (!outcome_is_taken(outcome) || !needs_obstacle(explain->args, outcome) ||
 	    explain_ask_obstacle(explain, on_found, explain) != 0) {
 		return;
 	}
@@ -218,9 +218,9 @@ void explain_failure(struct explain *explain, const struct outcome *outcome, con
 {
 	const struct args *args = explain->args;
 	const char *name = args->operands[0];
-	if (is_held(outcome) && explain->obstacle != OBSTACLE_OTHER) {
+	if (outcome_is_taken(outcome) && explain->obstacle != OBSTACLE_OTHER) {
 		explain_obstacle(explain, explain->obstacle, false);
-	} else if (is_held(outcome)) {
+	} else if (outcome_is_taken(outcome)) {
 		if (!args->wait.quiet_if_held) {
 			const char *blame = outcome_blame(outcome);
 			const char *holder = blame[0] != '\0' ? blame : explain->holder;

@@ -183,14 +183,20 @@ void outcome_explain(const struct outcome *outcome, const char *name)
 	}
 }
 
+bool outcome_is_taken(const struct outcome *outcome)
+{
+	return outcome->status == REDLOCK_EHELD || outcome->status == REDLOCK_ETIMEDOUT ||
+	       (outcome->status == REDLOCK_EOTHERDATA && outcome->reason == REDLOCK_EOTHERDATA);
+}
+
 int outcome_acquire_code(const struct outcome *outcome, int held_code)
 {
+	if (outcome_is_taken(outcome)) {
+		return held_code;
+	}
 	switch (outcome->status) {
 	case 0:
 		return CODE_OK;
-	case REDLOCK_EHELD:
-	case REDLOCK_ETIMEDOUT:
-		return held_code;
 	case REDLOCK_EMISMATCH:
 		return CODE_MISMATCH;
 	case REDLOCK_EOTHERDATA:

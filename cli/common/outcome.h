@@ -43,6 +43,10 @@ void outcome_set(struct outcome *outcome, int status, const struct redlock_repor
 /* Copy only the nodes' answers, the validity, and the message for @status. */
 void outcome_keep_nodes(struct outcome *outcome, int status, const struct redlock_report *report);
 
+/* Returns true if the lock was refused because of its own key, be that another owner's or one that
+ * never expires. */
+bool outcome_is_taken(const struct outcome *outcome);
+
 /* The status and a count of the votes: "held by another owner (3 of 5 nodes)". This is the
  * "message" in JSON, which scripts may compare, so it must not be reworded. */
 void outcome_describe(const struct outcome *outcome, char *text, size_t size);

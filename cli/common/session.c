@@ -141,6 +141,11 @@ static void on_warning(struct redlock_client *client, const struct redlock_warni
 			out_note(NULL, "warning: %s", text);
 		}
 		break;
+	case REDLOCK_WARNING_NO_EXPIRY:
+		if (session->args->permits > 0) { /* explain.c reports this for any other lock. */
+			out_note(NULL, "warning: %s", warning->text);
+		}
+		break;
 	case REDLOCK_WARNING_MAX_HOLD:	   /* run.c reports it, if the command is stopped. */
 	case REDLOCK_WARNING_CHANGE_STUCK: /* reload.c reports every delayed change. */
 		break;

@@ -159,6 +159,7 @@ static int start(struct redlock_blocking *client, const char *const *urls, size_
 			client->client->allocator.calloc != rlk_libc_allocator.calloc;
 		client->client->links.warnings.queue = rlk_completion_queue_warning;
 		client->client->links.warnings.data = client;
+		client->client->links.key_expiry.is_first_due = true;
 		status = start_thread(client, error);
 	}
 	if (status != 0) {

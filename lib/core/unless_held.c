@@ -17,7 +17,8 @@
  * May it skip the job? Only if one owner, the *rival*, is seen on a quorum twice, a node timeout
  * apart, its keys last longer than a reservation for a waiting client can, and watch.c finds that
  * it is done or alive. Nothing else makes the acquire fail with REDLOCK_EHELD. Losing track of a
- * rival only delays that.
+ * rival only delays that. Keys without a TTL are no rival, and they do not go away either, so the
+ * acquire fails with REDLOCK_EOTHERDATA if they leave no quorum.
  *
  * Keys on a quorum prove an attempt, not a win, because the replies may have arrived too late. A
  * failed attempt is normally released within a node timeout, but a release can be delayed
@@ -31,6 +32,7 @@
 #include "unless_held.h"
 
 #include "holder.h"
+#include "parts.h"
 #include "validity.h"
 #include "votes.h"
 
@@ -333,6 +335,22 @@ static bool shows_end_of_outage(const struct rlk_unless_held *check)
 	       rlk_lists_agree(&lock->cluster->lists, check->rival.voters);
 }
 
+/* Returns true if keys without a TTL leave no quorum. A look reads only the first of several keys,
+ * so it cannot contradict what the attempts have found about the others. */
+static bool is_never_free(struct rlk_lock *lock, const struct rlk_survey *survey)
+{
+	for (unsigned i = 0; i < survey->node_count; i++) {
+		const struct rlk_finding *finding = &survey->findings[i];
+		bool no_expiry =
+			finding->other_type || (finding->held && finding->remaining_ms < 0);
+
+		if (no_expiry || (finding->answered && !rlk_is_several(lock->name))) {
+			rlk_votes_note_no_expiry(lock, i, no_expiry);
+		}
+	}
+	return rlk_votes_never_free(lock);
+}
+
 /* Returns RLK_WATCH_ON as long as there is no verdict. */
 static enum rlk_verdict_on_run judge_rival(struct rlk_unless_held *check,
 					   const struct rlk_survey *survey, enum sighting sighting)
@@ -400,6 +418,10 @@ static void decide(struct rlk_unless_held *check, const struct rlk_unless_held_l
 	}
 	if (verdict != RLK_WATCH_ON) {
 		end_with(lock, verdict);
+	} else if (is_never_free(lock, &look->survey)) {
+		lock->reason = REDLOCK_EOTHERDATA;
+		rlk_lock_end(lock, REDLOCK_EOTHERDATA);
+		reports = true;
 	} else if (is_too_late || is_unreadable) {
 		lock->reason = is_too_late && check->rival.may_be_reserved ? REDLOCK_ETIMEDOUT
 									   : REDLOCK_EHELD;

@@ -31,6 +31,15 @@ void rlk_votes_note_failure(struct rlk_lock *lock, unsigned node, enum rlk_answe
 void rlk_votes_note_remaining(struct rlk_lock *lock, unsigned node, int64_t remaining_ms);
 /* Record the remaining TTL from the node's answer about another owner's key. */
 void rlk_votes_note_expiry(struct rlk_lock *lock, unsigned node, const struct rlk_answer *answer);
+/* Note whether the node has a key without a TTL, and tell the user if such keys block the lock. */
+void rlk_votes_note_no_expiry(struct rlk_lock *lock, unsigned node, bool no_expiry);
+
+/* Returns true if the nodes that may ever grant the lock are too few. */
+static inline bool rlk_votes_never_free(const struct rlk_lock *lock)
+{
+	return !rlk_lists_agree(&lock->cluster->lists, ~lock->name->no_expiry);
+}
+
 /* Call when a node confirms our key in the current round. Returns true, and records how long the
  * key is valid, if the answer counts as a vote for the lease. */
 bool rlk_votes_count(struct rlk_lock *lock, unsigned node);

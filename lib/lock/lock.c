@@ -96,7 +96,7 @@ static void call_with_risk(struct redlock_lock *lock, redlock_lock_cb cb, enum r
 
 void rlk_plain_warn(struct redlock_lock *lock, enum redlock_warning_kind kind)
 {
-	rlk_warn_of_lease(&lock->client->links, kind, lock->resource, lock->resource_len);
+	rlk_warn_of_lock(&lock->client->links, kind, lock->resource, lock->resource_len);
 	rlk_client_wake(lock->client);
 }
 
@@ -167,7 +167,12 @@ static void on_freed(struct rlk_lock *core)
 	rlk_client_gone(client);
 }
 
-static const struct rlk_lock_user lock_user = {on_event, on_freed};
+static void on_never_free(struct rlk_lock *core)
+{
+	rlk_plain_warn(rlk_lock_of(core), REDLOCK_WARNING_NO_EXPIRY);
+}
+
+static const struct rlk_lock_user lock_user = {on_event, on_freed, on_never_free};
 
 /* ---- Operations ------------------------------------------------------------------------------ */
 

@@ -28,6 +28,7 @@ static unsigned limit_of(enum redlock_warning_kind kind)
 	switch (kind) {
 	case REDLOCK_WARNING_KEY_TYPE:
 	case REDLOCK_WARNING_MAX_HOLD:
+	case REDLOCK_WARNING_NO_EXPIRY:
 		return 16;
 	case REDLOCK_WARNING_TLS_RELOAD:
 		return 32;
@@ -174,15 +175,22 @@ static const char *describe_lease(enum redlock_warning_kind kind)
 	}
 }
 
-void rlk_warn_of_lease(struct rlk_links *all, enum redlock_warning_kind kind, const char *name,
-		       size_t len)
+void rlk_warn_of_lock(struct rlk_links *all, enum redlock_warning_kind kind, const char *name,
+		      size_t len)
 {
 	char shown[RLK_KEY_SHOWN_MAX + 1] = "";
 
 	len = len < RLK_KEY_SHOWN_MAX ? len : RLK_KEY_SHOWN_MAX;
 	make_printable(memcpy(shown, name, len), len);
-	rlk_warn(all, kind, rlk_digest(name, len), shown, "the lease of '%s' %s", shown,
-		 describe_lease(kind));
+	if (kind == REDLOCK_WARNING_NO_EXPIRY) {
+		rlk_warn(all, kind, rlk_digest(name, len), shown,
+			 "waiting for the lock '%s' will not help, because its key never expires: "
+			 "%s",
+			 shown, RLK_NO_EXPIRY_STEP);
+	} else {
+		rlk_warn(all, kind, rlk_digest(name, len), shown, "the lease of '%s' %s", shown,
+			 describe_lease(kind));
+	}
 }
 
 /* ---- TLS files ------------------------------------------------------------------------------- */

@@ -7,9 +7,14 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define RLK_WARNING_KINDS (REDLOCK_WARNING_LOST + 1)
+#define RLK_WARNING_KINDS (REDLOCK_WARNING_NO_EXPIRY + 1)
 /* The highest limit that any kind has. */
 #define RLK_WARNINGS_MAX 64
+
+/* What to do about a key that never expires, in the warning and in errors. */
+#define RLK_NO_EXPIRY_STEP                                                                         \
+	"use another name or key format if the key holds other data, or delete it if it is an "    \
+	"abandoned lock"
 
 struct rlk_link;
 struct rlk_links;
@@ -50,9 +55,10 @@ void rlk_warnings_close(struct rlk_links *all);
 void rlk_warn_of_type(struct rlk_link *link, const char *key, size_t key_len, const char *type);
 /* Warns that the TLS files cannot be reloaded, once for each reason until a reload succeeds. */
 void rlk_warn_of_tls_files(struct rlk_links *all, const char *why);
-/* Warns about a lease of the resource @name, once for each name. @kind is REDLOCK_WARNING_MAX_HOLD,
- * REDLOCK_WARNING_RENEWED or REDLOCK_WARNING_LOST. */
-void rlk_warn_of_lease(struct rlk_links *all, enum redlock_warning_kind kind, const char *name,
-		       size_t len);
+/* Warns about the lock on the resource @name, once for each name. @kind is
+ * REDLOCK_WARNING_MAX_HOLD, REDLOCK_WARNING_RENEWED, REDLOCK_WARNING_LOST or
+ * REDLOCK_WARNING_NO_EXPIRY. */
+void rlk_warn_of_lock(struct rlk_links *all, enum redlock_warning_kind kind, const char *name,
+		      size_t len);
 
 #endif

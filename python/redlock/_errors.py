@@ -62,7 +62,8 @@ class Mismatch(Error):
 
 
 class OtherData(Error):
-    """A key that a read lock or a fenced lock needs holds an application's data."""
+    """A key that a read lock or a fenced lock needs holds an application's data, or a lock with
+    unless_held has found a key that never expires."""
 
 
 class Cancelled(Error):

@@ -587,7 +587,8 @@ class BaseLock(Unpicklable, Viewable):
         if mutex is not None:
             mutex.client.refuse_callbacks(self._name)
             mutex.unwatch()
-            with logging_warnings(mutex):
+            # After a block, the program may never start another operation.
+            with logging_warnings(mutex, is_wanted=mutex.scope != lib.SCOPE_NONE):
                 status = lib.mutex_leave(mutex.handle)
                 self._has_left = self._has_left or status == 0
         if use and mutex and status in (0, _errors.EEXPIRED, _errors.ELOST):

@@ -207,6 +207,7 @@ class OpenClient:
         # The time of the last warning about the restart guard (key True) and about anything else
         # (key False). The guard often follows an outage, whose warning must not suppress it.
         self.logged = {True: -math.inf, False: -math.inf}
+        self.fetched_warnings = -math.inf
         # The time and result of the last query by is_in_restart_guard().
         self.restart_guard = -math.inf, False
         # The client must not close while another thread begins an operation. The guard is
@@ -281,6 +282,14 @@ class OpenClient:
             if may:
                 self.logged[of_restart_guard] = time.monotonic()
         return may
+
+    def fetch_warnings_now(self) -> bool:
+        """Whether a waiting lock should fetch the warnings. False if another has just done so."""
+        now = time.monotonic()
+        is_due = now - self.fetched_warnings > 0.5
+        if is_due:
+            self.fetched_warnings = now
+        return is_due
 
     def leave_spared(self) -> None:
         """Give up the spared leases without releasing them. Call this before closing."""

@@ -58,7 +58,10 @@ class Operation:
         if on_waiting is None and not (may_log and waited > GUARD_QUIET_S):
             return
         why = lib.Why()
-        if lib.mutex_why(mutex.handle, lib.by(why)) not in _REASONS:
+        # A wait may never end, so it must not hold back the warnings, which may say why.
+        with logging_warnings(mutex, is_wanted=mutex.client.fetch_warnings_now()):
+            status = lib.mutex_why(mutex.handle, lib.by(why))
+        if status not in _REASONS:
             return
         exc = lock._refusal(why.status, why.text, is_final=False)
         if on_waiting is not None:
@@ -128,11 +131,11 @@ class Completions:
 
 
 @contextlib.contextmanager
-def logging_warnings(mutex: Mutex) -> Iterator[None]:
-    """Log the warnings of a call that ends a block's lease, but has no completion to carry them.
-    The program may never start another operation, so a watch of the lease fetches them."""
+def logging_warnings(mutex: Mutex, is_wanted: bool) -> Iterator[None]:
+    """Log the warnings up to the end of a call that has no completion to carry them. A watch of the
+    lease fetches them, so the mutex must have no lease after the call."""
     completions = None
-    if mutex.scope != lib.SCOPE_NONE:
+    if is_wanted:
         with contextlib.suppress(_errors.Error):
             completions = Completions()
             completions.begin(Operation(), lib.mutex_start, mutex.handle, lib.UNTIL_LOST, 0)

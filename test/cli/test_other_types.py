@@ -1,5 +1,7 @@
 """A key that is not a string is a holder if it expires, as Redisson's lock does."""
 
+import json
+
 import pytest
 
 from processes import redlock, start, until
@@ -60,6 +62,10 @@ def test_a_key_that_never_expires_is_no_reason_to_skip_the_job(nodes: list[Serve
     result = redlock("run --once 1m job echo ran")
     assert (result.code, result.out) == (69, "")
     assert "cannot be locked" in result.err and "warning" not in result.err
+    result = redlock("run --once 1m --json job echo ran")
+    summary = json.loads(result.err.splitlines()[-1])
+    assert (result.code, summary["status"]) == (69, "REDLOCK_EOTHERDATA")
+    assert "its key never expires" in summary["message"]
 
 
 def test_a_user_who_may_not_see_types_finds_the_holder_too(nodes: list[Server]) -> None:

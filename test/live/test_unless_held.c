@@ -113,20 +113,15 @@ RIG_TEST(without_a_wait_a_split_is_not_reported_as_a_holder, rig_5)
 	rig_do("DEL " NAME);
 }
 
-/* The marker of readers does not tell whether one of them has a quorum, and a key without an end is
- * no lock. */
-RIG_TESTS(what_is_no_single_owner_does_not_end_it, rig_5, 0, 2)
+/* The marker of readers does not tell whether one of them has a quorum. */
+RIG_TEST(what_is_no_single_owner_does_not_end_it, rig_5)
 {
 	struct waiter waiter;
 
 	/* Readers would notify a waiting client at their end, so it does not look before. */
-	do_everywhere(_i == 0 ? "SET " NAME " " REDLOCK_OWNER_READERS " PX 3000"
-			      : "SET " NAME " data");
+	do_everywhere("SET " NAME " " REDLOCK_OWNER_READERS " PX 3000");
 	start(&waiter, rig.client);
 	expect_still_waiting(&waiter, 500);
-	if (_i == 1) {
-		stranger_leaves();
-	}
 	expect_won(&waiter);
 	finish(&waiter);
 }

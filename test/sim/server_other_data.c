@@ -54,7 +54,28 @@ void sim_judge_data_told(const struct sim_lock *lock)
 	for (unsigned i = 0; i < sim->node_count; i++) {
 		had |= sim->servers[i].had_data;
 	}
-	sim_fail_if((needs & had) == 0, "client %u is told of other data that %s does not need",
-		    lock->client->index, lock->resource);
+	sim_fail_if((needs & had) == 0 && !(config->unless_held && lock->never_free),
+		    "client %u is told of other data that %s does not need", lock->client->index,
+		    lock->resource);
 	sim->tally.other_data++;
+}
+
+/* ---- Keys without a TTL ---------------------------------------------------------------------- */
+
+#define ENDLESS_MS (INT64_C(1) << 40)
+
+void sim_plant_endless(unsigned node, const char *resource)
+{
+	sim->has_endless = true;
+	sim_plant(node, resource, "left behind", 1);
+	sim_key_find_or_make(&sim->servers[node], resource, strlen(resource))->dies_ms +=
+		2 * ENDLESS_MS;
+}
+
+void sim_report_endless(struct rlk_answer *answer)
+{
+	if (answer->remaining_ms > ENDLESS_MS) {
+		answer->remaining_ms = -1;
+		answer->no_expiry = true;
+	}
 }

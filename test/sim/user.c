@@ -67,7 +67,16 @@ static void gone(struct rlk_lock *core)
 	}
 }
 
-static const struct rlk_lock_user the_user = {tell, gone};
+static void never_free(struct rlk_lock *core)
+{
+	struct sim_lock *lock = body_of(core)->lock;
+
+	sim_fail_if(!sim->has_endless, "client %u is told that the key of %s never expires",
+		    lock->client->index, lock->resource);
+	lock->never_free = true;
+}
+
+static const struct rlk_lock_user the_user = {tell, gone, never_free};
 
 /* Several have to be in order. */
 struct rlk_name *sim_name_of(struct sim_client *client, const char *const *resources,
