@@ -327,7 +327,7 @@ type Holder struct {
 }
 
 // Peek reports whether any client currently holds the lock, and for how long. It returns a nil Holder if the lock is
-// free.
+// free. A semaphore counts as held while any of its permits is, with the time until the first of them expires.
 func (client *Client) Peek(ctx context.Context, resource string) (*Holder, error) {
 	defer runtime.KeepAlive(client)
 	return client.engine.peek(ctx, resource)

@@ -506,7 +506,8 @@ export class Redlock {
   adopt(names: Names, options: LockOptions & { token: string | Uint8Array }): Promise<Lock>;
   /**
    * Reports whether any client currently holds the lock, and for how long. Resolves to undefined if
-   * the lock is free.
+   * the lock is free. A semaphore counts as held while any of its permits is, with the time until
+   * the first of them expires.
    */
   peek(name: string | Uint8Array): Promise<Holder | undefined>;
   /**

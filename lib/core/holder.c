@@ -131,7 +131,7 @@ static void name_holder(const struct rlk_survey *survey, unsigned node, struct r
 	       finding->owner_len < REDLOCK_TOKEN_MAX ? finding->owner_len : REDLOCK_TOKEN_MAX);
 }
 
-static void judge(const struct rlk_survey *survey, struct rlk_ruling *ruling)
+void rlk_holder_judge(const struct rlk_survey *survey, struct rlk_ruling *ruling)
 {
 	const struct rlk_lists *lists = &survey->cluster->lists;
 	uint32_t nodes;
@@ -167,7 +167,7 @@ static void heard(struct rlk_survey *survey, unsigned node, const struct rlk_ans
 	struct rlk_ruling ruling;
 
 	(void)node, (void)answer;
-	judge(survey, &ruling);
+	rlk_holder_judge(survey, &ruling);
 	if (ruling.known) {
 		rlk_survey_settle(survey);
 	}
@@ -178,10 +178,13 @@ static void done(struct rlk_survey *survey, bool closed)
 	struct pass *pass = pass_of(survey);
 	struct rlk_ruling ruling;
 
-	judge(survey, &ruling);
+	rlk_holder_judge(survey, &ruling);
 	if (survey->name != NULL && ruling.known && !ruling.holder.held && !pass->is_second) {
 		if (!closed &&
 		    start_pass(survey->cluster, rlk_name_hold(survey->name), &pass->query, true)) {
+			if (pass->query.seems_free != NULL) {
+				pass->query.seems_free(&pass->query, survey);
+			}
 			return;
 		}
 		ruling.known = false;

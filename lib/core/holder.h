@@ -21,6 +21,8 @@ struct rlk_query {
 	/* Called once, never from rlk_query_start(). @survey has the last answers of the nodes. */
 	void (*done)(const struct rlk_query *query, const struct rlk_survey *survey,
 		     const struct rlk_ruling *ruling);
+	/* Called when the lock seems free, as the second survey begins. May be NULL. */
+	void (*seems_free)(const struct rlk_query *query, const struct rlk_survey *survey);
 	/* These are reserved for the caller. */
 	void (*cb)(void);
 	void *data;
@@ -31,6 +33,8 @@ struct rlk_query {
 int rlk_query_start(struct rlk_cluster *cluster, struct rlk_name *name,
 		    const struct rlk_query *query);
 
+/* Determine what the answers so far say about the holder. */
+void rlk_holder_judge(const struct rlk_survey *survey, struct rlk_ruling *ruling);
 /* Returns the nodes that have the same owner as @node. */
 uint32_t rlk_holder_nodes(const struct rlk_survey *survey, unsigned node);
 /* Returns the nodes that gave no usable answer, so that any owner may have their vote. */

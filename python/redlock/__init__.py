@@ -175,8 +175,9 @@ class Client(BaseClient[Lock]):
     def peek(self, resource: Name) -> Optional[Holder]:
         """Return the lock's current Holder, or None if the lock is free.
 
-        This queries the servers without changing anything. It does not see the holders of a
-        semaphore under the semaphore's own name: permit i of NAME is the lock "NAME#i".
+        This queries the servers without changing anything. A semaphore counts as held while any
+        of its permits is, and `remaining` is the time until the first of them expires. To check
+        only permit i of NAME, ask for "NAME#i".
         """
         return now(self._peek(resource))
 

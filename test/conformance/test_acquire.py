@@ -107,6 +107,31 @@ def test_fencing_tokens_grow_from_holder_to_holder(client, rival):
     assert client.acquire("job").fence == 0
 
 
+@pytest.mark.parametrize("key_format", ["%s", "lock:{%s}%%"])
+def test_peek_calls_a_semaphore_held_while_any_permit_is(connect, servers, key_format):
+    holder, client = (connect(key_format=key_format, guard="off") for _ in range(2))
+    permits = [holder.acquire("pool", permits=2, ttl=ttl) for ttl in (60000, 40000)]
+    assert 0 < client.peek("pool") <= 40000 and not is_shared(client, "pool")
+    permits[1].release()
+    assert 40000 < client.peek("pool") <= 60000
+    permits[0].release()
+    assert client.peek("pool") is None
+
+
+def test_peek_needs_a_quorum_for_a_permit_and_no_more(connect, servers):
+    client = connect(node_timeout=60000, ttl=60000)
+    for server, owner in zip(servers, ["one", "another"]):
+        server.ask("SET", "pool#63", owner, "PX", 60000)
+    assert client.peek("pool") is None
+    servers[1].ask("SET", "pool#63", "one", "PX", 60000)
+    servers[2].freeze()
+    assert client.peek("pool") > 0 and client.peek("other") is None
+    servers[1].ask("DEL", "pool#63")
+    servers[2].end()
+    with fails("ENOQUORUM"):
+        client.peek("pool")
+
+
 def test_peek_shows_whether_a_lock_is_held_and_for_how_long(client, servers, rival):
     assert client.peek("job") is None
     rival.acquire("job", ttl=60000)
