@@ -3,6 +3,7 @@
 
 const { tls } = require('./builtins.js');
 const { nextTick, setImmediate } = require('./clock.js');
+const { scriptPath } = require('./paths.js');
 
 // The phases of a client, in memory that both threads share. Whichever thread ends OFFERED decides where the client runs.
 const OFFERED = 0, RUNNING = 1, ENDED = 2;
@@ -46,7 +47,7 @@ class Outbox {
 function readSettings(mayUseTls) {
   return {
     env: { ...process.env },
-    argv: [...process.argv],
+    argv: [process.argv[0], scriptPath()],
     defaults: Object.fromEntries(TLS_DEFAULTS.map((name) => [name, tls[name]])),
     authorities: mayUseTls && tls.setDefaultCACertificates ? tls.getCACertificates('default') : undefined,
   };

@@ -14,6 +14,12 @@ function shownPath(file) {
     .replace(/[\p{Cc}\u2028\u2029]/gu, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }
 
+/** Returns the path of the program's script. With --eval or --print there is none, and argv[1] is an argument, which may be secret. */
+function scriptPath() {
+  const hasCode = process.execArgv.some((flag) => /^(-e|-p|-pe|--eval|--print)(=|$)/.test(flag));
+  return hasCode || process.argv[1] === '-' ? 'node' : process.argv[1] ?? 'node';
+}
+
 const isDenied = (error) => error.code === 'ERR_ACCESS_DENIED';
 
-module.exports = { DENIED, isDenied, shownPath };
+module.exports = { DENIED, isDenied, scriptPath, shownPath };

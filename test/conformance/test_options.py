@@ -86,6 +86,12 @@ def test_servers_see_the_name_and_the_purpose_of_a_client(program, connected, se
     assert re.search(pattern, server.ask("CLIENT", "LIST"))
 
 
+def test_a_client_is_named_after_its_program_without_its_arguments(family, connected, server):
+    connected()
+    name = {"python": r"python[\d.]*%20driver.py", "nodejs": "driver.js"}.get(family)
+    assert re.search(f"/for={name or 'driver_' + family}/", server.ask("CLIENT", "LIST"))
+
+
 def test_the_node_timeout_limits_the_wait_for_an_answer(connected, server):
     patient, hasty = connected(node_timeout=25000), connected(node_timeout=200)
     server.freeze()
