@@ -27,6 +27,7 @@ struct redlock_lock {
 	redlock_lock_cb cb[RLK_EVENT_KINDS];
 	void *data[RLK_EVENT_KINDS - 1]; /* At-risk and lost share one entry. */
 	uint8_t cancelled;		 /* A bit for each cancelled operation. */
+	bool releases;			 /* The last operation to end a lease was a release. */
 	bool abandoned;			 /* The holding thread has exited without unlocking. */
 	bool has_chosen_ttl;		 /* The program has set a TTL for the lock or its client. */
 	bool dropped;			 /* Freed in a forked child, whose loop has not run yet. */

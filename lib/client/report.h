@@ -24,6 +24,7 @@ struct rlk_report_buffer {
 	uint32_t no_expiry;		    /* From the rlk_name of the last lock reported. */
 	uint64_t name_hash;		    /* The same. */
 	enum rlk_risk risk; /* Set during a callback about a lease that is at risk or lost. */
+	bool is_release;    /* Set during the callback of a release that has failed. */
 };
 
 enum redlock_node_state rlk_node_state_of(const struct rlk_node *node);

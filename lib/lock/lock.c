@@ -90,8 +90,10 @@ static void call_with_risk(struct redlock_lock *lock, redlock_lock_cb cb, enum r
 	struct rlk_report_buffer *buffer = &lock->client->report;
 
 	buffer->risk = risk_of(&lock->core, event, status);
+	buffer->is_release = event == RLK_RELEASED && lock->releases;
 	cb(lock, status, report, *rlk_data_of(lock, event));
 	buffer->risk = RLK_RISK_NONE;
+	buffer->is_release = false;
 }
 
 void rlk_plain_warn(struct redlock_lock *lock, enum redlock_warning_kind kind)
@@ -251,6 +253,7 @@ static int begin_release(struct redlock_lock *lock, int status, redlock_lock_cb 
 {
 	if (status == 0) {
 		cancel_pending(lock, RLK_EXTENDED);
+		lock->releases = false;
 		begin(lock, RLK_RELEASED, cb, data);
 	} else if (status == REDLOCK_EEXPIRED) {
 		rlk_client_wake(lock->client); /* A lost lease may have left keys to release. */
@@ -275,7 +278,10 @@ int rlk_plain_release(struct redlock_lock *lock, redlock_lock_cb cb, void *data)
 	} else if (status == REDLOCK_ECLOSED) {
 		rlk_plain_end_scope(lock);
 	}
-	return begin_release(lock, status, cb, data);
+	if (begin_release(lock, status, cb, data) == 0) {
+		lock->releases = true;
+	}
+	return status;
 }
 
 /* A program that leaves a lease may rely on its expiry at the end of the TTL that it chose. */

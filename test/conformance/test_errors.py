@@ -160,7 +160,19 @@ def test_a_wait_for_a_key_that_never_expires_says_so(connect, servers, command):
         until(lambda: "its key never expires" in text_of_a_wait(waiter, name, **options))
     for server in servers[1:]:  # One server cannot block the lock.
         server.ask("EXPIRE", "job", 600)
-    assert "never expires" not in text_of_a_wait(client, "job")
+    text = text_of_a_wait(client, "job")
+    assert "never expires" not in text and "find the holder with 'redlock status NAME'" in text
+
+
+@pytest.mark.parametrize("options", [{}, {"permits": 2}], ids=str)
+def test_a_release_that_too_few_servers_confirm_says_so(client, servers, options):
+    lock = client.acquire("job", ttl=60000, **options)
+    for server in servers:
+        server.ask("ACL", "SETUSER", "default", "-del")
+    with fails("ENOQUORUM") as caught:
+        lock.release()
+    assert "not released on enough nodes" in caught.value.text
+    assert "can vote" not in caught.value.text
 
 
 def test_a_released_lock_is_not_said_to_have_expired(client):
