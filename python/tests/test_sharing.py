@@ -62,6 +62,19 @@ class Threads(unittest.TestCase):
             other.release()
         return free
 
+    def test_a_function_of_the_program_may_be_named_like_one_of_contextlib(self):
+        def _lookup_special(lock):
+            exits.append(lock.__exit__)
+            lock.__enter__()
+
+        lock, exits = self.client.lock("same name", permits=2, ttl=30), []
+        thread = threading.Thread(target=_lookup_special, args=(lock,))
+        thread.start()
+        thread.join()
+        with lock:
+            exits[0](None, None, None)  # This ends the lease of the other thread.
+            self.assertTrue(lock.held)
+
     def test_one_at_a_time_has_it(self):
         lock, inside, most, turns = self.client.lock("one object", renew=True), [], [], []
 
