@@ -40,6 +40,11 @@ static void abbreviate(struct inspection_node *node, const struct redlock_node_s
 		snprintf(node->owner_shown, sizeof node->owner_shown, "another lock's queue");
 		return;
 	}
+	if (from->owner_len == 32 &&
+	    memcmp((const char *)from->owner + 24, REDLOCK_REVOKED_ENDING, 8) == 0) {
+		snprintf(node->owner_shown, sizeof node->owner_shown, OWNER_REVOKED);
+		return;
+	}
 	out_escape(start, sizeof start, from->owner, shown);
 	snprintf(node->owner_shown, sizeof node->owner_shown, "%s\u2026", start);
 }

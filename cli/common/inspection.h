@@ -38,6 +38,8 @@ struct witnesses {
 	struct inspection_witness *at;
 };
 
+#define OWNER_REVOKED "revoked" /* Shown as the owner of such a lease. */
+
 struct inspection_node {
 	char address[256];
 	char product[32];

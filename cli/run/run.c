@@ -707,10 +707,7 @@ static void release(struct run *run)
 		out_note(run->name, "the lock was lost before it was released: its lease had "
 				    "expired, or its keys were deleted on the servers");
 	} else if (released.status == REDLOCK_ENOQUORUM) {
-		out_note(run->name,
-			 "not released on enough nodes, so it may stay held until its lease "
-			 "expires: %s",
-			 released.words.text);
+		out_note(run->name, "%s", released.words.text);
 	}
 }
 

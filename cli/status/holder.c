@@ -11,8 +11,9 @@ static void describe_held(struct holder *holder, const char *nodes)
 	if (holder->remaining_ms >= 0) {
 		snprintf(left, sizeof left, "%.1f s left", (double)holder->remaining_ms / 1000);
 	}
-	snprintf(holder->text, sizeof holder->text, "held by %s on %s nodes, %s", holder->owner,
-		 nodes, left);
+	bool is_revoked = holder->owner != NULL && strcmp(holder->owner, OWNER_REVOKED) == 0;
+	snprintf(holder->text, sizeof holder->text, "%s%s on %s nodes, %s",
+		 is_revoked ? "" : "held by ", holder->owner, nodes, left);
 }
 
 static void describe(struct holder *holder, const struct inspection *inspection)

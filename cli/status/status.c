@@ -367,7 +367,7 @@ static int look_at(struct view *view, const struct args *args, struct session *s
 		return out_usage("status", "NAME: longer than 64 KiB");
 	}
 	if (name != NULL && view->inspection.status == 0 &&
-	    (!args->manner.quiet || args->permits > 0)) {
+	    (!args->manner.quiet || args->status.free || args->permits > 0)) {
 		clients_take(&view->clients, session, name);
 	}
 	if (view->inspection.status != 0) {

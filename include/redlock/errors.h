@@ -39,7 +39,8 @@ extern "C" {
  *   REDLOCK_EOTHERDATA    A read lock needs the key NAME:readers, and a fenced lock NAME:fence, but
  *                         that key holds other data on too many nodes. The library leaves the data
  *                         as it is, and does not wait. The error text names the key. Use another
- *                         name or key format.
+ *                         name or key format. An acquire with unless_held also fails in this way if
+ *                         the lock's own key never expires.
  *   REDLOCK_ECANCELED     The program canceled the operation or freed the lock. No action is
  *                         needed.
  *   REDLOCK_ECLOSED       The client is closing. No action is needed.

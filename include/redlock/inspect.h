@@ -14,6 +14,10 @@ extern "C" {
  * redlock_lock_options(3). */
 #define REDLOCK_OWNER_READERS "redlock:shared"
 
+/* The last 8 of the 32 letters that are reported as the owner token of a revoked lease. See
+ * redlock_revoke(). */
+#define REDLOCK_REVOKED_ENDING "mustquit"
+
 /* The state of the connection to a node. */
 enum redlock_node_state {
 	/* The node is not connected. It stays in this state while the client retries. */
@@ -234,6 +238,10 @@ typedef void (*redlock_peek_cb)(struct redlock_client *client, int status,
  * The query does not modify the nodes. @cb is called as soon as the answers are conclusive, so a
  * node that hangs delays the result only if its answer is decisive. A lock is reported as free only
  * after a second round of answers, because a lease can move between nodes when it is renewed.
+ *
+ * A semaphore counts as held while any of its permits is, because the nodes do not know how many it
+ * has. The owner is then "redlock:permits", and the time is that of the permit which expires first.
+ * To check only permit i of NAME, ask for "NAME#i".
  *
  * The holder can change at any moment, so the only way to be sure that a lock is available is to
  * acquire it.

@@ -10,20 +10,20 @@
 
 #define RLK_LEASE_ID_LEN 24
 #define RLK_LEASE_OF_READERS "gggggggggggggggggggggggg"
-#define RLK_MARK_ENDING "mustquit"
 
 static inline void rlk_token_mark_write(char *mark, const char *lease_id)
 {
 	for (size_t i = 0; i < RLK_TOKEN_LEN; i++) {
 		mark[i] = *(i < RLK_LEASE_ID_LEN ? &lease_id[i]
-						 : &RLK_MARK_ENDING[i - RLK_LEASE_ID_LEN]);
+						 : &REDLOCK_REVOKED_ENDING[i - RLK_LEASE_ID_LEN]);
 	}
 }
 
 static inline bool rlk_token_is_mark(const char *token, size_t len)
 {
 	return rlk_token_is_generated(token, len) &&
-	       memcmp(token + RLK_LEASE_ID_LEN, RLK_MARK_ENDING, sizeof RLK_MARK_ENDING - 1) == 0;
+	       memcmp(token + RLK_LEASE_ID_LEN, REDLOCK_REVOKED_ENDING,
+		      sizeof REDLOCK_REVOKED_ENDING - 1) == 0;
 }
 
 #endif

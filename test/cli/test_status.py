@@ -134,3 +134,9 @@ def test_a_new_server_does_not_vote_yet_in_words_and_is_withheld_in_json(new_nod
     said = redlock("lock -n -v job").err
     assert f"{new.address}: does not vote yet, " in said and "Next: wait for the startup" in said
     assert json.loads(redlock("lock -n --json job").out)["nodes"][0]["vote"] == "withheld"
+
+
+@pytest.mark.parametrize("quiet", ["", "-q"])
+def test_a_full_semaphore_is_not_free(nodes, quiet):
+    hold("--ttl 60s --permits 1 pool")
+    assert redlock(f"status {quiet} --free pool").code == 75

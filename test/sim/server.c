@@ -386,6 +386,7 @@ void sim_server_execute(struct sim_server *server, const struct sim_command *com
 		bool had = command->op == RLK_OP_EXTEND && sim_server_has(server, command);
 		bury_dead(server, command);
 		execute(server, command, answer);
+		sim_report_endless(answer);
 		if (command->finished && rlk_is_vote(command->op) &&
 		    !sim_revoke_has_deleted(server, command)) {
 			sim_run_mark_done(server, command);

@@ -347,6 +347,10 @@ bool sim_server_durable(const struct sim_server *server);
 const struct sim_key *sim_key(unsigned node, const char *resource);
 /* On how many nodes does the live key carry this token? */
 unsigned sim_keys_with(const char *resource, const char *token, size_t token_len);
+/* Put a key without a TTL there. A key that lasts longer than any TTL stands for that. */
+void sim_plant_endless(unsigned node, const char *resource);
+/* Make an answer about such a key say so. */
+void sim_report_endless(struct rlk_answer *answer);
 /* Put another owner's key there. */
 void sim_plant(unsigned node, const char *resource, const char *token, uint32_t ttl_ms);
 

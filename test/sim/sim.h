@@ -159,8 +159,8 @@ struct sim_client {
 	uint64_t to_us[SIM_NODES_MAX], from_us[SIM_NODES_MAX]; /* Latency each way. */
 	uint64_t cut_until_us[SIM_NODES_MAX][2]; /* No packet passes before, each way. */
 	bool paused, killed, closing, stopped, gone;
-	uint64_t wake_us;    /* When its loop will turn; RLK_NEVER: not planned. */
-	uint64_t resumed_us; /* By its clock. */
+	uint64_t wake_us;		/* When its loop will turn; RLK_NEVER: not planned. */
+	uint64_t resumed_us;		/* By its clock. */
 	bool awaits_scopes, had_scopes; /* While it closes, and when it began to. */
 	long blocks;			/* Allocated and not freed. */
 	unsigned fail_percent;
@@ -292,6 +292,7 @@ struct sim_lock {
 	struct rlk_lock *core;			     /* NULL: freed and gone. */
 	struct rlk_unless_held *unless_held;	     /* NULL without that option. */
 	bool freed;
+	bool never_free;		    /* It was told that its key never expires. */
 	unsigned pending[RLK_EVENT_KINDS];  /* Operations that must still tell. */
 	uint64_t asked_us[RLK_EVENT_KINDS]; /* When the last of them began, in the world's time. */
 	unsigned told[RLK_EVENT_KINDS];
@@ -433,6 +434,7 @@ struct sim {
 	bool posts_notices; /* New clients do. */
 	bool names_differ;  /* No two clients have the same name for a server. */
 
+	bool has_endless;  /* A test has called sim_plant_endless(). */
 	bool forgot;	   /* A test has deleted keys, against SIM_VISIBLE_LOSS. */
 	bool revokes;	   /* A client has begun to revoke a lease. */
 	bool loose;	   /* A test has broken an assumption, and expects two holders. */

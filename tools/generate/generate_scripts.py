@@ -21,9 +21,9 @@ SOURCES = ROOT / "lib/redis/lua"
 OUTPUT = "lib/redis/script.c"
 CONSTANTS = {
     "REDLOCK_OWNER_READERS": "include/redlock/inspect.h",
+    "REDLOCK_REVOKED_ENDING": "include/redlock/inspect.h",
     "RLK_INCARNATION": "lib/text/resource_name.h",
     "RLK_LEASE_OF_READERS": "lib/core/token_mark.h",
-    "RLK_MARK_ENDING": "lib/core/token_mark.h",
     "RLK_RECORD_ENDING": "lib/core/token_run.h",
     "RLK_OWNER_OTHER_TYPE": "lib/text/other_type.h",
     "RLK_OWNER_QUEUE": "lib/text/other_type.h",

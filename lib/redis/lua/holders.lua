@@ -52,7 +52,15 @@ end
 
 -- The key of permit i has '#i' between the name and the key format's suffix.
 local at = #key - ARGV[1]
-for i = 0, 63 do look('p', i, string.sub(key, 1, at) .. '#' .. i .. string.sub(key, at + 1)) end
+local name, tail, permits = string.sub(key, 1, at) .. '#', string.sub(key, at + 1), {}
+for i = 0, 63 do permits[i + 1] = name .. i .. tail end
+
+-- Most names have no permits. If the user may run EXISTS, one command shows that.
+local may = redis.acl_check_cmd
+may = may and select(2, pcall(may, 'EXISTS', unpack(permits))) == true
+if not may or redis.pcall('EXISTS', unpack(permits)) ~= 0 then
+  for i = 0, 63 do look('p', i, permits[i + 1]) end
+end
 
 for i = 1, math.min(#queue, 200), 2 do tell('w', 0, queue[i + 1], string.sub(queue[i], 1, 32)) end
 out[#out + 1] = string.format('n %d %d', readers, #queue / 2)

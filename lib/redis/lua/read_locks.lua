@@ -46,7 +46,7 @@ local function look(key)
   if not id then return tell('o', 0, 0, string.rep('0', 24)) end
 
   local waiting = count_waiting(key .. ':line')
-  tell(string.sub(owner, 25) == RLK_MARK_ENDING and 'x'
+  tell(string.sub(owner, 25) == REDLOCK_REVOKED_ENDING and 'x'
     or string.sub(owner, 27) == RLK_RECORD_ENDING and 'v' or 'h', left, waiting, id)
   if owner == REDLOCK_OWNER_READERS then tell_readers(key, waiting) end
 end
