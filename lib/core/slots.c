@@ -44,6 +44,8 @@
 #define STEP_TRIPS 8
 /* Waiters ahead beyond this number add no delay to the next step. */
 #define AHEAD_MAX 64
+/* The limit of that delay, because those waiters may be dead. */
+#define DELAY_MAX_US 500000
 
 static struct rlk_slots *slots_of(struct rlk_crowd_member *member)
 {
@@ -330,7 +332,7 @@ static unsigned count_ahead(const struct rlk_lock *lock)
 
 static void widen(struct rlk_slots *slots, uint64_t now_us)
 {
-	uint64_t due_us, open = all_but(slots->crowd, slots->crowd->covered);
+	uint64_t delay_us, due_us, open = all_but(slots->crowd, slots->crowd->covered);
 	unsigned ahead, max_ahead = 0, joined = (unsigned)__builtin_popcountll(slots->latest);
 	const struct rlk_slot *slot;
 
@@ -338,7 +340,8 @@ static void widen(struct rlk_slots *slots, uint64_t now_us)
 		ahead = (slots->latest & bit_of(slot)) != 0 ? count_ahead(slot->lock) : 0;
 		max_ahead = ahead > max_ahead ? ahead : max_ahead;
 	}
-	due_us = rlk_later(slots->joined_us, max_ahead * step_us(slots));
+	delay_us = max_ahead * step_us(slots);
+	due_us = rlk_later(slots->joined_us, delay_us < DELAY_MAX_US ? delay_us : DELAY_MAX_US);
 	if (now_us < due_us) {
 		rlk_timer_set(&slots->cluster->timers, &slots->alarm, due_us);
 	} else if (open != 0 && slots->crowd->parked.count == 0 && left_ms(slots) > 0) {

@@ -151,6 +151,7 @@ static void tell_step(const struct twin_step *step)
 		[TWIN_FORGETS_TOKENS] = "forgets the fencing token of",
 		[TWIN_COMES_BACK] = "restarts with its data",
 		[TWIN_GETS_DATA] = "an application uses, or stops using, a helper key of",
+		[TWIN_GETS_DEAD] = "clients die in the queue of",
 	};
 	static const char *const logins[TWIN_LOGINS] = {
 		[TWIN_TO_THIS] = "",

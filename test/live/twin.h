@@ -44,6 +44,7 @@ enum twin_event {
 	TWIN_FORGETS_TOKENS, /* The fencing token is remembered no longer. */
 	TWIN_COMES_BACK,     /* Restarted with its data; all clients have logged in anew. */
 	TWIN_GETS_DATA,	     /* An application uses the name of a helper key, or stops. */
+	TWIN_GETS_DEAD,	     /* Clients have joined the queue, and died. */
 	TWIN_EVENTS
 };
 
@@ -100,6 +101,7 @@ struct twin {
 	char run_id[RLK_RUN_ID_MAX];
 	uint64_t start_us;
 	uint64_t aged_us; /* By so much the simulated one's clock is ahead. */
+	uint64_t probed;  /* Empty messages that the listeners have received. */
 	char difference[512];
 };
 extern struct twin twin;
@@ -114,6 +116,8 @@ bool twin_has_same_keys(const char *name);
 void twin_plant_data(unsigned kind);
 /* Returns whether that data is as it was, and deletes it. */
 bool twin_has_kept_data(void);
+/* Add the tickets of dead clients to both queues, if the simulated one has room. */
+void twin_plant_dead(const char *name, unsigned since_us, unsigned count, bool shared);
 /* All that has an end by the real server's clock gets nearer to it. */
 void twin_grow_older(void);
 

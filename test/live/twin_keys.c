@@ -21,14 +21,18 @@ static const char *const what[SEEN] = {
 };
 
 /* All of these. A fencing token is so many ms ahead of the clock. Of readers those count whose time
- * is not over. ARGV readers. */
+ * is not over. Planted tickets are only counted. ARGV readers. */
 static const char LOOK[] =
 	"local key, t = KEYS[1], redis.call('TIME')\n"
 	"local now = t[1] * 1000 + math.floor(t[2] / 1000)\n"
 	"local queue, endless, fence = '', '', redis.call('GET', key .. ':fence')\n"
+	"local dead = 0\n"
 	"for _, ticket in ipairs(redis.call('ZRANGE', key .. ':line', 0, -1)) do\n"
-	"  queue = queue .. string.sub(ticket, 1, 32) .. ' '\n"
+	"  if string.sub(ticket, 1, 2) == 'vv' then dead = dead + 1 else\n"
+	"    queue = queue .. dead .. ' ' .. string.sub(ticket, 1, 32) .. ' '\n"
+	"  end\n"
 	"end\n"
+	"queue = queue .. dead\n"
 	"for _, suffix in ipairs({'', ':line', ':line:on', ':fence', ':readers'}) do\n"
 	"  if redis.call('PTTL', key .. suffix) == -1 then endless = endless .. suffix .. ' ' end\n"
 	"end\n"
@@ -98,6 +102,7 @@ static void look_at_node(const char *name, struct seen *seen)
 	const struct sim_key *key = sim_key_find_or_make(twin.node, name, strlen(name));
 	uint64_t now_ms = sim_clock_read(&twin.node->clock) / 1000;
 	char *queue = seen[QUEUE].text;
+	unsigned dead = 0;
 
 	seen[KEY].ms = left_ms(key->dies_ms, now_ms);
 	if (seen[KEY].ms > 0) {
@@ -105,8 +110,13 @@ static void look_at_node(const char *name, struct seen *seen)
 	}
 	seen[QUEUE].ms = key->places > 0 ? left_ms(key->line_dies_ms, now_ms) : -2;
 	for (unsigned i = 0; i < key->places && seen[QUEUE].ms > 0; i++) {
-		queue += sprintf(queue, "%.32s ", key->line[i].token);
+		if (key->line[i].gone_us != 0) {
+			dead += 1 + key->line[i].copies;
+		} else {
+			queue += sprintf(queue, "%u %.32s ", dead, key->line[i].token);
+		}
 	}
+	(void)sprintf(queue, "%u", dead);
 	seen[QUEUE_ON].ms = left_ms(key->wait_dies_ms, now_ms);
 	seen[FENCE].ms = key->fence > 0 ? (int64_t)(key->fence / 1000 - now_ms) : -2;
 	(void)strcpy(seen[FENCE].text, key->fence > 0 ? "is" : "");
@@ -146,6 +156,31 @@ void twin_grow_older(void)
 	twin_log_in(twin.login.born_us - by_us);
 	twin.node->clock.base_us += by_us;
 	twin.aged_us += by_us;
+}
+
+/* ---- Dead clients ---------------------------------------------------------------------------- */
+
+/* ARGV score, count, letter, serial number, how long the queue outlives the lock. */
+static const char PLANT_DEAD[] =
+	"local line = KEYS[1] .. ':line'\n"
+	"local life = math.max(redis.call('PTTL', KEYS[1]), 0) + ARGV[5]\n"
+	"for i = 1, ARGV[2] do\n"
+	"  redis.call('ZADD', line, ARGV[1], string.rep('v', 32) .. 'dddddddddddd0100' ..\n"
+	"    string.format('%08x%s%07x', ARGV[4], ARGV[3], i))\n"
+	"end\n"
+	"redis.call('PEXPIRE', line, life)\n"
+	"return redis.call('PSETEX', line .. ':on', life, '')";
+
+void twin_plant_dead(const char *name, unsigned since_us, unsigned count, bool shared)
+{
+	static unsigned serial;
+	struct sim_key *key = sim_key_find_or_make(twin.node, name, strlen(name));
+
+	if (key->places < SIM_PLACES / 2 && !sim_key_has_data(key, SIM_HELPERS)) {
+		server_do(twin.server, "EVAL %s 1 %s %u %u %s %u %d", PLANT_DEAD, name, since_us,
+			  count, shared ? "r" : "0", serial++, RLK_LINE_LIFE_MS);
+		sim_line_plant_at(twin.node, key, since_us, count, shared, SIM_START_US);
+	}
 }
 
 /* ---- An application's data ------------------------------------------------------------------- */

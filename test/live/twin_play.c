@@ -42,7 +42,7 @@ static void begin(void)
 	sim->loose = sim->forgot = true; /* No lease is at stake. */
 	twin.node = &sim->servers[0];
 	twin.node->clock.base_us = twin.start_us = wall_us();
-	twin.aged_us = 0;
+	twin.aged_us = twin.probed = 0;
 	memcpy(twin.node->run_id, twin.run_id, sizeof twin.run_id);
 	memcpy(twin.node->data.incarnation, twin.run_id, sizeof twin.run_id);
 	twin_begin_anew(twin.start_us - LONG_AGO_US);
@@ -153,7 +153,11 @@ static bool has_heard_the_same(struct sim_conn *conn)
 	redisReply *reply;
 
 	while ((reply = twin_hear(conn->client->index)) != NULL) {
-		alike = alike && was_notified(&conn->to_client, reply->element[2]->str);
+		if (reply->element[2]->len == 0) {
+			twin.probed++;
+		} else {
+			alike = alike && was_notified(&conn->to_client, reply->element[2]->str);
+		}
 		freeReplyObject(reply);
 	}
 	if (alike && conn->to_client.first != NULL) {
@@ -253,6 +257,8 @@ static void happen(const struct twin_step *step)
 	/* The last two look like a token of this library by their length, or by their letters. */
 	static const char *const strangers[] = {STRANGER, "0123456789abcdef0123456789abcdef",
 						"ghijk"};
+	/* Around the limits of the scripts. */
+	static const unsigned crowds[] = {1, 3, 127, 499, 1100};
 	const char *stranger = strangers[step->beside];
 	const char *name = twin_names[step->name];
 	struct sim_key *key = sim_key_find_or_make(twin.node, name, strlen(name));
@@ -276,6 +282,10 @@ static void happen(const struct twin_step *step)
 	case TWIN_GETS_DATA:
 		sim_plant_data(0, name, 1U << step->fence, step->ttl > 0 ? RLK_NEVER : 0);
 		break;
+	case TWIN_GETS_DEAD:
+		twin_plant_dead(name, step->fence + 1, crowds[step->beside + step->ttl],
+				twin_kinds[step->kind].shared);
+		break;
 	default: /* TWIN_COMES_BACK */
 		log_in(wall_us());
 		break;
@@ -297,6 +307,11 @@ static bool go_alike(const struct twin_step *step, bool native)
 	}
 	for (struct sim_conn *conn = sim->conns; conn != NULL && alike; conn = conn->next) {
 		alike = has_heard_the_same(conn);
+	}
+	if (alike && twin.probed != twin.node->probed) {
+		return twin_differs("the server has sent %" PRIu64
+				    " probes, the simulated node %" PRIu64,
+				    twin.probed, twin.node->probed);
 	}
 	return alike;
 }

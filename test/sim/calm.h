@@ -95,6 +95,10 @@ bool calm_play_turns(struct sim_dice *dice);
 #define CALM_CROWD_EVERY 50
 void calm_play_crowd(struct sim_dice *dice);
 
+/* calm_dead.c: a client waits among crowds of dead ones. */
+#define CALM_DEAD_EVERY 25
+void calm_play_dead(struct sim_dice *dice);
+
 /* calm_worker.c */
 void calm_worker_start(struct calm_worker *worker);
 

@@ -2,7 +2,7 @@
  * between clients. Its judge requires that:
  *
  *   1. Neither side starves: while a lock waits, no lock of the other kind gets many turns.
- *   2. Waiting readers publish nothing, and a client has one ticket for all of them.
+ *   2. Waiting readers notify nobody, and a client has one ticket for all of them.
  *   3. When one of the waiting readers gets the lock, they all do.
  *
  * The first rule counts turns instead of time, so it holds during every outage. */
@@ -153,7 +153,7 @@ static void judge_silence(void)
 		const struct sim_key *key = sim_key(i, NAME);
 
 		sim_fail_if(sim->servers[i].published != published[i],
-			    "waiting readers publish on node %u", i);
+			    "waiting readers send notifications on node %u", i);
 		sim_fail_if(key != NULL && key->places > chaos->client_count + 1,
 			    "node %u has several tickets for the readers of one client", i);
 	}

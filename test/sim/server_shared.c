@@ -150,6 +150,7 @@ void sim_shared_set(struct sim_server *server, struct sim_key *key,
 {
 	bool turn = is_reserved(server, key, command);
 
+	key->removed = 0;
 	if (sim_key_has_data(key, SIM_READER_SET) &&
 	    (turn || sim_server_left_ms(server, key) == 0 || sim_key_is_shared(key))) {
 		answer->kind = RLK_OTHER_DATA;

@@ -36,12 +36,13 @@ static bool seems_there(const struct sim_conn *conn)
 	       (conn->ended_us == 0 || sim->now_us < conn->noticed_us);
 }
 
+/* Without @call, the message is a probe, which the client ignores. */
 bool sim_ear_call(unsigned server, unsigned client, const struct rlk_notification *call)
 {
 	struct sim_conn *conn, *next;
 	bool heard = false;
 
-	sim->servers[server].published++;
+	sim->servers[server].published += call != NULL;
 	for (conn = sim->conns; conn != NULL; conn = next) {
 		next = conn->next;
 		if (!conn->ear || conn->server != server || conn->client->index != client ||
@@ -49,10 +50,11 @@ bool sim_ear_call(unsigned server, unsigned client, const struct rlk_notificatio
 			continue;
 		}
 		heard = true;
-		if (!conn->detached && !conn->ending) {
+		if (call != NULL && !conn->detached && !conn->ending) {
 			sim_conn_tell(conn, SIM_CALL)->call = *call;
 		}
 	}
+	sim->servers[server].probed += heard && call == NULL;
 	return heard;
 }
 

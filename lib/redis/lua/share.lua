@@ -22,6 +22,7 @@ if has_other_data() then return {-5, ''} end
 local has_queue = is_queue(line)
 local marker = has_queue and read_marker(line)
 
+--#include parts/pass_on.lua
 --#include parts/now_ms.lua
 --#include parts/readers_turn.lua
 local ends = math.ceil(redis.call('ZSCORE', set, ARGV[1]) or 0)
@@ -30,9 +31,8 @@ local ends = math.ceil(redis.call('ZSCORE', set, ARGV[1]) or 0)
 local function check_queue()
   -- A free lock goes to the first client, which releases it if it has given up in the meantime.
   if not ticket and not owner then
-    --#define LOCK_KEY KEYS[1]
-    --#define WHEN_PASSED_ON() return {0, tostring(string.sub(t, 45, 48) + 0)}
-    --#include parts/pass_on.lua
+    local token, ms = pass_on(key)
+    if token then return {0, tostring(ms)} end
   end
 
   -- A writer at the head of the queue has priority, or a stream of readers would starve it.

@@ -14,15 +14,15 @@ local function wait_beside_readers()
   --#include parts/now_ms.lua
   --#include parts/readers_turn.lua
 
-  -- Only a message can show that the writer ahead has died, and a Cluster broadcasts each one. But
-  -- a live writer joins again when the lock is due to expire, which clears the marker. So readers
-  -- note that time in the marker, and verify the writer only if it is a second late. Half a
-  -- millisecond in the marker shows that it was notified, and it is dropped if it is late again.
+  -- The sweep removes dead writers, but not one that is suspended. A writer that is running joins
+  -- again when the lock is due to expire, which clears the marker. So readers note that time in the
+  -- marker, and notify the writer if it is a second late. Half a millisecond in the marker shows
+  -- that it was notified, and it is dropped if it is late again.
   local overdue = due and due < now
   local notified = overdue and due % 1 ~= 0 and first_ticket()
   local first = first_ticket(overdue)
   if overdue or not due then due = now + left + 1000 end
-  if first == notified and not is_reader(first) then
+  if notified and first == notified and not is_reader(first) then
     redis.call('ZREM', line, first)
     first = first_ticket()
   elseif overdue then
@@ -41,7 +41,7 @@ local function wait_beside_readers()
   end
 
   -- The writer counts as foreign, because it notifies nobody if it gives up.
-  return {0, string.format('%.0f %d 1', left, redis.call('ZRANK', line, ARGV[1]) or 0)}
+  return must_wait(true)
 end
 if owner == REDLOCK_OWNER_READERS and not has_other_data() then return wait_beside_readers() end
 

@@ -4,6 +4,7 @@
 --            IS_READER    true or false
 -- Declares:  owner, left  the lock's value and pttl
 --            marker       as from read_marker()
+--            must_wait(), and the functions of pass_on.lua
 
 --#include parts/own_queue.lua
 
@@ -46,3 +47,15 @@ redis.call('ZADD', line, ARGV[2], ARGV[1])
 redis.call('PEXPIRE', line, life)
 -- The marker comes last, because nothing would delete one that a failure has left without a queue.
 if marker then redis.call('PSETEX', line .. ':on', life, '') end
+
+--#include parts/pass_on.lua
+--#include parts/sweep.lua
+if owner then sweep() end
+
+-- Returns the reply to a caller that has to wait. If dead tickets may remain, it is told that it is
+-- first and that the lock is about to expire, so that it joins again at once.
+local function must_wait(is_foreign)
+  if spare == 0 then return {0, '1 0 0'} end
+  local position = redis.call('ZRANK', line, ARGV[1]) or 0
+  return {0, string.format('%.0f %d %d', left, position, is_foreign and 1 or 0)}
+end

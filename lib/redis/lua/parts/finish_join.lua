@@ -1,11 +1,10 @@
 -- Pass the lock on if it is free, and return the reply of join.lua.
 --
--- Needs:  line, owner, left, marker  as in add_ticket.lua
+-- Needs:  parts/add_ticket.lua
 
 if not owner then
-  --#define LOCK_KEY KEYS[1]
-  --#define WHEN_PASSED_ON() owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break
-  --#include parts/pass_on.lua
+  local token, ms = pass_on(KEYS[1])
+  owner, left = token, ms or left
 end
 if owner == string.sub(ARGV[1], 1, 32) then
   redis.call('ZREM', line, ARGV[1])
@@ -19,5 +18,4 @@ local function is_foreign()
   return not marker or owner and owner ~= REDLOCK_OWNER_READERS
     and (#owner ~= 32 or string.find(owner, '[^g-v]'))
 end
-return {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0)
-  .. (is_foreign() and ' 1' or ' 0')}
+return must_wait(is_foreign())

@@ -9,8 +9,8 @@ if is_queue(line) then
   local marker = read_marker(line)
   if ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end
   if done == 1 then
-    --#define WHEN_PASSED_ON() done = 2 break
     --#include parts/pass_on.lua
+    if pass_on(LOCK_KEY) then done = 2 end
   end
   update_marker(line, marker, '')
 end

@@ -1,32 +1,56 @@
--- Pass a free lock on to the first client in the queue that is still subscribed.
+-- Functions that notify the clients in a queue, and remove the tickets of dead ones.
 --
--- Needs:  line              the key of the queue
---         LOCK_KEY          the key of the lock
---         WHEN_PASSED_ON()  statements that end the loop; they can read the winning ticket, t
+-- Needs:     line   the key of the queue
+-- Declares:  spare  how many more tickets the script may remove. The limit keeps a long queue of
+--                   dead clients from blocking the server. It is negative if removing has failed.
 --
 -- A ticket has the owner token in bytes 1-32, the channel in 33-44, the length of the reservation
 -- in 45-48, and the client's own numbers from 49 on.
 
---#include parts/watchers.lua
+local spare, watchers = 500, nil
 
--- The limit keeps a long queue of dead clients from blocking the server.
-for _ = 1, 128 do
-  local t = redis.pcall('ZPOPMIN', line)[1]
-  if not t then break end
+-- Returns whether the ticket's client is subscribed, or nil if the user may not publish. Without a
+-- letter, the message is an empty probe, which clients ignore.
+local function notify(t, letter, ms)
+  local n = redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44),
+    letter and letter .. string.sub(t, 49) .. (ms or '') or '')
+  if type(n) ~= 'number' then return nil end
+  if n == 0 then return false end
+  -- The receivers include the subscribers of patterns, such as monitoring tools. A channel that no
+  -- client uses has only those.
+  watchers = watchers or redis.pcall('PUBLISH', 'redlock:wake:000000000000', '')
+  return n ~= watchers
+end
 
-  -- n is the number of receivers, or true if the ticket is the caller's, which needs no message.
-  local n = t == ARGV[1] or
-    redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))
+-- Like notify(), but removes the ticket of a client that is not subscribed, and then returns false.
+local function stays(t, letter, ms)
+  if notify(t, letter, ms) ~= false then return true end
+  spare = redis.pcall('ZREM', line, t) == 1 and spare - 1 or -1
+  return false
+end
 
-  -- If the client is still subscribed, reserve the lock under its token.
-  if (n == true or type(n) == 'number' and n > 0 and n ~= WATCHERS)
-      and not redis.pcall('PSETEX', LOCK_KEY, tonumber(string.sub(t, 45, 48)),
-        string.sub(t, 1, 32)).err then
-    -- That client may be suspended, so the next two check the lock after one or two reservations.
-    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do
-      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),
-        'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))
+-- A reservation that is not confirmed expires silently, so the next two clients check the lock
+-- after one or two reservations.
+local function alert_next(ms)
+  local i = 0
+  while i < 2 and spare > 0 do
+    local t = redis.pcall('ZRANGE', line, i, i)[1]
+    if not t then return end
+    if stays(t, 'n', (i + 1) * ms) then i = i + 1 end
+  end
+end
+
+-- Reserve a free lock for the first client that is still subscribed. Returns its token and the
+-- length of the reservation, or nothing. The caller's own ticket, ARGV[1], needs no message.
+local function pass_on(lock)
+  while spare > 0 do
+    local t = redis.pcall('ZPOPMIN', line)[1]
+    if not t then return end
+    local token, ms = string.sub(t, 1, 32), tonumber(string.sub(t, 45, 48))
+    if (t == ARGV[1] or notify(t, 'y')) and not redis.pcall('PSETEX', lock, ms, token).err then
+      alert_next(ms)
+      return token, ms
     end
-    WHEN_PASSED_ON()
+    spare = spare - 1
   end
 end
