@@ -41,6 +41,7 @@ local function wait_beside_readers()
   end
 
   -- The writer counts as foreign, because it notifies nobody if it gives up.
+  position = nil
   return must_wait(true)
 end
 if owner == REDLOCK_OWNER_READERS and not has_other_data() then return wait_beside_readers() end

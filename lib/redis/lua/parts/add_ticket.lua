@@ -4,6 +4,7 @@
 --            IS_READER    true or false
 -- Declares:  owner, left  the lock's value and pttl
 --            marker       as from read_marker()
+--            position     the caller's, or nil if must_wait() has to look it up
 --            must_wait(), and the functions of pass_on.lua
 
 --#include parts/own_queue.lua
@@ -41,8 +42,8 @@ if is_other_data() then return wait_without_queue() end
 
 -- The queue outlives the lock, because waiting clients return when the lock must have expired. Its
 -- TTL is never shortened, because a client that joined earlier may have been given a later time.
-local marker = read_marker(line)
-local life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])
+local marker, life = read_marker(line)
+life = math.max(life or redis.call('PTTL', line), math.max(left, 0) + ARGV[3])
 redis.call('ZADD', line, ARGV[2], ARGV[1])
 redis.call('PEXPIRE', line, life)
 -- The marker comes last, because nothing would delete one that a failure has left without a queue.
@@ -50,12 +51,12 @@ if marker then redis.call('PSETEX', line .. ':on', life, '') end
 
 --#include parts/pass_on.lua
 --#include parts/sweep.lua
-if owner then sweep() end
+local position = owner and sweep()
 
 -- Returns the reply to a caller that has to wait. If dead tickets may remain, it is told that it is
 -- first and that the lock is about to expire, so that it joins again at once.
 local function must_wait(is_foreign)
   if spare == 0 then return {0, '1 0 0'} end
-  local position = redis.call('ZRANK', line, ARGV[1]) or 0
+  position = position or redis.call('ZRANK', line, ARGV[1]) or 0
   return {0, string.format('%.0f %d %d', left, position, is_foreign and 1 or 0)}
 end

@@ -6,11 +6,12 @@
 -- Sets:   done            from 1, which says that the key was deleted, to 2 if it was passed on
 
 if is_queue(line) then
-  local marker = read_marker(line)
+  local marker, life = read_marker(line)
   if ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end
   if done == 1 then
     --#include parts/pass_on.lua
     if pass_on(LOCK_KEY) then done = 2 end
   end
-  update_marker(line, marker, '')
+  -- Usually the marker exists and is empty already.
+  update_marker(line, marker, (marker ~= '' or not life) and '')
 end

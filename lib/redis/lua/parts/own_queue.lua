@@ -5,6 +5,7 @@
 
 -- Returns the value of the marker, which is '' if there is none, or nil if its key has other data.
 -- Call this before the queue changes, because the marker is recognized by expiring with it.
+-- If there is a marker, the second result is the pttl of the queue.
 local function read_marker(queue)
   local value = redis.pcall('GET', queue .. ':on')
   if not value then return '' end
@@ -12,7 +13,7 @@ local function read_marker(queue)
   local life, own_life = redis.pcall('PTTL', queue), redis.pcall('PTTL', queue .. ':on')
   local expires = type(life) == 'number' and math.min(life, own_life) >= 0
   -- Some servers read their clock for each command of a script.
-  return expires and math.abs(life - own_life) < 250 and value or nil
+  return expires and math.abs(life - own_life) < 250 and value or nil, tonumber(life)
 end
 
 -- Deletes the marker if the queue is gone, or else gives it @value, if there is one. @marker is the

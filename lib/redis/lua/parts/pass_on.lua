@@ -32,12 +32,13 @@ end
 -- A reservation that is not confirmed expires silently, so the next two clients check the lock
 -- after one or two reservations.
 local function alert_next(ms)
-  local i = 0
-  while i < 2 and spare > 0 do
-    local t = redis.pcall('ZRANGE', line, i, i)[1]
-    if not t then return end
-    if stays(t, 'n', (i + 1) * ms) then i = i + 1 end
-  end
+  local live = 0
+  repeat
+    local before = spare
+    for _, t in ipairs(redis.pcall('ZRANGE', line, live, 1)) do
+      if spare > 0 and stays(t, 'n', (live + 1) * ms) then live = live + 1 end
+    end
+  until spare == before
 end
 
 -- Reserve a free lock for the first client that is still subscribed. Returns its token and the

@@ -10,9 +10,10 @@ local function is_stalled()
   return time.err or math.abs(time[1] * 1000000 + time[2] - since) >= 250000
 end
 
+-- Returns the number of tickets that remain ahead, or nil if the user may not find out.
 local function sweep()
-  local ahead = tonumber(redis.pcall('ZRANK', line, ARGV[1])) or 0
-  if ahead == 0 or not is_stalled() then return end
+  local ahead = tonumber(redis.pcall('ZRANK', line, ARGV[1]))
+  if not ahead or ahead == 0 or not is_stalled() then return ahead end
 
   -- Stopping at the second live ticket keeps this cheap. Each client begins at another place, so
   -- that dead tickets cannot hide behind live ones.
@@ -25,4 +26,5 @@ local function sweep()
       ahead = ahead - 1
     end
   end
+  return ahead
 end
