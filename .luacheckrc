@@ -13,19 +13,18 @@ max_cyclomatic_complexity = 10
 
 -- These scripts keep their released structure, or share parts with ones that do.
 -- Each is limited to the complexity that it has, including its parts. 122 is an assignment to
--- ARGV, and 431 is a shadowed variable.
+-- ARGV.
 local function allow(name, complexity, ignore)
   files['build/lua/' .. name .. '.lua'] = {max_cyclomatic_complexity = complexity, ignore = ignore}
 end
 allow('fenced', 17)
 allow('find_locks', 14)
-allow('join', 18)
-allow('release', 20)
-allow('release_all', 24)
+allow('release', 14)
+allow('release_all', 18)
 allow('run_extend', 13)
-allow('run_release', 22, {'122'})
-allow('run_release_all', 26, {'122'})
-allow('share', 19, {'431/t'})
-allow('shared_join', 21)
-allow('shared_release', 24)
+allow('run_release', 16, {'122'})
+allow('run_release_all', 20, {'122'})
+allow('share', 19)
+allow('shared_join', 14)
+allow('shared_release', 18)
 allow('take_all', 12)

@@ -207,7 +207,9 @@ static void look(const struct sim_server *server, const struct sim_key *key, enu
 
 	answer->kind = RLK_VALUE;
 	answer->remaining_ms = (int64_t)left;
-	answer->in_line = key->line_dies_ms > clock_us(server) / 1000 ? (int32_t)key->places : 0;
+	answer->in_line =
+		key->line_dies_ms > clock_us(server) / 1000 ? (int32_t)sim_line_length(key) : 0;
+	answer->in_line = answer->in_line < 1000 ? answer->in_line : 1000;
 	if (op == RLK_OP_INSPECT && left > 0) {
 		answer->held = true;
 		answer->text = key->token; /* Lent, as a reply's text is. */

@@ -12,6 +12,8 @@ struct sim_place {
 	uint32_t ttl_ms;    /* Of what it wants. */
 	bool stray;	    /* It came when its connection had ended. */
 	bool shared;	    /* Of a reader. */
+	unsigned copies;    /* It stands for this many more tickets of a planted crowd... */
+	uint64_t gone_us;   /* ...which is subscribed until then. 0: it is a client's. */
 };
 
 #define SIM_PLACES 16
@@ -45,6 +47,7 @@ enum sim_helper {
 struct sim_key {
 	struct sim_place line[SIM_PLACES]; /* First come first. */
 	unsigned places;
+	unsigned removed;		     /* Dead tickets, by the current script. */
 	uint64_t line_dies_ms, wait_dies_ms; /* And of the key that tells of it. */
 	uint64_t due_ms;		     /* The value of that key; 0: it is empty. */
 	bool was_notified;		     /* That value has half a millisecond more. */
@@ -203,6 +206,7 @@ struct sim_server {
 	unsigned had_data;	/* The helper keys in which it has ever had other data. */
 	unsigned asked[RLK_OP_TRY + 1];
 	uint64_t published;  /* Notifications. */
+	uint64_t probed;     /* Empty messages that had a receiver. */
 	uint64_t started_us; /* By its clock. */
 	struct sim_statistics statistics;
 	uint64_t intact_us;	/* By its clock: its start, or the last loss that left a trace. */
@@ -293,6 +297,12 @@ void sim_line_leave(struct sim_key *key, const char *token);
 bool sim_line_pass(struct sim_server *server, struct sim_key *key,
 		   const struct sim_command *command);
 bool sim_line_has(const struct sim_key *key, const char *token);
+unsigned sim_line_length(const struct sim_key *key);
+/* @count clients join the queue on every node, and die together at @gone_us. */
+void sim_line_plant(const char *name, unsigned count, bool shared, uint64_t gone_us);
+/* The same on one node, for clients that began to wait at @since_us by the nodes' clocks. */
+void sim_line_plant_at(struct sim_server *server, struct sim_key *key, uint64_t since_us,
+		       unsigned count, bool shared, uint64_t gone_us);
 /* The first ticket, or NULL. With @verify, a writer there is notified of when the key expires, and
  * is dropped if it is not subscribed. */
 const struct sim_place *sim_line_first(const struct sim_server *server, struct sim_key *key,

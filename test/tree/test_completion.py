@@ -12,7 +12,7 @@ import pytest
 import project
 
 COMPLETIONS = project.ROOT / "cli/completion"
-VERBS = ("run", "lock", "extend", "unlock", "status", "admit", "cluster", "help")
+VERBS = ("run", "lock", "extend", "unlock", "status", "list", "revoke", "admit", "cluster", "help")
 FILES = {"bash": "redlock.bash", "zsh": "_redlock", "fish": "redlock.fish"}
 # The line as bash breaks it, the cursor at its end, and what is to be offered: all of it, or some.
 BASH = [
