@@ -208,7 +208,7 @@ void once_on_record_over(struct run *run, int status)
 	run->remembers = false;
 	run->woken = true;
 	if (status == REDLOCK_ELOST) {
-		out_note(run->name, "the record of this run was revoked, or the servers lost it "
-				    "and another machine has the lock: the command may run again");
+		out_note(run->name, "the record of this run was revoked or lost, and if another "
+				    "machine has the lock now, it may run the command again");
 	}
 }
