@@ -133,7 +133,7 @@ TEST(a_waiting_lock_is_granted_soon_after_a_quorum_is_back)
 		scene_stop(0, 2 + i % 2, SIM_KEEPS_ALL);
 		sim_run(i % 4 < 2 ? 5 * MS : 20 * S);
 		lock = scene_waiting(kinds[i / 4](alice));
-		sim_run(20 * S + i * 37 * MS);
+		sim_run(20 * S + 37 * MS * i);
 		scene_start(0, 1 + i % 2);
 		sim_run(300 * MS);
 		ck_assert_msg(sim_held(lock), "case %u", i);
@@ -186,7 +186,7 @@ TEST(a_lock_in_the_queues_is_granted_soon_after_a_quorum_is_back)
 		holder = scene_holding(scene_lock_ttl(bob, 60000));
 		lock = scene_in_line(scene_lock(alice));
 		scene_stop(0, 3, SIM_KEEPS_ALL);
-		sim_run(20 * S + phase * 330 * MS);
+		sim_run(20 * S + 330 * MS * phase);
 		ck_assert_int_eq(lock->core->state, RLK_WAITING);
 		scene_let_go(holder);
 		scene_start(0, 3);
@@ -280,7 +280,7 @@ TEST(a_lock_is_granted_soon_after_a_group_is_back)
 		if (waits) {
 			scene_waiting(lock);
 		}
-		sim_run(40 * S + i * 130 * MS);
+		sim_run(40 * S + 130 * MS * i);
 		for (unsigned j = 0; j < 3; j++) {
 			the_group->witnesses[j].up = true;
 		}

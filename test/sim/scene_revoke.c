@@ -230,7 +230,7 @@ static int play(uint64_t seed)
 {
 	struct sim_dice dice = dice_for(seed, 0);
 	struct sim_lock *lock = random_holder(&dice, seed), *next;
-	uint64_t works_until_us = 0, end_us = sim->now_us + 4 * TTL_MS * MS;
+	uint64_t works_until_us = 0, end_us = sim->now_us + 4 * MS * TTL_MS;
 
 	if (!sim_held(lock)) {
 		return UNTOLD;
@@ -246,7 +246,8 @@ static int play(uint64_t seed)
 	while (outcome == UNTOLD || (sim->now_us < end_us && !sim_held(next))) {
 		works_until_us = sim_held(lock) ? lock->leases[0].until_us : works_until_us;
 		ck_assert(sim_step());
-		sim_fail_if(sim_held(next) && sim->now_us + 2 * RLK_EARLY_US < works_until_us,
+		sim_fail_if(sim_held(next) &&
+				    sim->now_us + UINT64_C(2) * RLK_EARLY_US < works_until_us,
 			    "the next holder begins before the revoked lease has run out");
 		sim_fail_if(outcome == 0 && works_until_us > free_us(),
 			    "a revoked lease outlasts the time at which it was to be free");
