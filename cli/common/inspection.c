@@ -13,6 +13,12 @@
 #define WITNESSES_WAIT_MS 3000
 #define WITNESSES_PAUSE_MS 20
 
+bool is_revoked_token(const char *owner, size_t length)
+{
+	size_t ending = strlen(REDLOCK_REVOKED_ENDING);
+	return length == 32 && memcmp(owner + length - ending, REDLOCK_REVOKED_ENDING, ending) == 0;
+}
+
 bool is_readers_token(const char *owner, size_t length)
 {
 	return length == strlen(REDLOCK_OWNER_READERS) &&
@@ -40,8 +46,7 @@ static void abbreviate(struct inspection_node *node, const struct redlock_node_s
 		snprintf(node->owner_shown, sizeof node->owner_shown, "another lock's queue");
 		return;
 	}
-	if (from->owner_len == 32 &&
-	    memcmp((const char *)from->owner + 24, REDLOCK_REVOKED_ENDING, 8) == 0) {
+	if (is_revoked_token(from->owner, from->owner_len)) {
 		snprintf(node->owner_shown, sizeof node->owner_shown, OWNER_REVOKED);
 		return;
 	}

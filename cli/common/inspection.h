@@ -106,6 +106,8 @@ void witnesses_free(struct witnesses witnesses[REDLOCK_NODES_MAX]);
 /* Does the library call one of the slots of the semaphore @name free? Runs the loop. */
 bool inspection_has_free_permit(struct session *session, const char *name, unsigned permits);
 
+/* Is @owner the value of a revoked lease? */
+bool is_revoked_token(const char *owner, size_t length);
 /* Is @owner the value that stands for the readers of a shared lock? */
 bool is_readers_token(const char *owner, size_t length);
 

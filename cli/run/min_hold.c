@@ -23,7 +23,7 @@ enum min_hold_next min_hold_next(const struct min_hold *hold, uint64_t now_ms, b
 	if (held) {
 		return MIN_HOLD_KEEP;
 	}
-	return hold->once ? MIN_HOLD_ACQUIRE : MIN_HOLD_RELEASE;
+	return hold->once && !hold->revoked ? MIN_HOLD_ACQUIRE : MIN_HOLD_RELEASE;
 }
 
 uint32_t min_hold_record_ms(const struct min_hold *hold, uint64_t now_ms, uint32_t max_ttl_ms)

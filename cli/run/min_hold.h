@@ -21,6 +21,7 @@ struct min_hold {
 	uint64_t until_ms; /* The end of the period, on the clock of began_ms. */
 	bool once;
 	bool succeeded; /* The caller sets this if the command has exited with 0. */
+	bool revoked;	/* The caller sets this if an operator has revoked the lease. */
 };
 
 /* Returns the state for a command that was started at @began_ms. A duration is 0 if its option was

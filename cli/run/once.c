@@ -16,10 +16,12 @@
  * at the end of this file. */
 #include "run.h"
 
+#include "../common/inspection.h"
 #include "../common/majority.h"
 #include "../tool.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 /* The time allowed for a lost connection, or for a slow first connection. */
 #define TROUBLE_MS 5000
@@ -154,6 +156,33 @@ void once_judge(struct run *run)
 }
 
 /* ---- After the command ----------------------------------------------------------------------- */
+
+struct question {
+	bool done, is_revoked;
+};
+
+static void on_peeked(struct redlock_client *client, int status,
+		      const struct redlock_holder *holder, void *data)
+{
+	struct question *question = data;
+	(void)client;
+	question->done = true;
+	question->is_revoked = status == 0 && is_revoked_token(holder->owner, holder->owner_len);
+}
+
+bool once_is_revoked(struct run *run)
+{
+	struct question question = {0};
+	if (redlock_peek(run->session.client, run->name, strlen(run->name), on_peeked, &question) ==
+	    0) {
+		session_run(&run->session, &question.done);
+	}
+	if (question.is_revoked) {
+		out_note(run->name,
+			 "the lease was revoked after the command had exited, so it may run again");
+	}
+	return question.is_revoked;
+}
 
 bool once_acquire_again(struct run *run, uint64_t wait_ms)
 {

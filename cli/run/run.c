@@ -34,7 +34,6 @@
 
 static int check_max_hold(const struct run_args *args)
 {
-	const char *longer = args->once_ms > args->max_hold_ms ? "--once" : "--min-hold";
 	if (args->max_hold_ms == 0) {
 		return 0;
 	}
@@ -42,11 +41,9 @@ static int check_max_hold(const struct run_args *args)
 		return out_usage("run", "--max-hold: expected at least %d ms, or 0 for no limit",
 				 DEADLINES_TTL_MIN_MS);
 	}
-	if (args->once_ms > args->max_hold_ms || args->min_hold_ms > args->max_hold_ms) {
-		return out_usage("run",
-				 "--max-hold: shorter than %s, which has to hold the lock for its "
-				 "whole duration; shorten %s, or lengthen --max-hold",
-				 longer, longer);
+	if (args->min_hold_ms > args->max_hold_ms) {
+		return out_usage("run", "--max-hold: shorter than --min-hold, which has to hold "
+					"the lock for its whole duration");
 	}
 	return 0;
 }
@@ -234,8 +231,21 @@ static void end(struct run *run)
 	uv_timer_stop(&run->timer);
 }
 
-/* The library ends the lease, and this only tells why: it is --max-hold if TERM is due no earlier
- * than that allows. The slack covers the delay in taking asked_at_ms. */
+/* Returns how much of the lease the command may use. With --once, the lock has to outlast a command
+ * that ends in time, so the library cannot be left to end the lease at --max-hold. */
+static uint64_t usable_ms(const struct run *run, uint64_t now_ms)
+{
+	uint64_t max_hold_ms = deadlines_max_hold_ms(&run->deadlines, run->args->run.max_hold_ms);
+	uint64_t validity_ms = redlock_lock_validity_ms(run->lock);
+	uint64_t end_ms = run->asked_at_ms + max_hold_ms;
+	if (max_hold_ms == 0 || now_ms + validity_ms <= end_ms) {
+		return validity_ms;
+	}
+	return end_ms > now_ms ? end_ms - now_ms : validity_ms > 0;
+}
+
+/* The time ends because of --max-hold if TERM is due no earlier than that allows. The slack covers
+ * the delay in taking asked_at_ms. */
 static bool is_at_max_hold(const struct run *run, uint64_t now_ms, uint64_t validity_ms)
 {
 	uint64_t max_hold_ms = deadlines_max_hold_ms(&run->deadlines, run->args->run.max_hold_ms);
@@ -288,7 +298,7 @@ static void lose(struct run *run)
 static void check_lease(struct run *run)
 {
 	uint64_t now_ms = clock_ms();
-	uint64_t validity_ms = redlock_lock_validity_ms(run->lock);
+	uint64_t validity_ms = usable_ms(run, now_ms);
 	uint64_t kill_at_ms = deadlines_kill_at_ms(&run->deadlines, now_ms, validity_ms);
 	bool is_last = is_at_max_hold(run, now_ms, validity_ms);
 	/* The renewal that reaches --max-hold may gain very little, and no other follows. */
@@ -538,6 +548,7 @@ static void obey_min_hold(struct run *run)
 		min_hold_begin(run->began_at_ms, args->run.min_hold_ms, args->run.once_ms);
 	hold.succeeded = run->status == 0 && !run->control.goes_on;
 	for (;;) {
+		hold.revoked = hold.once && run->lost && !run->interrupted && once_is_revoked(run);
 		uint64_t now_ms = clock_ms();
 		switch (min_hold_next(&hold, now_ms, !run->lost, run->interrupted)) {
 		case MIN_HOLD_KEEP:
@@ -613,7 +624,9 @@ static int open_lease(struct run *run)
 	redlock_lock_options_init(&options);
 	options.ttl_ms = args->client.ttl_ms;
 	options.at_risk_ms = run->deadlines.at_risk_ms;
-	options.max_hold_ms = deadlines_max_hold_ms(&run->deadlines, args->run.max_hold_ms);
+	if (args->run.once_ms == 0) {
+		options.max_hold_ms = deadlines_max_hold_ms(&run->deadlines, args->run.max_hold_ms);
+	}
 	options.auto_renew = true;
 	options.fence = args->run.fence;
 	options.shared = args->run.shared;

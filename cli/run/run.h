@@ -87,6 +87,8 @@ void once_on_waiting(struct run *run, int status, const struct redlock_report *r
 void once_end_wait(struct run *run);
 /* Set the exit status for a lock that was not acquired, and whether that is reported. */
 void once_judge(struct run *run);
+/* Call when the lease is lost after the command has ended. Asks the nodes, and reports a yes. */
+bool once_is_revoked(struct run *run);
 /* The lease ran out after the command had ended: acquire it for the rest of the time, so that no
  * machine that is late runs the command again. Returns false if there is no use in trying again. */
 bool once_acquire_again(struct run *run, uint64_t wait_ms);

@@ -65,6 +65,16 @@ def test_a_job_that_ends_in_time_keeps_its_status(nodes: list[Server], options: 
     assert result.code == 7 and "max_hold_reached" not in json.loads(result.err)
 
 
+def test_with_once_the_limit_applies_only_to_the_job(nodes: list[Server]) -> None:
+    line = "run --ttl 3s --max-hold 1s --once 10m"
+    failed = start(f"{line} failed false")
+    token = until(lambda: nodes[0].ask("GET", "failed"))
+    assert redlock(f"{line} hung sleep 60").code == 124
+    assert redlock("run -n hung true").code == 0
+    time.sleep(1.5)  # A lease with that limit would be over by now.
+    assert failed.code is None and nodes[0].ask("GET", "failed") == token
+
+
 def test_the_wait_does_not_count(nodes: list[Server]) -> None:
     holder = start("run job")
     until(lambda: holder.out)
@@ -100,7 +110,6 @@ def test_a_hold_without_a_command_ends_and_leaves_time_to_stop(nodes: list[Serve
 
 @pytest.mark.parametrize("options, error", [
     ("--max-hold 1m --min-hold 2m", "--max-hold: shorter than --min-hold"),
-    ("--max-hold 1m --once 2m", "--max-hold: shorter than --once"),
     ("--max-hold 99ms", "--max-hold: expected at least 100 ms"),
     ("--max-hold soon", "--max-hold: "),
 ])

@@ -116,3 +116,11 @@ def test_the_record_of_a_job_is_cleared_for_good(nodes):
     assert count(nodes, "job") + count(nodes, "other") == 0
     again = start("run --once 10m job echo again")
     until(lambda: again.out == "again\n")
+
+
+def test_a_job_that_has_failed_does_not_take_its_revoked_lock_again(nodes):
+    failed = start("run -v --ttl 3s --once 10m job false")
+    until(lambda: "held for another" in failed.err)
+    revoke("job")
+    assert failed.wait().code == 1 and "was revoked" in failed.err
+    assert redlock("run job true").code == 0
