@@ -20,17 +20,20 @@
 
 /* ---- Shorter pauses -------------------------------------------------------------------------- */
 
+static void reconnect_node_by(struct rlk_node *node, uint64_t at_us)
+{
+	if (node->reconnect_us != RLK_NEVER && node->reconnect_us > at_us) {
+		node->reconnect_us = at_us;
+		rlk_node_wake_by(node, at_us);
+	}
+}
+
 static void reconnect_by(struct rlk_cluster *cluster, uint64_t at_us)
 {
 	unsigned i;
 
 	for (i = 0; i < cluster->node_count; i++) {
-		struct rlk_node *node = &cluster->nodes[i];
-
-		if (node->reconnect_us != RLK_NEVER && node->reconnect_us > at_us) {
-			node->reconnect_us = at_us;
-			rlk_node_wake_by(node, at_us);
-		}
+		reconnect_node_by(&cluster->nodes[i], at_us);
 	}
 }
 
@@ -156,6 +159,13 @@ void rlk_reconnect_search(struct rlk_cluster *cluster, uint64_t asked_us)
 	} else if (!are_all_up(cluster)) {
 		/* A failure during this acquire, or just before it, is recent enough. */
 		rlk_reconnect_and_await(cluster, before_us > old_us ? before_us : old_us);
+		/* The other nodes are due an interval after their failure, not after this moment.
+		 */
+		for (unsigned i = 0; i < cluster->node_count; i++) {
+			uint64_t due_us = cluster->nodes[i].failed_us + interval_us(cluster);
+
+			reconnect_node_by(&cluster->nodes[i], rlk_max_us(due_us, now_us));
+		}
 		cluster->search.fire = on_interval;
 		rlk_timer_set(&cluster->timers, &cluster->search,
 			      rlk_later(now_us, interval_us(cluster)));
