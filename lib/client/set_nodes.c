@@ -103,12 +103,11 @@ static void on_over(struct rlk_cluster *cluster, struct rlk_node_change *change,
 }
 
 /* Returns true if @change needs the votes of current nodes that are unreachable or, like a master
- * that has become a replica, barred from voting. */
+ * that has become a replica, barred from voting. The nodes in @lost count as such in any case. */
 static bool needs_lost_nodes(const struct rlk_cluster *cluster,
-			     const struct rlk_node_change *change)
+			     const struct rlk_node_change *change, uint32_t lost)
 {
 	uint64_t now_us = rlk_now(cluster);
-	uint32_t lost = 0;
 	unsigned i;
 
 	for (i = 0; i < cluster->node_count; i++) {
@@ -120,12 +119,27 @@ static bool needs_lost_nodes(const struct rlk_cluster *cluster,
 	return !rlk_lists_agree(&change->lists, ~(lost & rlk_lists_nodes(&cluster->given)));
 }
 
-/* A call without a timeout would otherwise wait forever in silence. */
+/* Returns the nodes that have failed, and are not connected again yet. */
+static uint32_t find_failed(const struct rlk_cluster *cluster)
+{
+	uint32_t failed = 0;
+
+	for (unsigned i = 0; i < cluster->node_count; i++) {
+		failed |= (uint32_t)(cluster->nodes[i].state != RLK_UP &&
+				     cluster->nodes[i].failed_us != 0)
+			  << i;
+	}
+	return failed;
+}
+
+/* A call without a timeout would otherwise wait forever in silence. A new connection that is being
+ * awaited is no progress, because every acquire in an outage may start one. */
 static void warn_if_stuck(struct redlock_client *client, struct call *call)
 {
 	uint64_t now_us = rlk_now(&client->cluster);
 
-	if (call->warn_us == 0 || !needs_lost_nodes(&client->cluster, &call->change)) {
+	if (call->warn_us == 0 ||
+	    !needs_lost_nodes(&client->cluster, &call->change, find_failed(&client->cluster))) {
 		call->warn_us = now_us + WARN_AFTER_US;
 	} else if (now_us >= call->warn_us) {
 		rlk_warn(&client->links, REDLOCK_WARNING_CHANGE_STUCK, 0, "",
@@ -138,7 +152,7 @@ void rlk_set_nodes_advise(const struct redlock_client *client, struct redlock_er
 {
 	const struct rlk_node_change *change = client->cluster.changes;
 
-	if (error != NULL && change != NULL && needs_lost_nodes(&client->cluster, change)) {
+	if (error != NULL && change != NULL && needs_lost_nodes(&client->cluster, change, 0)) {
 		rlk_error(error, error->status, "%s; " RLK_RESTART_ADVICE, error->text);
 	}
 }
@@ -164,7 +178,7 @@ static void explain_too_few(struct redlock_client *client, const struct rlk_node
 	rlk_error(error, REDLOCK_ENOQUORUM,
 		  "too few of these nodes can vote yet, so the client keeps using the previous "
 		  "ones%s",
-		  needs_lost_nodes(&client->cluster, change) ? " (" RLK_RESTART_ADVICE ")" : "");
+		  needs_lost_nodes(&client->cluster, change, 0) ? " (" RLK_RESTART_ADVICE ")" : "");
 	rlk_report_set(client, rlk_lists_nodes(&change->lists), &report);
 	rlk_explain_nodes(error, &report);
 	if (error != NULL) {
