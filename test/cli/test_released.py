@@ -606,9 +606,13 @@ def test_a_stored_lock_and_its_queue_pass_to_the_other_version(
 ) -> None:
     one, other = pair
 
+    def tickets(server: Server) -> set[str]:
+        return set(server.ask("ZRANGE", "job:line", 0, -1))
+
     def join(version: Version, place: int) -> Program:
+        before = [tickets(server) for server in durable]
         waiter = Program(*version.command, "run", "job", "sh", "-c", f"echo {place} >>log")
-        until(lambda: all(server.ask("ZCARD", "job:line") == place for server in durable))
+        until(lambda: all(tickets(server) - old for server, old in zip(durable, before)))
         return waiter
 
     token = call(one, "lock -n --ttl 60s job").out.strip()
@@ -617,8 +621,10 @@ def test_a_stored_lock_and_its_queue_pass_to_the_other_version(
     assert json.loads(call(other, "status --json job").out)["in_line"] == 1
     assert call(other, "run -n job true").code == 75
     second = join(other, 2)
+    # Without a subscription, the first ticket may be removed as dead. Its client keeps its place.
     first.process.send_signal(signal.SIGCONT)
     until(lambda: all(len(server.ask("PUBSUB", "CHANNELS")) == 2 for server in durable))
+    until(lambda: all(len(tickets(server)) == 2 for server in durable))
     assert call(other, "extend job", token).code == 0
     assert call(other, "unlock job", token).code == 0
     assert first.wait().code == second.wait().code == 0

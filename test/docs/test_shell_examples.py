@@ -14,10 +14,14 @@ import readme
 from processes import Program, until
 from servers import program
 
+# The manual of 1.0.1 clears a lock with redis-cli and `redlock unlock`, which must keep working.
+HAS_REVOKE = "redlock revoke" in manual.text("docs/troubleshooting.md")
+only_current = pytest.mark.skipif(not HAS_REVOKE, reason="this manual has no `redlock revoke`")
+only_released = pytest.mark.skipif(HAS_REVOKE, reason="this manual uses `redlock revoke` instead")
 # A page, a text that identifies its example, and what that example prints exactly once.
 EXAMPLES = [
     ("recipes.md", "--once 10s", [" runs the job"]),
-    ("recipes.md", "revoke -q invoices", ["first run", "second run"]),
+    ("recipes.md", "first run", ["first run", "second run"]),
     ("recipes.md", "--quorum-wait", ["exported"]),
     ("recipes.md", "redlock extend", ["released"]),
     ("recipes.md", "--permits", [f"film {film} in slot " for film in range(1, 7)]),
@@ -74,6 +78,7 @@ def operated(installed, new_servers, place, monkeypatch):
     run("redlock", "admit")
 
 
+@only_current
 def test_three_commands_clear_a_stuck_lock(operated):
     stuck = Program("redlock", "run", "--ttl", "3s", "report", "sh", "-c", "echo $$; exec sleep 60")
     job = until(lambda: stuck.out).strip()
@@ -83,8 +88,31 @@ def test_three_commands_clear_a_stuck_lock(operated):
     assert stuck.wait().code == 79
 
 
+@only_current
 def test_a_job_can_be_run_again_with_a_restricted_user(operated):
     code = manual.block("docs/recipes.md", containing="revoke -q invoices")
+    assert run("sh", "-c", code) == "first run\nsecond run\n"
+
+
+@only_released
+@pytest.mark.parametrize("separator", [",", " "])
+def test_one_command_frees_the_lock_of_a_dead_holder(urls, monkeypatch, separator):
+    monkeypatch.setenv("REDLOCK_NODES", separator.join(urls))
+    run("redlock", "lock", "--ttl", "1m", "report")
+    run("sh", "-c", manual.block("docs/troubleshooting.md", "sh", containing="redlock unlock"))
+    run("redlock", "run", "-w", "10s", "report", "true")
+
+
+@only_released
+def test_a_job_can_be_run_again_with_a_password_and_a_key_format(
+        installed, new_servers, place, monkeypatch):
+    """With the settings of deployments.md, and the two changes that the recipe asks for."""
+    (server,) = new_servers(1, "requirepass PASSWORD", fresh=True)
+    (place / "conf").write_text(f"nodes = redis://:PASSWORD@{server.address}\nkey-format = lock:%s")
+    monkeypatch.setenv("REDLOCK_CONFIG", str(place / "conf"))
+    run("redlock", "admit")
+    code = manual.block("docs/recipes.md", containing="unlock invoices")
+    code = re.sub(r"=.+ # .* (\S+)\.\n", r"=\1\n", code).replace("HOST", server.address)
     assert run("sh", "-c", code) == "first run\nsecond run\n"
 
 
