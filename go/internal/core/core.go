@@ -15919,73 +15919,69 @@ func (m *Module) _rlk_wait_end(v0 int32) {
 		m._rlk_timer_stop(t1+i32(400), v1)
 	}
 }
-func (m *Module) _needs_lost_nodes(v0, v1 int32) int32 {
-	var v2 int64
-	var v3, v4, v5, v6 int32
+func (m *Module) _needs_lost_nodes(v0, v1, v2 int32) int32 {
+	var v3 int64
+	var v4, v5, v6 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+4))
 	t1 := int32(load32(mem, uint32(v0)))
 	t2 := int32(load32(mem, uint32(t1)))
 	t3 := m.t0[uint(t2)].(func(int32) int64)(t0)
 	mem = m.memory
-	v2 = t3
+	v3 = t3
 	{
 		t4 := int32(load32(mem, uint64(uint32(v0))+64))
-		if t4 != 0 {
+		if t4 == 0 {
 			goto l0
 		}
-		v3 = i32(0)
-		goto l1
+		v4 = i32(0)
+		v5 = i32(0)
+	l1:
+		{
+			t5 := int32(load32(mem, uint64(uint32(v0))+60))
+			t6 := m._rlk_node_refusal(t5+v4, i32(0), v3)
+			mem = m.memory
+			v6 = t6
+			var p7 int32
+			if v6 == i32(10) {
+				p7 = 1
+			}
+			var p8 int32
+			if v6 == i32(12) {
+				p8 = 1
+			}
+			v2 = i32_shl(p7|p8, v5) | v2
+			v4 = v4 + i32(2136)
+			v5 = v5 + i32(1)
+			t9 := int32(load32(mem, uint64(uint32(v0))+64))
+			if uint32(v5) < uint32(t9) {
+				goto l1
+			}
+		}
 	}
 l0:
-	v4 = i32(0)
-	v3 = i32(0)
-	v5 = i32(0)
-l2:
-	{
-		t5 := int32(load32(mem, uint64(uint32(v0))+60))
-		t6 := m._rlk_node_refusal(t5+v4, i32(0), v2)
-		mem = m.memory
-		v6 = t6
-		var p7 int32
-		if v6 == i32(10) {
-			p7 = 1
-		}
-		var p8 int32
-		if v6 == i32(12) {
-			p8 = 1
-		}
-		v3 = i32_shl(p7|p8, v5) | v3
-		v4 = v4 + i32(2136)
-		v5 = v5 + i32(1)
-		t9 := int32(load32(mem, uint64(uint32(v0))+64))
-		if uint32(v5) < uint32(t9) {
-			goto l2
-		}
-	}
-l1:
 	v4 = i32(1)
 	{
 		t10 := int32(load32(mem, uint64(uint32(v1))+44))
 		t11 := int32(load32(mem, uint32(v0+i32(76))))
 		t12 := int32(load32(mem, uint64(uint32(v0))+72))
-		v0 = (t11|t12)&v3 ^ i32(-1)
+		v0 = (t11|t12)&v2 ^ i32(-1)
 		v5 = t10 & v0
 		v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
 		v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
 		t13 := int32(mem[uint32(v1+i32(52))])
 		if uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) < uint32(t13) {
-			goto l3
+			goto l2
 		}
 		{
 			t14 := int32(load32(mem, uint32(v1+i32(48))))
 			v4 = t14
 			if v4 != 0 {
-				goto l4
+				goto l3
 			}
 			return i32(0)
 		}
-	l4:
+	l3:
 		v4 = v4 & v0
 		v4 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
 		v4 = int32(uint32(v4)>>2)&i32(0x33333333) + v4&i32(0x33333333)
@@ -15996,12 +15992,13 @@ l1:
 		}
 		v4 = p16
 	}
-l3:
+l2:
 	return v4
 }
 func (m *Module) _rlk_set_nodes_check(v0 int32) int32 {
 	var v1, v2, v3 int32
 	var v4 int64
+	var v5, v6, v7, v8, v9, v10, v11 int32
 	v1 = v0 + i32(304)
 	t0 := m._rlk_client_refusal(v0)
 	t1 := m._rlk_node_change_poll(v1, t0)
@@ -16024,18 +16021,101 @@ func (m *Module) _rlk_set_nodes_check(v0 int32) int32 {
 			if t7 == 0 {
 				goto l1
 			}
-			t8 := m._needs_lost_nodes(v1, v3)
+			{
+				{
+					t8 := int32(load32(mem, uint32(v0+i32(368))))
+					v5 = t8
+					if v5 != 0 {
+						goto l2
+					}
+					v6 = i32(0)
+					goto l3
+				}
+			l2:
+				v7 = v5 & i32(1)
+				t9 := int32(load32(mem, uint32(v0+i32(364))))
+				v8 = t9
+				if v5 != i32(1) {
+					goto l4
+				}
+				v5 = i32(0)
+				v6 = i32(0)
+				goto l5
+			l4:
+				v9 = v8 + i32(2144)
+				v10 = v5 & i32(-2)
+				v5 = i32(0)
+				v6 = i32(0)
+			l8:
+				v11 = i32(0)
+				{
+					t10 := int32(load32(mem, uint32(v9+i32(-2136))))
+					if t10 == i32(2) {
+						goto l6
+					}
+					t11 := int64(load64(mem, uint32(v9+i32(-1984))))
+					var p12 int32
+					if t11 != i64(0) {
+						p12 = 1
+					}
+					v11 = p12
+				}
+			l6:
+				v6 = i32_shl(v11, v5) | v6
+				v11 = i32(0)
+				{
+					t13 := int32(load32(mem, uint32(v9)))
+					if t13 == i32(2) {
+						goto l7
+					}
+					t14 := int64(load64(mem, uint32(v9+i32(152))))
+					var p15 int32
+					if t14 != i64(0) {
+						p15 = 1
+					}
+					v11 = p15
+				}
+			l7:
+				v9 = v9 + i32(4272)
+				v6 = i32_shl(v11, v5+i32(1)) | v6
+				v5 = v5 + i32(2)
+				if v5 != v10 {
+					goto l8
+				}
+			l5:
+				if v7 == 0 {
+					goto l3
+				}
+				v9 = i32(0)
+				{
+					v11 = v8 + v5*i32(2136)
+					t16 := int32(load32(mem, uint64(uint32(v11))+8))
+					if t16 == i32(2) {
+						goto l9
+					}
+					t17 := int64(load64(mem, uint64(uint32(v11))+160))
+					var p18 int32
+					if t17 != i64(0) {
+						p18 = 1
+					}
+					v9 = p18
+				}
+			l9:
+				v6 = i32_shl(v9, v5) | v6
+			}
+		l3:
+			t19 := m._needs_lost_nodes(v1, v3, v6)
 			mem = m.memory
-			if t8 != 0 {
-				goto l2
+			if t19 != 0 {
+				goto l10
 			}
 		}
 	l1:
 		store64(mem, uint64(uint32(v3))+64, uint64(v4+i64(3000000)))
 		return v2
-	l2:
-		t9 := int64(load64(mem, uint64(uint32(v3))+64))
-		if uint64(v4) < uint64(t9) {
+	l10:
+		t20 := int64(load64(mem, uint64(uint32(v3))+64))
+		if uint64(v4) < uint64(t20) {
 			goto l0
 		}
 		m._rlk_warn(v0+i32(70504), i32(7), i64(0), i32(119641), i32(47726), i32(0))
@@ -16070,7 +16150,7 @@ func (m *Module) _rlk_set_nodes_leave(v0, v1, v2 int32) int32 {
 			default:
 				goto l0
 			case 0:
-				t5 := m._needs_lost_nodes(v1, v5)
+				t5 := m._needs_lost_nodes(v1, v5, i32(0))
 				t7 := v3
 				p6 := i32(119641)
 				if t5 != 0 {
@@ -56184,8 +56264,9 @@ func (m *Module) _rlk_reconnect_and_await(v0 int32, v1 int64) {
 }
 func (m *Module) _rlk_reconnect_search(v0 int32, v1 int64) {
 	var v2 int64
-	var v3, v4, v5, v6 int32
-	var v7 int64
+	var v3, v4, v5, v6, v7 int32
+	var v8 int64
+	var v9, v10 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+4))
 	t1 := int32(load32(mem, uint32(v0)))
@@ -56241,10 +56322,11 @@ l0:
 		if v5 == v4 {
 			return
 		}
+		v7 = v0 + i32(416)
 		t11 := v0
-		v7 = v1 - int64(uint32(v3))*i64(1000)
-		p12 := v7
-		if uint64(v7) > uint64(v1) {
+		v8 = v1 - int64(uint32(v3))*i64(1000)
+		p12 := v8
+		if uint64(v8) > uint64(v1) {
 			p12 = i64(0)
 		}
 		v1 = p12
@@ -56254,34 +56336,83 @@ l0:
 		if uint32(v3) > uint32(i32(250)) {
 			p13 = v3
 		}
-		v7 = t15 - int64(uint32(p13))*i64(1000)
-		p16 := v7
-		if uint64(v7) > uint64(v2) {
+		v8 = t15 - int64(uint32(p13))*i64(1000)
+		p16 := v8
+		if uint64(v8) > uint64(v2) {
 			p16 = i64(0)
 		}
-		v7 = p16
-		p17 := v7
-		if uint64(v1) > uint64(v7) {
+		v8 = p16
+		p17 := v8
+		if uint64(v1) > uint64(v8) {
 			p17 = t14
 		}
 		m._rlk_reconnect_and_await(t11, p17)
 		mem = m.memory
+		{
+			t18 := int32(load32(mem, uint64(uint32(v0))+64))
+			v3 = t18
+			if v3 == 0 {
+				goto l6
+			}
+			v6 = i32(0)
+			v4 = i32(0)
+		l8:
+			{
+				t19 := int32(load32(mem, uint64(uint32(v0))+60))
+				v5 = t19 + v6
+				v9 = v5 + i32(152)
+				t20 := int64(load64(mem, uint32(v9)))
+				v1 = t20
+				if v1 == i64(-1) {
+					goto l7
+				}
+				t21 := int32(load32(mem, uint64(uint32(v0))+36))
+				t22 := v1
+				v10 = t21
+				p23 := i32(250)
+				if uint32(v10) > uint32(i32(250)) {
+					p23 = v10
+				}
+				t24 := int64(load64(mem, uint32(v5+i32(160))))
+				v8 = int64(uint32(p23))*i64(1000) + t24
+				p25 := v2
+				if uint64(v8) > uint64(v2) {
+					p25 = v8
+				}
+				v8 = p25
+				if uint64(t22) <= uint64(v8) {
+					goto l7
+				}
+				store64(mem, uint32(v9), uint64(v8))
+				m._rlk_node_wake_by(v5, v8)
+				mem = m.memory
+				t26 := int32(load32(mem, uint64(uint32(v0))+64))
+				v3 = t26
+			}
+		l7:
+			v6 = v6 + i32(2136)
+			v4 = v4 + i32(1)
+			if uint32(v4) < uint32(v3) {
+				goto l8
+			}
+		}
+	l6:
 		store32(mem, uint32(v0+i32(448)), uint32(i32(66)))
-		t18 := int32(load32(mem, uint64(uint32(v0))+36))
-		t19 := v0 + i32(96)
-		t20 := v0 + i32(416)
-		t21 := v2
-		v6 = t18
-		p22 := i32(250)
+		t27 := int32(load32(mem, uint64(uint32(v0))+36))
+		t28 := v0 + i32(96)
+		t29 := v7
+		t30 := v2
+		v6 = t27
+		p31 := i32(250)
 		if uint32(v6) > uint32(i32(250)) {
-			p22 = v6
+			p31 = v6
 		}
-		v1 = t21 + int64(uint32(p22))*i64(1000)
-		p23 := v1
+		v1 = t30 + int64(uint32(p31))*i64(1000)
+		p32 := v1
 		if uint64(v1) < uint64(v2) {
-			p23 = i64(-1)
+			p32 = i64(-1)
 		}
-		m._rlk_timer_set(t19, t20, p23)
+		m._rlk_timer_set(t28, t29, p32)
 		return
 	}
 }
