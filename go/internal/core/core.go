@@ -80948,7 +80948,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			mem = m.memory
 			v3 = t4
 			v1 = i32(1)
-			if uint32(v0+i32(-8)) > uint32(i32(-4)) {
+			if uint32(v0+i32(-9)) > uint32(i32(-5)) {
 				goto l1
 			}
 			if v3&i32(1) == 0 {
