@@ -97,12 +97,16 @@ static void note_read(const struct sim_conn *conn, size_t resource, const struct
 	}
 }
 
+/* An answer that arrived during a review is held back for one more check, and is judged again. */
 void sim_replies_checked(struct sim_conn *conn)
 {
-	for (size_t i = 0; i < SIM_KEYS_MAX && !conn->client->nodes[conn->node].check.reviewing;
-	     i++) {
+	const struct rlk_check *check = &conn->client->nodes[conn->node].check;
+
+	for (size_t i = 0; i < SIM_KEYS_MAX && !check->reviewing; i++) {
 		if (conn->unchecked[i].run_us != 0) {
 			note_read(conn, i, &conn->unchecked[i]);
+		}
+		if (rlk_answers_count(&check->held) == 0) {
 			conn->unchecked[i].run_us = 0;
 		}
 	}
