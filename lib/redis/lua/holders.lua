@@ -56,9 +56,12 @@ local name, tail, permits = string.sub(key, 1, at) .. '#', string.sub(key, at + 
 for i = 0, 63 do permits[i + 1] = name .. i .. tail end
 
 -- Most names have no permits. If the user may run EXISTS, one command shows that.
-local may = redis.acl_check_cmd
-may = may and select(2, pcall(may, 'EXISTS', unpack(permits))) == true
-if not may or redis.pcall('EXISTS', unpack(permits)) ~= 0 then
+local function may_have_permits()
+  local may = redis.acl_check_cmd
+  may = may and select(2, pcall(may, 'EXISTS', unpack(permits))) == true
+  return not may or redis.pcall('EXISTS', unpack(permits)) ~= 0
+end
+if may_have_permits() then
   for i = 0, 63 do look('p', i, permits[i + 1]) end
 end
 

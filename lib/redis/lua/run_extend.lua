@@ -9,12 +9,15 @@
 
 --#include parts/is_same_run.lua
 
+local function is_refused(key, owner)
+  if owner then return not is_same_run(owner) end
+  return redis.pcall('GET', key .. ':revoked:' .. string.sub(ARGV[1], 1, 24)) == ''
+end
+
 local owners, all = {}, true
 for i, key in ipairs(KEYS) do
   owners[i] = redis.call('GET', key)
-  if owners[i] and not is_same_run(owners[i]) then return 0 end
-  if not owners[i] and redis.pcall('GET', key .. ':revoked:' .. string.sub(ARGV[1], 1, 24)) == ''
-    then return 0 end
+  if is_refused(key, owners[i]) then return 0 end
   all = all and owners[i]
 end
 
