@@ -28,7 +28,7 @@ func New(v0 Xhost, v1 Xwasi_snapshot_preview1) *Module {
 	table_init(m.t0, m.elements[0], i32(1), 0, len(m.elements[0]))
 	m.elements[0] = nil
 	memory_init(m.memory, data0, uint32(i32(1024)), 0, len(data0))
-	m.___stack_pointer = i32(401296)
+	m.___stack_pointer = i32(401424)
 	m.___tls_base = i32(0)
 	if i, ok := any(v0).(interface {
 		Init(any)
@@ -268,7 +268,7 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 		}
 		v2 = i32(0)
 		{
-			t9 := int32(load32(mem, uint64(uint32(i32(0)))+135920))
+			t9 := int32(load32(mem, uint64(uint32(i32(0)))+136048))
 			t10 := m.t0[uint(t9)].(func(int32) int32)(i32(24))
 			mem = m.memory
 			v4 = t10
@@ -278,9 +278,9 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 			store64(mem, uint64(uint32(v4))+8, uint64(i64(0)))
 			store32(mem, uint32(v4), uint32(i32(0)))
 			store64(mem, uint64(uint32(v4))+16, uint64(i64(0)))
-			store32(mem, uint64(uint32(v4))+4, uint32(i32(135940)))
+			store32(mem, uint64(uint32(v4))+4, uint32(i32(136068)))
 			{
-				t11 := int32(load32(mem, uint64(uint32(i32(0)))+135920))
+				t11 := int32(load32(mem, uint64(uint32(i32(0)))+136048))
 				t12 := m.t0[uint(t11)].(func(int32) int32)(i32(24))
 				mem = m.memory
 				v5 = t12
@@ -290,8 +290,8 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 				store64(mem, uint64(uint32(v5))+8, uint64(i64(0)))
 				store32(mem, uint32(v5), uint32(i32(0)))
 				store64(mem, uint64(uint32(v5))+16, uint64(i64(0)))
-				store32(mem, uint64(uint32(v5))+4, uint32(i32(135940)))
-				t13 := int32(load32(mem, uint64(uint32(i32(135920)))+8))
+				store32(mem, uint64(uint32(v5))+4, uint32(i32(136068)))
+				t13 := int32(load32(mem, uint64(uint32(i32(136048)))+8))
 				t14 := m.t0[uint(t13)].(func(int32, int32) int32)(v3, i32(300))
 				mem = m.memory
 				v0 = t14
@@ -390,7 +390,7 @@ func (m *Module) _dictRelease(v0 int32) {
 					mem = m.memory
 				}
 			l3:
-				t13 := int32(load32(mem, uint64(uint32(i32(135920)))+16))
+				t13 := int32(load32(mem, uint64(uint32(i32(136048)))+16))
 				m.t0[uint(t13)].(func(int32))(v4)
 				mem = m.memory
 				t14 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -413,13 +413,13 @@ func (m *Module) _dictRelease(v0 int32) {
 	}
 l0:
 	t17 := int32(load32(mem, uint32(v0)))
-	t18 := int32(load32(mem, uint64(uint32(i32(135920)))+16))
+	t18 := int32(load32(mem, uint64(uint32(i32(136048)))+16))
 	m.t0[uint(t18)].(func(int32))(t17)
 	mem = m.memory
 	store32(mem, uint64(uint32(v0))+16, uint32(i32(0)))
 	store64(mem, uint64(uint32(v0))+8, uint64(i64(0)))
 	store32(mem, uint32(v0), uint32(i32(0)))
-	t19 := int32(load32(mem, uint64(uint32(i32(135920)))+16))
+	t19 := int32(load32(mem, uint64(uint32(i32(136048)))+16))
 	m.t0[uint(t19)].(func(int32))(v0)
 }
 func (m *Module) _redisAsyncConnect(v0, v1 int32) int32 {
@@ -607,7 +607,7 @@ func (m *Module) ___redisAsyncFree(v0 int32) {
 			v2 = t3
 			t4 := int32(load32(mem, uint64(uint32(v1))+4))
 			v3 = t4
-			t5 := int32(load32(mem, uint64(uint32(i32(135920)))+16))
+			t5 := int32(load32(mem, uint64(uint32(i32(136048)))+16))
 			m.t0[uint(t5)].(func(int32))(v1)
 			mem = m.memory
 			{
@@ -652,7 +652,7 @@ l0:
 			v2 = t12
 			t13 := int32(load32(mem, uint64(uint32(v1))+4))
 			v3 = t13
-			t14 := int32(load32(mem, uint64(uint32(i32(135920)))+16))
+			t14 := int32(load32(mem, uint64(uint32(i32(136048)))+16))
 			m.t0[uint(t14)].(func(int32))(v1)
 			mem = m.memory
 			{
@@ -990,7 +990,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										v11 = t44
 										t45 := int32(load32(mem, uint64(uint32(v7))+4))
 										v8 = t45
-										t46 := int32(load32(mem, uint64(uint32(i32(135920)))+16))
+										t46 := int32(load32(mem, uint64(uint32(i32(136048)))+16))
 										m.t0[uint(t46)].(func(int32))(v7)
 										mem = m.memory
 										goto l19
@@ -1036,10 +1036,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 													store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 												}
 											l23:
-												t58 := int32(load32(mem, uint64(uint32(i32(135920)))+16))
+												t58 := int32(load32(mem, uint64(uint32(i32(136048)))+16))
 												m.t0[uint(t58)].(func(int32))(v6)
 												mem = m.memory
-												m.___assert_fail(i32(74770), i32(72016), i32(436), i32(43161))
+												m.___assert_fail(i32(74852), i32(72057), i32(436), i32(43161))
 												mem = m.memory
 												panic("unreachable")
 											}
@@ -1073,7 +1073,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												t63 := int32(load32(mem, uint64(uint32(v0))+140))
 												v7 = t63
 												if v7&i32(32) == 0 {
-													m.___assert_fail(i32(78752), i32(72016), i32(629), i32(46691))
+													m.___assert_fail(i32(78834), i32(72057), i32(629), i32(46691))
 													mem = m.memory
 													panic("unreachable")
 												}
@@ -1096,7 +1096,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 													v8 = t66
 													t67 := int32(load32(mem, uint32(v8)))
 													if t67 != i32(1) {
-														m.___assert_fail(i32(76864), i32(72016), i32(484), i32(59627))
+														m.___assert_fail(i32(76946), i32(72057), i32(484), i32(59627))
 														mem = m.memory
 														panic("unreachable")
 													}
@@ -1211,7 +1211,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												v11 = t99
 												t100 := int32(load32(mem, uint64(uint32(v6))+4))
 												v8 = t100
-												t101 := int32(load32(mem, uint64(uint32(i32(135920)))+16))
+												t101 := int32(load32(mem, uint64(uint32(i32(136048)))+16))
 												m.t0[uint(t101)].(func(int32))(v6)
 												mem = m.memory
 												goto l19
@@ -1349,7 +1349,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 															mem = m.memory
 														}
 													l52:
-														t134 := int32(load32(mem, uint64(uint32(i32(135920)))+16))
+														t134 := int32(load32(mem, uint64(uint32(i32(136048)))+16))
 														m.t0[uint(t134)].(func(int32))(v7)
 														mem = m.memory
 														v12 = v10 + i32(16)
@@ -1366,7 +1366,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												}
 											}
 											if v7 == 0 {
-												m.___assert_fail(i32(76446), i32(72016), i32(506), i32(59627))
+												m.___assert_fail(i32(76528), i32(72057), i32(506), i32(59627))
 												mem = m.memory
 												panic("unreachable")
 											}
@@ -1385,7 +1385,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										v6 = t138
 										t139 := int32(load32(mem, uint32(v6)))
 										if t139 != i32(3) {
-											m.___assert_fail(i32(74846), i32(72016), i32(517), i32(59627))
+											m.___assert_fail(i32(74928), i32(72057), i32(517), i32(59627))
 											mem = m.memory
 											panic("unreachable")
 										}
@@ -1434,10 +1434,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 											store64(mem, uint32(v10), uint64(t151))
 											t152 := int64(load64(mem, uint32(v6)))
 											store64(mem, uint64(uint32(v1))+8, uint64(t152))
-											t153 := int32(load32(mem, uint64(uint32(i32(135920)))+16))
+											t153 := int32(load32(mem, uint64(uint32(i32(136048)))+16))
 											m.t0[uint(t153)].(func(int32))(v6)
 											mem = m.memory
-											t154 := int32(load32(mem, uint64(uint32(i32(0)))+135920))
+											t154 := int32(load32(mem, uint64(uint32(i32(0)))+136048))
 											t155 := m.t0[uint(t154)].(func(int32) int32)(i32(20))
 											mem = m.memory
 											v6 = t155
@@ -1523,7 +1523,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 							if v6&i32(64) == 0 {
 								goto l16
 							}
-							t175 := int32(load32(mem, uint64(uint32(i32(0)))+135920))
+							t175 := int32(load32(mem, uint64(uint32(i32(0)))+136048))
 							t176 := m.t0[uint(t175)].(func(int32) int32)(i32(20))
 							mem = m.memory
 							v6 = t176
@@ -1665,10 +1665,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 					store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 				}
 			l68:
-				t186 := int32(load32(mem, uint64(uint32(i32(135920)))+16))
+				t186 := int32(load32(mem, uint64(uint32(i32(136048)))+16))
 				m.t0[uint(t186)].(func(int32))(v6)
 				mem = m.memory
-				m.___assert_fail(i32(74770), i32(72016), i32(436), i32(43161))
+				m.___assert_fail(i32(74852), i32(72057), i32(436), i32(43161))
 				mem = m.memory
 				panic("unreachable")
 			}
@@ -1749,10 +1749,10 @@ func (m *Module) _redisAsyncRead(v0 int32) {
 						store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 					}
 				l5:
-					t8 := int32(load32(mem, uint64(uint32(i32(135920)))+16))
+					t8 := int32(load32(mem, uint64(uint32(i32(136048)))+16))
 					m.t0[uint(t8)].(func(int32))(v2)
 					mem = m.memory
-					m.___assert_fail(i32(74770), i32(72016), i32(436), i32(43161))
+					m.___assert_fail(i32(74852), i32(72057), i32(436), i32(43161))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -1860,7 +1860,7 @@ func (m *Module) _redisAsyncHandleRead(v0 int32) {
 		t0 := int32(load32(mem, uint64(uint32(v0))+140))
 		v1 = t0
 		if v1&i32(16) != 0 {
-			m.___assert_fail(i32(94678), i32(72016), i32(727), i32(71448))
+			m.___assert_fail(i32(94720), i32(72057), i32(727), i32(71489))
 			panic("unreachable")
 		}
 		{
@@ -2095,10 +2095,10 @@ l1:
 				store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 			}
 		l6:
-			t10 := int32(load32(mem, uint64(uint32(i32(135920)))+16))
+			t10 := int32(load32(mem, uint64(uint32(i32(136048)))+16))
 			m.t0[uint(t10)].(func(int32))(v1)
 			mem = m.memory
-			m.___assert_fail(i32(74770), i32(72016), i32(436), i32(43161))
+			m.___assert_fail(i32(74852), i32(72057), i32(436), i32(43161))
 			mem = m.memory
 			panic("unreachable")
 		}
@@ -2178,10 +2178,10 @@ func (m *Module) _redisAsyncWrite(v0 int32) {
 						store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 					}
 				l5:
-					t8 := int32(load32(mem, uint64(uint32(i32(135920)))+16))
+					t8 := int32(load32(mem, uint64(uint32(i32(136048)))+16))
 					m.t0[uint(t8)].(func(int32))(v2)
 					mem = m.memory
-					m.___assert_fail(i32(74770), i32(72016), i32(436), i32(43161))
+					m.___assert_fail(i32(74852), i32(72057), i32(436), i32(43161))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -2368,7 +2368,7 @@ func (m *Module) _redisAsyncHandleWrite(v0 int32) {
 		t0 := int32(load32(mem, uint64(uint32(v0))+140))
 		v1 = t0
 		if v1&i32(16) != 0 {
-			m.___assert_fail(i32(94678), i32(72016), i32(762), i32(61405))
+			m.___assert_fail(i32(94720), i32(72057), i32(762), i32(61405))
 			panic("unreachable")
 		}
 		{
@@ -2471,7 +2471,7 @@ func (m *Module) _callbackValDup(v0, v1 int32) int32 {
 	var v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+135920))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+136048))
 		t1 := m.t0[uint(t0)].(func(int32) int32)(i32(20))
 		mem = m.memory
 		v2 = t1
@@ -2566,7 +2566,7 @@ func (m *Module) _callbackKeyDestructor(v0, v1 int32) {
 	m._sdsfree(v1)
 }
 func (m *Module) _callbackValDestructor(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(135920)))+16))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(136048)))+16))
 	m.t0[uint(t0)].(func(int32))(v1)
 }
 func (m *Module) _freeReplyObject(v0 int32) {
@@ -2634,12 +2634,12 @@ func (m *Module) _freeReplyObject(v0 int32) {
 				v1 = t9
 			}
 		l3:
-			t10 := int32(load32(mem, uint64(uint32(i32(135920)))+16))
+			t10 := int32(load32(mem, uint64(uint32(i32(136048)))+16))
 			m.t0[uint(t10)].(func(int32))(v1)
 			mem = m.memory
 		}
 	l1:
-		t11 := int32(load32(mem, uint64(uint32(i32(135920)))+16))
+		t11 := int32(load32(mem, uint64(uint32(i32(136048)))+16))
 		m.t0[uint(t11)].(func(int32))(v0)
 	}
 }
@@ -2649,10 +2649,10 @@ func (m *Module) ___redisSetError(v0, v1, v2 int32) {
 	{
 		if v2 == 0 {
 			if v1 != i32(1) {
-				m.___assert_fail(i32(75047), i32(71837), i32(695), i32(51745))
+				m.___assert_fail(i32(75129), i32(71878), i32(695), i32(51745))
 				panic("unreachable")
 			}
-			t4 := int32(load32(mem, uint32(m.___tls_base+i32(139064))))
+			t4 := int32(load32(mem, uint32(m.___tls_base+i32(139192))))
 			_ = m._strerror_r(t4, v0+i32(8), i32(128))
 			return
 		}
@@ -2701,27 +2701,27 @@ func (m *Module) _redisFree(v0 int32) {
 		m._redisReaderFree(t3)
 		mem = m.memory
 		t4 := int32(load32(mem, uint64(uint32(v0))+164))
-		t5 := int32(load32(mem, uint64(uint32(i32(135920)))+16))
+		t5 := int32(load32(mem, uint64(uint32(i32(136048)))+16))
 		m.t0[uint(t5)].(func(int32))(t4)
 		mem = m.memory
 		t6 := int32(load32(mem, uint32(v0+i32(168))))
-		t7 := int32(load32(mem, uint64(uint32(i32(135920)))+16))
+		t7 := int32(load32(mem, uint64(uint32(i32(136048)))+16))
 		m.t0[uint(t7)].(func(int32))(t6)
 		mem = m.memory
 		t8 := int32(load32(mem, uint64(uint32(v0))+176))
-		t9 := int32(load32(mem, uint64(uint32(i32(135920)))+16))
+		t9 := int32(load32(mem, uint64(uint32(i32(136048)))+16))
 		m.t0[uint(t9)].(func(int32))(t8)
 		mem = m.memory
 		t10 := int32(load32(mem, uint64(uint32(v0))+156))
-		t11 := int32(load32(mem, uint64(uint32(i32(135920)))+16))
+		t11 := int32(load32(mem, uint64(uint32(i32(136048)))+16))
 		m.t0[uint(t11)].(func(int32))(t10)
 		mem = m.memory
 		t12 := int32(load32(mem, uint64(uint32(v0))+160))
-		t13 := int32(load32(mem, uint64(uint32(i32(135920)))+16))
+		t13 := int32(load32(mem, uint64(uint32(i32(136048)))+16))
 		m.t0[uint(t13)].(func(int32))(t12)
 		mem = m.memory
 		t14 := int32(load32(mem, uint64(uint32(v0))+180))
-		t15 := int32(load32(mem, uint64(uint32(i32(135920)))+16))
+		t15 := int32(load32(mem, uint64(uint32(i32(136048)))+16))
 		m.t0[uint(t15)].(func(int32))(t14)
 		mem = m.memory
 		{
@@ -2756,7 +2756,7 @@ func (m *Module) _redisFree(v0 int32) {
 		}
 	l3:
 		memory_fill(mem, uint32(v0), i32(255), uint32(i32(204)))
-		t21 := int32(load32(mem, uint64(uint32(i32(135920)))+16))
+		t21 := int32(load32(mem, uint64(uint32(i32(136048)))+16))
 		m.t0[uint(t21)].(func(int32))(v0)
 	}
 }
@@ -2768,7 +2768,7 @@ func (m *Module) _redisConnectWithOptions(v0 int32) int32 {
 	mem := m.memory
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(i32(135920)))+4))
+			t1 := int32(load32(mem, uint64(uint32(i32(136048)))+4))
 			t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(204))
 			mem = m.memory
 			v2 = t2
@@ -2779,11 +2779,11 @@ func (m *Module) _redisConnectWithOptions(v0 int32) int32 {
 			goto l1
 		}
 	l0:
-		store32(mem, uint32(v2), uint32(i32(135992)))
+		store32(mem, uint32(v2), uint32(i32(136120)))
 		t3 := m._sdsempty()
 		mem = m.memory
 		store32(mem, uint64(uint32(v2))+144, uint32(t3))
-		t4 := m._redisReaderCreateWithFunctions(i32(135964))
+		t4 := m._redisReaderCreateWithFunctions(i32(136092))
 		mem = m.memory
 		v3 = t4
 		store32(mem, uint64(uint32(v2))+136, uint32(i32(-1)))
@@ -3397,7 +3397,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 	t0 := int32(load32(mem, uint32(v0)))
 	v3 = t0
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(135920)))+4))
+		t1 := int32(load32(mem, uint64(uint32(i32(136048)))+4))
 		t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v4 = t2
@@ -3418,7 +3418,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 				if v3 != i32(14) {
 					goto l1
 				}
-				t4 := int32(load32(mem, uint64(uint32(i32(0)))+135920))
+				t4 := int32(load32(mem, uint64(uint32(i32(0)))+136048))
 				t5 := m.t0[uint(t4)].(func(int32) int32)(v2 + i32(-3))
 				mem = m.memory
 				v3 = t5
@@ -3437,7 +3437,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 				goto l4
 			}
 		l2:
-			t10 := int32(load32(mem, uint64(uint32(i32(0)))+135920))
+			t10 := int32(load32(mem, uint64(uint32(i32(0)))+136048))
 			t11 := m.t0[uint(t10)].(func(int32) int32)(v2 + i32(1))
 			mem = m.memory
 			v3 = t11
@@ -3477,10 +3477,10 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 l0:
 	return i32(0)
 l1:
-	m.___assert_fail(i32(75182), i32(71837), i32(137), i32(43255))
+	m.___assert_fail(i32(75264), i32(71878), i32(137), i32(43255))
 	panic("unreachable")
 l6:
-	m.___assert_fail(i32(76706), i32(71837), i32(164), i32(43255))
+	m.___assert_fail(i32(76788), i32(71878), i32(164), i32(43255))
 	panic("unreachable")
 }
 func (m *Module) _createArrayObject(v0, v1 int32) int32 {
@@ -3490,7 +3490,7 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 	v2 = t0
 	v3 = i32(0)
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(135920)))+4))
+		t1 := int32(load32(mem, uint64(uint32(i32(136048)))+4))
 		t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v4 = t2
@@ -3502,7 +3502,7 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 			goto l1
 		}
 		if uint32(v1) < uint32(i32(0x40000000)) {
-			t3 := int32(load32(mem, uint64(uint32(i32(135920)))+4))
+			t3 := int32(load32(mem, uint64(uint32(i32(136048)))+4))
 			t4 := m.t0[uint(t3)].(func(int32, int32) int32)(v1, i32(4))
 			mem = m.memory
 			t5 := v4
@@ -3547,14 +3547,14 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 l0:
 	return v3
 l4:
-	m.___assert_fail(i32(76706), i32(71837), i32(196), i32(43184))
+	m.___assert_fail(i32(76788), i32(71878), i32(196), i32(43184))
 	panic("unreachable")
 }
 func (m *Module) _createIntegerObject(v0 int32, v1 int64) int32 {
 	var v2, v3, v4 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(135920)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(136048)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v2 = t1
@@ -3585,7 +3585,7 @@ func (m *Module) _createIntegerObject(v0 int32, v1 int64) int32 {
 l0:
 	return v2
 l1:
-	m.___assert_fail(i32(76706), i32(71837), i32(216), i32(43202))
+	m.___assert_fail(i32(76788), i32(71878), i32(216), i32(43202))
 	panic("unreachable")
 }
 func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
@@ -3596,7 +3596,7 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 		if v3 == i32(-1) {
 			goto l0
 		}
-		t0 := int32(load32(mem, uint64(uint32(i32(135920)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(136048)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v5 = t1
@@ -3605,7 +3605,7 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 		}
 		store64(mem, uint64(uint32(v5))+16, math.Float64bits(v1))
 		store32(mem, uint32(v5), uint32(i32(7)))
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+135920))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+136048))
 		t3 := m.t0[uint(t2)].(func(int32) int32)(v3 + i32(1))
 		mem = m.memory
 		t4 := v5
@@ -3648,14 +3648,14 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 l0:
 	return v4
 l3:
-	m.___assert_fail(i32(76706), i32(71837), i32(253), i32(43274))
+	m.___assert_fail(i32(76788), i32(71878), i32(253), i32(43274))
 	panic("unreachable")
 }
 func (m *Module) _createNilObject(v0 int32) int32 {
 	var v1, v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(135920)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(136048)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v1 = t1
@@ -3685,14 +3685,14 @@ func (m *Module) _createNilObject(v0 int32) int32 {
 l0:
 	return v1
 l1:
-	m.___assert_fail(i32(76706), i32(71837), i32(271), i32(43239))
+	m.___assert_fail(i32(76788), i32(71878), i32(271), i32(43239))
 	panic("unreachable")
 }
 func (m *Module) _createBoolObject(v0, v1 int32) int32 {
 	var v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(135920)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(136048)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v2 = t1
@@ -3728,14 +3728,14 @@ func (m *Module) _createBoolObject(v0, v1 int32) int32 {
 l0:
 	return v2
 l1:
-	m.___assert_fail(i32(76706), i32(71837), i32(291), i32(43222))
+	m.___assert_fail(i32(76788), i32(71878), i32(291), i32(43222))
 	panic("unreachable")
 }
 func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 	var v1, v2, v3, v4 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(135920)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(136048)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(184))
 		mem = m.memory
 		v1 = t1
@@ -3751,7 +3751,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 			if v2 == 0 {
 				goto l1
 			}
-			t4 := int32(load32(mem, uint64(uint32(i32(135920)))+4))
+			t4 := int32(load32(mem, uint64(uint32(i32(136048)))+4))
 			t5 := m.t0[uint(t4)].(func(int32, int32) int32)(i32(9), i32(4))
 			mem = m.memory
 			t6 := v1
@@ -3767,7 +3767,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 				}
 			l3:
 				{
-					t8 := int32(load32(mem, uint64(uint32(i32(135920)))+4))
+					t8 := int32(load32(mem, uint64(uint32(i32(136048)))+4))
 					t9 := m.t0[uint(t8)].(func(int32, int32) int32)(i32(1), i32(32))
 					mem = m.memory
 					v3 = t9
@@ -3827,7 +3827,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 					goto l6
 				}
 				t19 := int32(load32(mem, uint32(v2)))
-				t20 := int32(load32(mem, uint64(uint32(i32(135920)))+16))
+				t20 := int32(load32(mem, uint64(uint32(i32(136048)))+16))
 				m.t0[uint(t20)].(func(int32))(t19)
 				mem = m.memory
 				{
@@ -3841,7 +3841,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 					{
 						t22 := int32(load32(mem, uint64(uint32(v1))+160))
 						t23 := int32(load32(mem, uint32(t22+v2)))
-						t24 := int32(load32(mem, uint64(uint32(i32(135920)))+16))
+						t24 := int32(load32(mem, uint64(uint32(i32(136048)))+16))
 						m.t0[uint(t24)].(func(int32))(t23)
 						mem = m.memory
 						v2 = v2 + i32(4)
@@ -3857,7 +3857,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 				v2 = t26
 			}
 		l6:
-			t27 := int32(load32(mem, uint64(uint32(i32(135920)))+16))
+			t27 := int32(load32(mem, uint64(uint32(i32(136048)))+16))
 			m.t0[uint(t27)].(func(int32))(v2)
 			mem = m.memory
 		}
@@ -3865,7 +3865,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 		t28 := int32(load32(mem, uint64(uint32(v1))+132))
 		m._sdsfree(t28)
 		mem = m.memory
-		t29 := int32(load32(mem, uint64(uint32(i32(135920)))+16))
+		t29 := int32(load32(mem, uint64(uint32(i32(136048)))+16))
 		m.t0[uint(t29)].(func(int32))(v1)
 	}
 l0:
@@ -3910,7 +3910,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 					goto l3
 				}
 				t5 := int32(load32(mem, uint32(v1)))
-				t6 := int32(load32(mem, uint64(uint32(i32(135920)))+16))
+				t6 := int32(load32(mem, uint64(uint32(i32(136048)))+16))
 				m.t0[uint(t6)].(func(int32))(t5)
 				mem = m.memory
 				{
@@ -3924,7 +3924,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 					{
 						t8 := int32(load32(mem, uint64(uint32(v0))+160))
 						t9 := int32(load32(mem, uint32(t8+v1)))
-						t10 := int32(load32(mem, uint64(uint32(i32(135920)))+16))
+						t10 := int32(load32(mem, uint64(uint32(i32(136048)))+16))
 						m.t0[uint(t10)].(func(int32))(t9)
 						mem = m.memory
 						v1 = v1 + i32(4)
@@ -3940,7 +3940,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 				v1 = t12
 			}
 		l3:
-			t13 := int32(load32(mem, uint64(uint32(i32(135920)))+16))
+			t13 := int32(load32(mem, uint64(uint32(i32(136048)))+16))
 			m.t0[uint(t13)].(func(int32))(v1)
 			mem = m.memory
 		}
@@ -3948,7 +3948,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 		t14 := int32(load32(mem, uint64(uint32(v0))+132))
 		m._sdsfree(t14)
 		mem = m.memory
-		t15 := int32(load32(mem, uint64(uint32(i32(135920)))+16))
+		t15 := int32(load32(mem, uint64(uint32(i32(136048)))+16))
 		m.t0[uint(t15)].(func(int32))(v0)
 	}
 }
@@ -4229,7 +4229,7 @@ l0:
 												goto l34
 											}
 										l31:
-											m.___assert_fail(i32(76502), i32(72001), i32(649), i32(58383))
+											m.___assert_fail(i32(76584), i32(72042), i32(649), i32(58383))
 											mem = m.memory
 											panic("unreachable")
 										}
@@ -4296,37 +4296,37 @@ l0:
 													fallthrough
 												case 27:
 													store32(mem, uint64(uint32(v2))+48, uint32(v5))
-													_ = m._snprintf(v2+i32(392), i32(8), i32(118747), v2+i32(48))
+													_ = m._snprintf(v2+i32(392), i32(8), i32(118859), v2+i32(48))
 													mem = m.memory
 													goto l28
 												case 3:
-													t17 := int32(mem[uint64(uint32(i32(0)))+118588])
+													t17 := int32(mem[uint64(uint32(i32(0)))+118700])
 													mem[uint32(v2+i32(396))] = byte(t17)
-													t18 := int32(load32(mem, uint64(uint32(i32(0)))+118584))
+													t18 := int32(load32(mem, uint64(uint32(i32(0)))+118696))
 													store32(mem, uint64(uint32(v2))+392, uint32(t18))
 													goto l28
 												case 6:
-													t19 := int32(mem[uint64(uint32(i32(0)))+118583])
+													t19 := int32(mem[uint64(uint32(i32(0)))+118695])
 													mem[uint32(v2+i32(396))] = byte(t19)
-													t20 := int32(load32(mem, uint64(uint32(i32(0)))+118579))
+													t20 := int32(load32(mem, uint64(uint32(i32(0)))+118691))
 													store32(mem, uint64(uint32(v2))+392, uint32(t20))
 													goto l28
 												case 2:
-													t21 := int32(mem[uint64(uint32(i32(0)))+118499])
+													t21 := int32(mem[uint64(uint32(i32(0)))+118611])
 													mem[uint32(v2+i32(396))] = byte(t21)
-													t22 := int32(load32(mem, uint64(uint32(i32(0)))+118495))
+													t22 := int32(load32(mem, uint64(uint32(i32(0)))+118607))
 													store32(mem, uint64(uint32(v2))+392, uint32(t22))
 													goto l28
 												case 0:
-													t23 := int32(mem[uint64(uint32(i32(0)))+118767])
+													t23 := int32(mem[uint64(uint32(i32(0)))+118879])
 													mem[uint32(v2+i32(396))] = byte(t23)
-													t24 := int32(load32(mem, uint64(uint32(i32(0)))+118763))
+													t24 := int32(load32(mem, uint64(uint32(i32(0)))+118875))
 													store32(mem, uint64(uint32(v2))+392, uint32(t24))
 													goto l28
 												case 1:
-													t25 := int32(mem[uint64(uint32(i32(0)))+118762])
+													t25 := int32(mem[uint64(uint32(i32(0)))+118874])
 													mem[uint32(v2+i32(396))] = byte(t25)
-													t26 := int32(load32(mem, uint64(uint32(i32(0)))+118758))
+													t26 := int32(load32(mem, uint64(uint32(i32(0)))+118870))
 													store32(mem, uint64(uint32(v2))+392, uint32(t26))
 													goto l28
 												}
@@ -4335,12 +4335,12 @@ l0:
 													goto l29
 												}
 												store32(mem, uint64(uint32(v2))+16, uint32(v5))
-												_ = m._snprintf(v2+i32(392), i32(8), i32(118753), v2+i32(16))
+												_ = m._snprintf(v2+i32(392), i32(8), i32(118865), v2+i32(16))
 												mem = m.memory
 												goto l28
 											l29:
 												store32(mem, uint64(uint32(v2))+32, uint32(v5&i32(255)))
-												_ = m._snprintf(v2+i32(392), i32(8), i32(118486), v2+i32(32))
+												_ = m._snprintf(v2+i32(392), i32(8), i32(118598), v2+i32(32))
 												mem = m.memory
 											l28:
 												store32(mem, uint32(v2), uint32(v2+i32(392)))
@@ -4661,7 +4661,7 @@ l0:
 													}
 													t180 := int32(int8(mem[uint32(v17)]))
 													v5 = t180
-													t181 := m._memchr(i32(76938), v5, i32(5))
+													t181 := m._memchr(i32(77020), v5, i32(5))
 													mem = m.memory
 													if t181 != 0 {
 														v15 = i32(8)
@@ -4947,7 +4947,7 @@ l0:
 															v4 = i32(-1)
 															store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 															store32(mem, uint32(v0), uint32(i32(4)))
-															memory_copy(mem, uint32(v8), uint32(i32(90131)), uint32(i32(75)))
+															memory_copy(mem, uint32(v8), uint32(i32(90173)), uint32(i32(75)))
 															mem[uint64(uint32(v0))+79] = byte(i32(0))
 															goto l50
 														}
@@ -5050,7 +5050,7 @@ l0:
 														v21 = int64(v17)
 														if t116 != v21 {
 															if v20 <= v21 {
-																m.___assert_fail(i32(44386), i32(72001), i32(259), i32(59162))
+																m.___assert_fail(i32(44386), i32(72042), i32(259), i32(59162))
 																mem = m.memory
 																panic("unreachable")
 															}
@@ -5180,7 +5180,7 @@ l0:
 										}
 										t119 := v3
 										v4 = v5 + i32(9)
-										t120 := int32(load32(mem, uint64(uint32(i32(135920)))+8))
+										t120 := int32(load32(mem, uint64(uint32(i32(136048)))+8))
 										t121 := m.t0[uint(t120)].(func(int32, int32) int32)(t119, v4<<2)
 										mem = m.memory
 										v3 = t121
@@ -5194,7 +5194,7 @@ l0:
 										}
 									l73:
 										{
-											t123 := int32(load32(mem, uint64(uint32(i32(135920)))+4))
+											t123 := int32(load32(mem, uint64(uint32(i32(136048)))+4))
 											t124 := m.t0[uint(t123)].(func(int32, int32) int32)(i32(1), i32(32))
 											mem = m.memory
 											v3 = t124
@@ -5503,7 +5503,7 @@ l0:
 						}
 						goto l88
 					l67:
-						m.___assert_fail(i32(76578), i32(72001), i32(254), i32(59162))
+						m.___assert_fail(i32(76660), i32(72042), i32(254), i32(59162))
 						mem = m.memory
 						panic("unreachable")
 					l39:
@@ -5668,7 +5668,7 @@ l0:
 				goto l88
 			l114:
 				if v20 <= v21 {
-					m.___assert_fail(i32(44386), i32(72001), i32(259), i32(59162))
+					m.___assert_fail(i32(44386), i32(72042), i32(259), i32(59162))
 					panic("unreachable")
 				}
 				store64(mem, uint64(uint32(v4))+8, uint64(i64(-1)))
@@ -5773,7 +5773,7 @@ l1:
 	m.___stack_pointer = v2 + i32(400)
 	return v3
 l113:
-	m.___assert_fail(i32(76578), i32(72001), i32(254), i32(59162))
+	m.___assert_fail(i32(76660), i32(72042), i32(254), i32(59162))
 	panic("unreachable")
 }
 func (m *Module) _string2ll(v0, v1, v2 int32) int32 {
@@ -5949,7 +5949,7 @@ func (m *Module) _moveToNextTask(v0 int32) {
 		return
 	l3:
 		if v5 <= v6 {
-			m.___assert_fail(i32(44386), i32(72001), i32(259), i32(59162))
+			m.___assert_fail(i32(44386), i32(72042), i32(259), i32(59162))
 			panic("unreachable")
 		}
 		store64(mem, uint64(uint32(v4))+8, uint64(i64(-1)))
@@ -5958,7 +5958,7 @@ func (m *Module) _moveToNextTask(v0 int32) {
 	}
 	return
 l2:
-	m.___assert_fail(i32(76578), i32(72001), i32(254), i32(59162))
+	m.___assert_fail(i32(76660), i32(72042), i32(254), i32(59162))
 	panic("unreachable")
 }
 func (m *Module) ___redisReaderSetError(v0, v1, v2 int32) {
@@ -6043,14 +6043,14 @@ l0:
 			p4 = t3
 		}
 		v3 = p4
-		t5 := int32(load32(mem, uint32(v3<<2+i32(119644))))
+		t5 := int32(load32(mem, uint32(v3<<2+i32(119756))))
 		v4 = t5
 		v5 = t2 + v4 + i32(1)
 		if uint32(v5) <= uint32(v1) {
 			goto l1
 		}
 		v2 = i32(0)
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+135920))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+136048))
 		t7 := m.t0[uint(t6)].(func(int32) int32)(v5)
 		mem = m.memory
 		v6 = t7
@@ -6111,7 +6111,7 @@ func (m *Module) _sdsempty() int32 {
 	var v0, v1 int32
 	v0 = i32(0)
 	{
-		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+135920))
+		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+136048))
 		t1 := m.t0[uint(t0)].(func(int32) int32)(i32(4))
 		v1 = t1
 		if v1 == 0 {
@@ -6137,11 +6137,11 @@ func (m *Module) _sdsfree(v0 int32) {
 			if uint32(v2) > uint32(i32(4)) {
 				goto l1
 			}
-			t1 := int32(load32(mem, uint32(v2<<2+i32(119664))))
+			t1 := int32(load32(mem, uint32(v2<<2+i32(119776))))
 			v1 = t1
 		}
 	l1:
-		t2 := int32(load32(mem, uint64(uint32(i32(135920)))+16))
+		t2 := int32(load32(mem, uint64(uint32(i32(136048)))+16))
 		m.t0[uint(t2)].(func(int32))(v0 + v1)
 	}
 }
@@ -6236,7 +6236,7 @@ l4:
 			if uint32(v4) > uint32(i32(4)) {
 				goto l12
 			}
-			t13 := int32(load32(mem, uint32(v4<<2+i32(119664))))
+			t13 := int32(load32(mem, uint32(v4<<2+i32(119776))))
 			v5 = t13
 		}
 	l12:
@@ -6307,7 +6307,7 @@ l4:
 				if v4 != v9 {
 					goto l19
 				}
-				t17 := int32(load32(mem, uint64(uint32(i32(135920)))+8))
+				t17 := int32(load32(mem, uint64(uint32(i32(136048)))+8))
 				t18 := m.t0[uint(t17)].(func(int32, int32) int32)(v1, v10)
 				mem = m.memory
 				v0 = t18
@@ -6321,7 +6321,7 @@ l4:
 			}
 		l19:
 			v3 = i32(0)
-			t20 := int32(load32(mem, uint64(uint32(i32(0)))+135920))
+			t20 := int32(load32(mem, uint64(uint32(i32(0)))+136048))
 			t21 := m.t0[uint(t20)].(func(int32) int32)(v10)
 			mem = m.memory
 			v4 = t21
@@ -6330,7 +6330,7 @@ l4:
 			}
 			v3 = v4 + v7
 			memory_copy(mem, uint32(v3), uint32(v0), uint32(v2+i32(1)))
-			t22 := int32(load32(mem, uint64(uint32(i32(135920)))+16))
+			t22 := int32(load32(mem, uint64(uint32(i32(136048)))+16))
 			m.t0[uint(t22)].(func(int32))(v1)
 			mem = m.memory
 			mem[uint32(v3+i32(-1))] = byte(v9)
@@ -7011,7 +7011,7 @@ l15:
 					goto l0
 				}
 				store32(mem, uint64(uint32(v3))+64, uint32(v8))
-				t3 := m._rlk_append(v1, v2, i32(114933), v3+i32(64))
+				t3 := m._rlk_append(v1, v2, i32(114975), v3+i32(64))
 				mem = m.memory
 				if t3 == 0 {
 					goto l2
@@ -7075,9 +7075,9 @@ l15:
 						t13 := int32(load32(mem, uint32(v10)))
 						store32(mem, uint64(uint32(v3))+52, uint32(t13))
 						t15 := v3
-						p14 := i32(118892)
+						p14 := i32(119004)
 						if v8 != 0 {
-							p14 = i32(119150)
+							p14 = i32(119262)
 						}
 						store32(mem, uint64(uint32(t15))+48, uint32(p14))
 						t16 := m._rlk_append(v1, v2, i32(50102), v3+i32(48))
@@ -7414,7 +7414,7 @@ l0:
 				t42 := v5
 				p41 := i32(67727)
 				if t40 != 0 {
-					p41 = i32(75706)
+					p41 = i32(75788)
 				}
 				store32(mem, uint64(uint32(t42))+20, uint32(p41))
 				store32(mem, uint64(uint32(v5))+16, uint32(v6))
@@ -7674,7 +7674,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 		{
 			t3 := int32(load32(mem, uint64(uint32(v8))+68))
 			v9 = t3
-			p4 := i32(119804)
+			p4 := i32(119916)
 			if v9 != 0 {
 				p4 = v9
 			}
@@ -7913,9 +7913,9 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 											store64(mem, uint64(uint32(v4))+188, uint64(t78))
 											v3 = v4 + i32(304)
 											t80 := v3
-											p79 := i32(119816)
+											p79 := i32(119928)
 											if v13 != 0 {
-												p79 = i32(119880)
+												p79 = i32(119992)
 											}
 											t81 := int32(load32(mem, uint64(uint32(v14))+4))
 											t82 := int64(load64(mem, uint64(uint32(v8))+328))
@@ -8080,7 +8080,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 				goto l14
 			}
 			store32(mem, uint32(v8), uint32(v8+i32(336)))
-			m._rlk_warn(v4+i32(70504), i32(6), i64(0), i32(119641), i32(51651), v8)
+			m._rlk_warn(v4+i32(70504), i32(6), i64(0), i32(119753), i32(51651), v8)
 			mem = m.memory
 		}
 	l14:
@@ -8832,7 +8832,7 @@ func (m *Module) _redlock_client_close(v0, v1, v2 int32) int32 {
 			{
 				t0 := int32(mem[uint32(v0+i32(92511))])
 				if t0 != 0 {
-					m.___assert_fail(i32(118589), i32(71907), i32(177), i32(61691))
+					m.___assert_fail(i32(118701), i32(71948), i32(177), i32(61691))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -9261,7 +9261,7 @@ l3:
 					store32(mem, uint64(uint32(v5))+36, uint32(v6))
 					store32(mem, uint64(uint32(v5))+32, uint32(v7))
 					t62 := v5
-					p61 := i32(119641)
+					p61 := i32(119753)
 					if uint32(v10) < uint32(v13) {
 						p61 = i32(66355)
 					}
@@ -9384,12 +9384,12 @@ l3:
 					t78 := v13
 					p77 := v5 + i32(176)
 					if t76 == i32(47) {
-						p77 = i32(119641)
+						p77 = i32(119753)
 					}
 					t79 := m.___stpcpy(t78, p77)
 					mem = m.memory
 					v7 = t79
-					t80 := m._strcspn(v15, i32(119637))
+					t80 := m._strcspn(v15, i32(119749))
 					mem = m.memory
 					t81 := v7
 					t82 := v15
@@ -9657,7 +9657,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 						l8:
 							{
 								{
-									t9 := m._strcspn(v8, i32(119637))
+									t9 := m._strcspn(v8, i32(119749))
 									mem = m.memory
 									v7 = t9
 									if v7 != v13 {
@@ -10121,7 +10121,7 @@ l3:
 									}
 								}
 							l6:
-								t16 := int32(load32(mem, uint32(v6*i32(12)+i32(119700))))
+								t16 := int32(load32(mem, uint32(v6*i32(12)+i32(119812))))
 								v7 = t16
 								if v4 == 0 {
 									if uint32(v6+i32(-3)) < uint32(i32(2)) {
@@ -10237,7 +10237,7 @@ l3:
 												if v8&i32(1) == 0 {
 													goto l24
 												}
-												v7 = i32(118114)
+												v7 = i32(118226)
 												v1 = i32(59299)
 												goto l28
 											}
@@ -10269,7 +10269,7 @@ l3:
 												}
 											}
 										l29:
-											v7 = i32(118232)
+											v7 = i32(118344)
 											if v5 == i32(-6) {
 												goto l30
 											}
@@ -10339,9 +10339,9 @@ l3:
 								}
 							}
 						l7:
-							t18 := m._strcspn(v3, i32(119637))
+							t18 := m._strcspn(v3, i32(119749))
 							mem = m.memory
-							m._finish(v0, v2+i32(24), i32(119147), v3, t18)
+							m._finish(v0, v2+i32(24), i32(119259), v3, t18)
 							mem = m.memory
 							goto l0
 						}
@@ -10435,7 +10435,7 @@ l3:
 	l30:
 		t66 := m._strlen(v7)
 		mem = m.memory
-		m._finish(v0, v2+i32(24), i32(118957), v7, t66)
+		m._finish(v0, v2+i32(24), i32(119069), v7, t66)
 		mem = m.memory
 		goto l0
 	}
@@ -10452,9 +10452,9 @@ l31:
 		mem = m.memory
 	}
 l35:
-	store32(mem, uint64(uint32(v2))+8, uint32(i32(119641)))
+	store32(mem, uint64(uint32(v2))+8, uint32(i32(119753)))
 	store32(mem, uint64(uint32(v2))+4, uint32(i32(0)))
-	store32(mem, uint32(v2), uint32(i32(119641)))
+	store32(mem, uint32(v2), uint32(i32(119753)))
 	_ = m._rlk_append(v5, i32(1024), i32(49432), v2)
 l0:
 	m.___stack_pointer = v2 + i32(1216)
@@ -10570,9 +10570,9 @@ func (m *Module) _rlk_explain_as(v0, v1, v2, v3, v4 int32) {
 					if t2&i32(192) == i32(128) {
 						goto l5
 					}
-					t3 := int32(load32(mem, uint64(uint32(i32(0)))+118379))
+					t3 := int32(load32(mem, uint64(uint32(i32(0)))+118491))
 					store32(mem, uint32(v6+i32(3)), uint32(t3))
-					t4 := int32(load32(mem, uint64(uint32(i32(0)))+118376))
+					t4 := int32(load32(mem, uint64(uint32(i32(0)))+118488))
 					store32(mem, uint32(v6), uint32(t4))
 					v8 = v0 + i32(10)
 					v7 = v3
@@ -10595,9 +10595,9 @@ func (m *Module) _rlk_explain_as(v0, v1, v2, v3, v4 int32) {
 			}
 		l3:
 			v3 = i32(0)
-			t6 := int32(load32(mem, uint64(uint32(i32(0)))+118379))
+			t6 := int32(load32(mem, uint64(uint32(i32(0)))+118491))
 			store32(mem, uint32(v6+i32(3)), uint32(t6))
-			t7 := int32(load32(mem, uint64(uint32(i32(0)))+118376))
+			t7 := int32(load32(mem, uint64(uint32(i32(0)))+118488))
 			store32(mem, uint32(v6), uint32(t7))
 			v8 = v0 + i32(10)
 			if v7 == 0 {
@@ -10633,9 +10633,9 @@ func (m *Module) _rlk_explain_as(v0, v1, v2, v3, v4 int32) {
 		v3 = v7
 	l8:
 		t12 := v8
-		p11 := i32(119146)
+		p11 := i32(119258)
 		if uint32(v3) < uint32(v2) {
-			p11 = i32(119143)
+			p11 = i32(119255)
 		}
 		_ = m._strcpy(t12, p11)
 		mem = m.memory
@@ -10662,7 +10662,7 @@ func (m *Module) _rlk_explain(v0, v1, v2, v3, v4, v5 int32) int32 {
 						if v0 == 0 {
 							goto l2
 						}
-						m._rlk_explain_as(v0, v2, v3, v4, i32(119641))
+						m._rlk_explain_as(v0, v2, v3, v4, i32(119753))
 						mem = m.memory
 						t6 := int32(load32(mem, uint32(v0)))
 						v2 = t6
@@ -10748,7 +10748,7 @@ func (m *Module) _rlk_explain(v0, v1, v2, v3, v4, v5 int32) int32 {
 				mem = m.memory
 				goto l2
 			l5:
-				m._rlk_explain_as(v0, v2, v3, v4, i32(119641))
+				m._rlk_explain_as(v0, v2, v3, v4, i32(119753))
 				mem = m.memory
 				t8 := int32(load32(mem, uint32(v0)))
 				v2 = t8
@@ -10777,7 +10777,7 @@ func (m *Module) _rlk_explain(v0, v1, v2, v3, v4, v5 int32) int32 {
 					}
 				l17:
 					store32(mem, uint64(uint32(v6))+96, uint32(v3))
-					t12 := int32(load32(mem, uint32(v7*i32(12)+i32(119696))))
+					t12 := int32(load32(mem, uint32(v7*i32(12)+i32(119808))))
 					store32(mem, uint64(uint32(v6))+100, uint32(t12))
 					_ = m._rlk_append(v1, i32(1024), i32(50745), v6+i32(96))
 					mem = m.memory
@@ -11026,7 +11026,7 @@ func (m *Module) _rlk_explain(v0, v1, v2, v3, v4, v5 int32) int32 {
 					store64(mem, uint64(uint32(v6))+20, uint64(v11))
 					store32(mem, uint64(uint32(v6))+28, uint32(v2))
 					store32(mem, uint64(uint32(v6))+16, uint32(v3))
-					_ = m._rlk_append(v0+i32(4), i32(1024), i32(90346), v6+i32(16))
+					_ = m._rlk_append(v0+i32(4), i32(1024), i32(90388), v6+i32(16))
 					mem = m.memory
 					if v1&i32(1) != 0 {
 						goto l36
@@ -11065,11 +11065,11 @@ func (m *Module) _rlk_explain(v0, v1, v2, v3, v4, v5 int32) int32 {
 			v3 = t68
 			store32(mem, uint64(uint32(v6))+4, uint32(v2))
 			store32(mem, uint32(v6), uint32(v3))
-			_ = m._rlk_append(v0+i32(4), i32(1024), i32(94573), v6)
+			_ = m._rlk_append(v0+i32(4), i32(1024), i32(94615), v6)
 			goto l26
 		}
 	l36:
-		_ = m._rlk_append(v0+i32(4), i32(1024), i32(93042), i32(0))
+		_ = m._rlk_append(v0+i32(4), i32(1024), i32(93084), i32(0))
 	}
 l26:
 	if v4|v7 == 0 {
@@ -11615,7 +11615,7 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				}
 				store32(mem, uint64(uint32(v1))+148, uint32(v1+i32(572)))
 				store32(mem, uint64(uint32(v1))+144, uint32(v1+i32(176)))
-				t12 := m._sscanf(v1+i32(576), i32(79415), v1+i32(144))
+				t12 := m._sscanf(v1+i32(576), i32(79497), v1+i32(144))
 				mem = m.memory
 				if t12 != i32(2) {
 					goto l4
@@ -11669,32 +11669,32 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 		mem = m.memory
 		v5 = t24
 		store32(mem, uint64(uint32(v1))+64, uint32(i32(40606)))
-		t25 := m._sprintf(v5, i32(79159), v1+i32(64))
+		t25 := m._sprintf(v5, i32(79241), v1+i32(64))
 		mem = m.memory
-		t26 := m._rlk_percent_write(v5+t25, v1+i32(304), i32(64), i32(90302))
+		t26 := m._rlk_percent_write(v5+t25, v1+i32(304), i32(64), i32(90344))
 		mem = m.memory
 		v5 = t26
 		store32(mem, uint64(uint32(v1))+48, uint32(i32(69718)))
-		t27 := m._sprintf(v5, i32(79159), v1+i32(48))
+		t27 := m._sprintf(v5, i32(79241), v1+i32(48))
 		mem = m.memory
-		t28 := m._rlk_percent_write(v5+t27, v1+i32(576), i32(24), i32(90302))
+		t28 := m._rlk_percent_write(v5+t27, v1+i32(576), i32(24), i32(90344))
 		mem = m.memory
 		v5 = t28
 		store32(mem, uint64(uint32(v1))+32, uint32(i32(56030)))
-		t29 := m._sprintf(v5, i32(79159), v1+i32(32))
+		t29 := m._sprintf(v5, i32(79241), v1+i32(32))
 		mem = m.memory
-		t30 := m._rlk_percent_write(v5+t29, v1+i32(256), i32(32), i32(90302))
+		t30 := m._rlk_percent_write(v5+t29, v1+i32(256), i32(32), i32(90344))
 		mem = m.memory
 		v5 = t30
 		store32(mem, uint64(uint32(v1))+16, uint32(i32(51761)))
-		t31 := m._sprintf(v5, i32(79159), v1+i32(16))
+		t31 := m._sprintf(v5, i32(79241), v1+i32(16))
 		mem = m.memory
 		t33 := v5 + t31
 		p32 := v1 + i32(176)
 		if v2 != 0 {
 			p32 = v2
 		}
-		t34 := m._rlk_percent_write(t33, p32, i32(64), i32(90302))
+		t34 := m._rlk_percent_write(t33, p32, i32(64), i32(90344))
 		mem = m.memory
 		v5 = t34
 		store32(mem, uint64(uint32(v1))+4, uint32(v0+i32(86576)))
@@ -12779,7 +12779,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 			if t9 == 0 {
 				goto l4
 			}
-			t10 := m._strstr(v14, i32(89162))
+			t10 := m._strstr(v14, i32(89204))
 			mem = m.memory
 			if t10 != 0 {
 				goto l4
@@ -12790,7 +12790,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 				goto l4
 			}
 			store32(mem, uint64(uint32(v5))+64, uint32(v11+i32(1)))
-			t12 := m._rlk_error(v4, i32(-1), i32(88742), v5+i32(64))
+			t12 := m._rlk_error(v4, i32(-1), i32(88784), v5+i32(64))
 			mem = m.memory
 			v6 = t12
 			goto l1
@@ -13023,7 +13023,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 			}
 		}
 	l23:
-		t48 := m._rlk_error(v4, i32(-1), i32(117457), i32(0))
+		t48 := m._rlk_error(v4, i32(-1), i32(117569), i32(0))
 		v6 = t48
 	}
 l1:
@@ -13125,7 +13125,7 @@ func (m *Module) _add_node(v0, v1, v2, v3, v4 int32) int32 {
 				v8 = t4
 				store32(mem, uint32(v5), uint32(i32(32)))
 				t6 := v5
-				p5 := i32(119641)
+				p5 := i32(119753)
 				if uint32(v8) > uint32(i32(1)) {
 					p5 = i32(67032)
 				}
@@ -13643,7 +13643,7 @@ func (m *Module) _rlk_clock_us() int64 {
 	m.___stack_pointer = v0
 	v1 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(133176), v0)
+		t1 := m._clock_gettime(i32(133304), v0)
 		if t1 != 0 {
 			goto l0
 		}
@@ -13672,7 +13672,7 @@ func (m *Module) _now_us(v0 int32) int64 {
 	m.___stack_pointer = v1
 	v2 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(133176), v1)
+		t1 := m._clock_gettime(i32(133304), v1)
 		if t1 != 0 {
 			goto l0
 		}
@@ -13693,7 +13693,7 @@ func (m *Module) _wall_us(v0 int32) int64 {
 	m.___stack_pointer = v1
 	v2 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(133172), v1)
+		t1 := m._clock_gettime(i32(133300), v1)
 		if t1 != 0 {
 			goto l0
 		}
@@ -13735,7 +13735,7 @@ func (m *Module) _token(v0, v1 int32) int32 {
 		t3 := v0
 		v3 = v3 + i32(-8)
 		store32(mem, uint64(uint32(t3))+87112, uint32(v3))
-		_ = m._clock_gettime(i32(133172), v2)
+		_ = m._clock_gettime(i32(133300), v2)
 		mem = m.memory
 		v3 = v0 + v3 + i32(86600)
 		{
@@ -13756,52 +13756,52 @@ func (m *Module) _token(v0, v1 int32) int32 {
 		store64(mem, uint32(v1+i32(8)), uint64(t8))
 		mem[uint64(uint32(v1))+32] = byte(i32(0))
 		t9 := int32(mem[uint32(v3)])
-		t10 := int32(mem[uint32(int32(uint32(t9)>>4)+i32(119952))])
+		t10 := int32(mem[uint32(int32(uint32(t9)>>4)+i32(120064))])
 		mem[uint64(uint32(v1))+16] = byte(t10)
 		t11 := int32(mem[uint32(v3)])
-		t12 := int32(mem[uint32(t11&i32(15)+i32(119952))])
+		t12 := int32(mem[uint32(t11&i32(15)+i32(120064))])
 		mem[uint64(uint32(v1))+17] = byte(t12)
 		t13 := int32(mem[uint64(uint32(v3))+1])
-		t14 := int32(mem[uint32(int32(uint32(t13)>>4)+i32(119952))])
+		t14 := int32(mem[uint32(int32(uint32(t13)>>4)+i32(120064))])
 		mem[uint64(uint32(v1))+18] = byte(t14)
 		t15 := int32(mem[uint64(uint32(v3))+1])
-		t16 := int32(mem[uint32(t15&i32(15)+i32(119952))])
+		t16 := int32(mem[uint32(t15&i32(15)+i32(120064))])
 		mem[uint64(uint32(v1))+19] = byte(t16)
 		t17 := int32(mem[uint64(uint32(v3))+2])
-		t18 := int32(mem[uint32(int32(uint32(t17)>>4)+i32(119952))])
+		t18 := int32(mem[uint32(int32(uint32(t17)>>4)+i32(120064))])
 		mem[uint64(uint32(v1))+20] = byte(t18)
 		t19 := int32(mem[uint64(uint32(v3))+2])
-		t20 := int32(mem[uint32(t19&i32(15)+i32(119952))])
+		t20 := int32(mem[uint32(t19&i32(15)+i32(120064))])
 		mem[uint64(uint32(v1))+21] = byte(t20)
 		t21 := int32(mem[uint64(uint32(v3))+3])
-		t22 := int32(mem[uint32(int32(uint32(t21)>>4)+i32(119952))])
+		t22 := int32(mem[uint32(int32(uint32(t21)>>4)+i32(120064))])
 		mem[uint64(uint32(v1))+22] = byte(t22)
 		t23 := int32(mem[uint64(uint32(v3))+3])
-		t24 := int32(mem[uint32(t23&i32(15)+i32(119952))])
+		t24 := int32(mem[uint32(t23&i32(15)+i32(120064))])
 		mem[uint64(uint32(v1))+23] = byte(t24)
 		t25 := int32(mem[uint64(uint32(v3))+4])
-		t26 := int32(mem[uint32(int32(uint32(t25)>>4)+i32(119952))])
+		t26 := int32(mem[uint32(int32(uint32(t25)>>4)+i32(120064))])
 		mem[uint64(uint32(v1))+24] = byte(t26)
 		t27 := int32(mem[uint64(uint32(v3))+4])
-		t28 := int32(mem[uint32(t27&i32(15)+i32(119952))])
+		t28 := int32(mem[uint32(t27&i32(15)+i32(120064))])
 		mem[uint64(uint32(v1))+25] = byte(t28)
 		t29 := int32(mem[uint64(uint32(v3))+5])
-		t30 := int32(mem[uint32(int32(uint32(t29)>>4)+i32(119952))])
+		t30 := int32(mem[uint32(int32(uint32(t29)>>4)+i32(120064))])
 		mem[uint64(uint32(v1))+26] = byte(t30)
 		t31 := int32(mem[uint64(uint32(v3))+5])
-		t32 := int32(mem[uint32(t31&i32(15)+i32(119952))])
+		t32 := int32(mem[uint32(t31&i32(15)+i32(120064))])
 		mem[uint64(uint32(v1))+27] = byte(t32)
 		t33 := int32(mem[uint64(uint32(v3))+6])
-		t34 := int32(mem[uint32(int32(uint32(t33)>>4)+i32(119952))])
+		t34 := int32(mem[uint32(int32(uint32(t33)>>4)+i32(120064))])
 		mem[uint64(uint32(v1))+28] = byte(t34)
 		t35 := int32(mem[uint64(uint32(v3))+6])
-		t36 := int32(mem[uint32(t35&i32(15)+i32(119952))])
+		t36 := int32(mem[uint32(t35&i32(15)+i32(120064))])
 		mem[uint64(uint32(v1))+29] = byte(t36)
 		t37 := int32(mem[uint64(uint32(v3))+7])
-		t38 := int32(mem[uint32(int32(uint32(t37)>>4)+i32(119952))])
+		t38 := int32(mem[uint32(int32(uint32(t37)>>4)+i32(120064))])
 		mem[uint64(uint32(v1))+30] = byte(t38)
 		t39 := int32(mem[uint64(uint32(v3))+7])
-		t40 := int32(mem[uint32(t39&i32(15)+i32(119952))])
+		t40 := int32(mem[uint32(t39&i32(15)+i32(120064))])
 		mem[uint64(uint32(v1))+31] = byte(t40)
 		store64(mem, uint32(v3), uint64(i64(0)))
 		v4 = i32(1)
@@ -14001,7 +14001,7 @@ l19:
 		t10 := int64(load64(mem, uint32(v11+i32(392))))
 		v4 = t10
 		v7 = v8 + v9<<5
-		store32(mem, uint64(uint32(v7))+24, uint32(i32(119641)))
+		store32(mem, uint64(uint32(v7))+24, uint32(i32(119753)))
 		store64(mem, uint64(uint32(v7))+16, uint64(v4))
 		store32(mem, uint64(uint32(v7))+8, uint32(v15))
 		store32(mem, uint64(uint32(v7))+4, uint32(v13))
@@ -14146,12 +14146,12 @@ l19:
 				}
 			l13:
 				v16 = v18 + i32(68)
-				v7 = i32(119641)
+				v7 = i32(119753)
 				if v14 == 0 {
 					goto l18
 				}
 			l16:
-				v7 = i32(90281)
+				v7 = i32(90323)
 			l18:
 				t41 := int32(mem[uint64(uint32(v0))+195])
 				v13 = t41
@@ -14164,7 +14164,7 @@ l19:
 					p42 = i32(45448)
 				}
 				store32(mem, uint64(uint32(t43))+12, uint32(p42))
-				_ = m._snprintf(v2+i32(16), i32(128), i32(72162), v2)
+				_ = m._snprintf(v2+i32(16), i32(128), i32(72244), v2)
 				mem = m.memory
 				m._rlk_escape(v19, i32(128), v2+i32(16))
 				mem = m.memory
@@ -14374,7 +14374,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 			goto l6
 		}
 	case 2:
-		t8 := int64(load64(mem, uint64(uint32(i32(0)))+120016))
+		t8 := int64(load64(mem, uint64(uint32(i32(0)))+120128))
 		store64(mem, uint64(uint32(v5))+8, uint64(t8))
 		m._why_silent(v5+i32(24), v6, v5+i32(8))
 		mem = m.memory
@@ -14400,7 +14400,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 			goto l6
 		}
 	case 1:
-		t16 := int64(load64(mem, uint64(uint32(i32(0)))+120024))
+		t16 := int64(load64(mem, uint64(uint32(i32(0)))+120136))
 		store64(mem, uint64(uint32(v5))+16, uint64(t16))
 		m._why_silent(v0, v6, v5+i32(16))
 		mem = m.memory
@@ -14428,7 +14428,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		mem = m.memory
 		goto l6
 	default:
-		store32(mem, uint64(uint32(v0))+4, uint32(i32(119641)))
+		store32(mem, uint64(uint32(v0))+4, uint32(i32(119753)))
 		store32(mem, uint32(v0), uint32(i32(0)))
 	}
 l6:
@@ -14807,11 +14807,11 @@ l1:
 		{
 			t23 := int32(load32(mem, uint32(v1+i32(1676))))
 			if t23 != 0 {
-				t25 := int64(load64(mem, uint64(uint32(i32(0)))+120040))
+				t25 := int64(load64(mem, uint64(uint32(i32(0)))+120152))
 				store64(mem, uint32(v0), uint64(t25))
 				return
 			}
-			t24 := int64(load64(mem, uint64(uint32(i32(0)))+120032))
+			t24 := int64(load64(mem, uint64(uint32(i32(0)))+120144))
 			store64(mem, uint32(v0), uint64(t24))
 			return
 		}
@@ -14887,9 +14887,9 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 						}
 					l0:
 						v6 = v14 << 3
-						t18 := int32(load32(mem, uint32(v6+i32(119988))))
+						t18 := int32(load32(mem, uint32(v6+i32(120100))))
 						v14 = t18
-						t19 := int32(load32(mem, uint32(v6+i32(119984))))
+						t19 := int32(load32(mem, uint32(v6+i32(120096))))
 						v6 = t19
 						goto l4
 					}
@@ -14946,7 +14946,7 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			t31 := int64(uint64(v3) / uint64(i64(1000000)))
 			store64(mem, uint64(uint32(v5))+16, uint64(t31+i64(1)))
 			v1 = v1 + v2<<7 + i32(88272)
-			_ = m._snprintf(v1, i32(128), i32(94594), v5+i32(16))
+			_ = m._snprintf(v1, i32(128), i32(94636), v5+i32(16))
 			mem = m.memory
 			v6 = i32(51)
 			goto l5
@@ -14976,7 +14976,7 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			}
 			v13 = i32(57837)
 			v6 = i32(53)
-			v11 = i32(119641)
+			v11 = i32(119753)
 			goto l9
 		l8:
 			p38 := i32(52)
@@ -14985,12 +14985,12 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			}
 			v6 = p38
 			v13 = i32(57854)
-			v11 = i32(119641)
+			v11 = i32(119753)
 			switch v4 + i32(-1) {
 			default:
 				goto l9
 			case 0:
-				v11 = i32(93016)
+				v11 = i32(93058)
 				v6 = i32(54)
 				goto l9
 			case 1:
@@ -15004,9 +15004,9 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 		t39 := int64(uint64(v3) / uint64(i64(1000000)))
 		store64(mem, uint64(uint32(v5))+40, uint64(t39+i64(1)))
 		t41 := v5
-		p40 := i32(118854)
+		p40 := i32(118966)
 		if v14 != 0 {
-			p40 = i32(119641)
+			p40 = i32(119753)
 		}
 		store32(mem, uint64(uint32(t41))+32, uint32(p40))
 		v1 = v1 + v2<<7 + i32(88272)
@@ -16118,7 +16118,7 @@ func (m *Module) _rlk_set_nodes_check(v0 int32) int32 {
 		if uint64(v4) < uint64(t20) {
 			goto l0
 		}
-		m._rlk_warn(v0+i32(70504), i32(7), i64(0), i32(119641), i32(47726), i32(0))
+		m._rlk_warn(v0+i32(70504), i32(7), i64(0), i32(119753), i32(47726), i32(0))
 	}
 l0:
 	return v2
@@ -16152,9 +16152,9 @@ func (m *Module) _rlk_set_nodes_leave(v0, v1, v2 int32) int32 {
 			case 0:
 				t5 := m._needs_lost_nodes(v1, v5, i32(0))
 				t7 := v3
-				p6 := i32(119641)
+				p6 := i32(119753)
 				if t5 != 0 {
-					p6 = i32(92868)
+					p6 = i32(92910)
 				}
 				store32(m.memory, uint32(t7), uint32(p6))
 				_ = m._rlk_error(v2, i32(-5), i32(49625), v3)
@@ -16586,7 +16586,7 @@ func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
 			}
 		l1:
 			store32(mem, uint64(uint32(v2))+4, uint32(v0))
-			store32(mem, uint32(v2), uint32(i32(72333)))
+			store32(mem, uint32(v2), uint32(i32(72415)))
 			t13 := int64(uint64(v7+i64(999)) / uint64(i64(1000)))
 			store32(mem, uint64(uint32(v2))+8, uint32(t13))
 			v0 = v3 + v4<<7 + i32(88272)
@@ -17057,30 +17057,30 @@ l0:
 			goto l1
 		}
 		store32(mem, uint64(uint32(v4))+448, uint32(i32(58819)))
-		store32(mem, uint64(uint32(v4))+452, uint32(i32(89718)))
+		store32(mem, uint64(uint32(v4))+452, uint32(i32(89760)))
 		store32(mem, uint64(uint32(v4))+456, uint32(i32(58819)))
 		store32(mem, uint64(uint32(v4))+460, uint32(i32(55645)))
 		t4 := int64(load64(mem, uint64(uint32(v4))+472))
 		v5 = t4
-		m._put(v4+i32(640), i32(119172), v4+i32(448))
+		m._put(v4+i32(640), i32(119284), v4+i32(448))
 		mem = m.memory
 		m._line(v4+i32(640), i32(58819), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+432, uint32(i32(58834)))
-		store32(mem, uint64(uint32(v4))+436, uint32(i32(90006)))
+		store32(mem, uint64(uint32(v4))+436, uint32(i32(90048)))
 		store32(mem, uint64(uint32(v4))+440, uint32(i32(58834)))
 		store32(mem, uint64(uint32(v4))+444, uint32(i32(55645)))
 		t5 := int64(load64(mem, uint64(uint32(v4))+480))
 		v5 = t5
-		m._put(v4+i32(640), i32(119172), v4+i32(432))
+		m._put(v4+i32(640), i32(119284), v4+i32(432))
 		mem = m.memory
 		m._line(v4+i32(640), i32(58834), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+428, uint32(i32(55645)))
 		store32(mem, uint64(uint32(v4))+424, uint32(i32(58935)))
-		store32(mem, uint64(uint32(v4))+420, uint32(i32(89589)))
+		store32(mem, uint64(uint32(v4))+420, uint32(i32(89631)))
 		store32(mem, uint64(uint32(v4))+416, uint32(i32(58935)))
-		m._put(v4+i32(640), i32(119172), v4+i32(416))
+		m._put(v4+i32(640), i32(119284), v4+i32(416))
 		mem = m.memory
 		t6 := int64(load64(mem, uint64(uint32(v4))+488))
 		m._line(v4+i32(640), i32(58935), i32(0), i32(57148), i32(69693), t6)
@@ -17093,9 +17093,9 @@ l0:
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+412, uint32(i32(55645)))
 		store32(mem, uint64(uint32(v4))+408, uint32(i32(58847)))
-		store32(mem, uint64(uint32(v4))+404, uint32(i32(89890)))
+		store32(mem, uint64(uint32(v4))+404, uint32(i32(89932)))
 		store32(mem, uint64(uint32(v4))+400, uint32(i32(58847)))
-		m._put(v4+i32(640), i32(119172), v4+i32(400))
+		m._put(v4+i32(640), i32(119284), v4+i32(400))
 		mem = m.memory
 		t9 := int64(load64(mem, uint64(uint32(v4))+512))
 		m._line(v4+i32(640), i32(58847), i32(0), i32(39546), i32(41694), t9)
@@ -17107,12 +17107,12 @@ l0:
 		m._line(v4+i32(640), i32(58847), i32(0), i32(39546), i32(47068), t11)
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+384, uint32(i32(59021)))
-		store32(mem, uint64(uint32(v4))+388, uint32(i32(89622)))
+		store32(mem, uint64(uint32(v4))+388, uint32(i32(89664)))
 		store32(mem, uint64(uint32(v4))+392, uint32(i32(59021)))
 		store32(mem, uint64(uint32(v4))+396, uint32(i32(55645)))
 		t12 := int64(load64(mem, uint64(uint32(v4))+624))
 		v5 = t12
-		m._put(v4+i32(640), i32(119172), v4+i32(384))
+		m._put(v4+i32(640), i32(119284), v4+i32(384))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+368, uint32(i32(59021)))
 		m._put(v4+i32(640), i32(50305), v4+i32(368))
@@ -17124,43 +17124,43 @@ l0:
 		v6 = t13
 		store64(mem, uint64(uint32(t14))+352, uint64(v6))
 		store64(mem, uint64(uint32(v4))+360, uint64(v5-v6*i64(1000000)))
-		m._put(v4+i32(640), i32(119153), v4+i32(352))
+		m._put(v4+i32(640), i32(119265), v4+i32(352))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+336, uint32(i32(58759)))
-		store32(mem, uint64(uint32(v4))+340, uint32(i32(89513)))
+		store32(mem, uint64(uint32(v4))+340, uint32(i32(89555)))
 		store32(mem, uint64(uint32(v4))+344, uint32(i32(58759)))
 		store32(mem, uint64(uint32(v4))+348, uint32(i32(55645)))
 		t15 := int64(load64(mem, uint64(uint32(v4))+616))
 		v5 = t15
-		m._put(v4+i32(640), i32(119172), v4+i32(336))
+		m._put(v4+i32(640), i32(119284), v4+i32(336))
 		mem = m.memory
 		m._line(v4+i32(640), i32(58759), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+320, uint32(i32(59056)))
-		store32(mem, uint64(uint32(v4))+324, uint32(i32(89840)))
+		store32(mem, uint64(uint32(v4))+324, uint32(i32(89882)))
 		store32(mem, uint64(uint32(v4))+328, uint32(i32(59056)))
 		store32(mem, uint64(uint32(v4))+332, uint32(i32(55645)))
 		t16 := int64(load64(mem, uint64(uint32(v4))+536))
 		v5 = t16
-		m._put(v4+i32(640), i32(119172), v4+i32(320))
+		m._put(v4+i32(640), i32(119284), v4+i32(320))
 		mem = m.memory
 		m._line(v4+i32(640), i32(59056), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+304, uint32(i32(59040)))
-		store32(mem, uint64(uint32(v4))+308, uint32(i32(89302)))
+		store32(mem, uint64(uint32(v4))+308, uint32(i32(89344)))
 		store32(mem, uint64(uint32(v4))+312, uint32(i32(59040)))
 		store32(mem, uint64(uint32(v4))+316, uint32(i32(55645)))
 		t17 := int64(load64(mem, uint64(uint32(v4))+544))
 		v5 = t17
-		m._put(v4+i32(640), i32(119172), v4+i32(304))
+		m._put(v4+i32(640), i32(119284), v4+i32(304))
 		mem = m.memory
 		m._line(v4+i32(640), i32(59040), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+300, uint32(i32(55645)))
 		store32(mem, uint64(uint32(v4))+296, uint32(i32(58920)))
-		store32(mem, uint64(uint32(v4))+292, uint32(i32(89747)))
+		store32(mem, uint64(uint32(v4))+292, uint32(i32(89789)))
 		store32(mem, uint64(uint32(v4))+288, uint32(i32(58920)))
-		m._put(v4+i32(640), i32(119172), v4+i32(288))
+		m._put(v4+i32(640), i32(119284), v4+i32(288))
 		mem = m.memory
 		t18 := int64(load64(mem, uint64(uint32(v4))+552))
 		m._line(v4+i32(640), i32(58920), i32(0), i32(65524), i32(59278), t18)
@@ -17169,52 +17169,52 @@ l0:
 		m._line(v4+i32(640), i32(58920), i32(0), i32(65524), i32(70561), t19)
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+272, uint32(i32(58963)))
-		store32(mem, uint64(uint32(v4))+276, uint32(i32(89556)))
+		store32(mem, uint64(uint32(v4))+276, uint32(i32(89598)))
 		store32(mem, uint64(uint32(v4))+280, uint32(i32(58963)))
 		store32(mem, uint64(uint32(v4))+284, uint32(i32(55645)))
 		t20 := int64(load64(mem, uint64(uint32(v4))+568))
 		v5 = t20
-		m._put(v4+i32(640), i32(119172), v4+i32(272))
+		m._put(v4+i32(640), i32(119284), v4+i32(272))
 		mem = m.memory
 		m._line(v4+i32(640), i32(58963), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+256, uint32(i32(58950)))
-		store32(mem, uint64(uint32(v4))+260, uint32(i32(89681)))
+		store32(mem, uint64(uint32(v4))+260, uint32(i32(89723)))
 		store32(mem, uint64(uint32(v4))+264, uint32(i32(58950)))
 		store32(mem, uint64(uint32(v4))+268, uint32(i32(55645)))
 		t21 := int64(load64(mem, uint64(uint32(v4))+576))
 		v5 = t21
-		m._put(v4+i32(640), i32(119172), v4+i32(256))
+		m._put(v4+i32(640), i32(119284), v4+i32(256))
 		mem = m.memory
 		m._line(v4+i32(640), i32(58950), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+240, uint32(i32(46685)))
-		store32(mem, uint64(uint32(v4))+244, uint32(i32(89367)))
+		store32(mem, uint64(uint32(v4))+244, uint32(i32(89409)))
 		store32(mem, uint64(uint32(v4))+248, uint32(i32(46685)))
 		store32(mem, uint64(uint32(v4))+252, uint32(i32(66686)))
 		t22 := int64(load64(mem, uint64(uint32(v4))+584))
 		v5 = t22
-		m._put(v4+i32(640), i32(119172), v4+i32(240))
+		m._put(v4+i32(640), i32(119284), v4+i32(240))
 		mem = m.memory
 		m._line(v4+i32(640), i32(46685), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+224, uint32(i32(69644)))
-		store32(mem, uint64(uint32(v4))+228, uint32(i32(89983)))
+		store32(mem, uint64(uint32(v4))+228, uint32(i32(90025)))
 		store32(mem, uint64(uint32(v4))+232, uint32(i32(69644)))
 		store32(mem, uint64(uint32(v4))+236, uint32(i32(66686)))
 		t23 := int64(load64(mem, uint64(uint32(v4))+592))
 		v5 = t23
-		m._put(v4+i32(640), i32(119172), v4+i32(224))
+		m._put(v4+i32(640), i32(119284), v4+i32(224))
 		mem = m.memory
 		m._line(v4+i32(640), i32(69644), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+208, uint32(i32(49199)))
-		store32(mem, uint64(uint32(v4))+212, uint32(i32(89936)))
+		store32(mem, uint64(uint32(v4))+212, uint32(i32(89978)))
 		store32(mem, uint64(uint32(v4))+216, uint32(i32(49199)))
 		store32(mem, uint64(uint32(v4))+220, uint32(i32(66686)))
 		t24 := int64(load64(mem, uint64(uint32(v4))+632))
 		v5 = t24
-		m._put(v4+i32(640), i32(119172), v4+i32(208))
+		m._put(v4+i32(640), i32(119284), v4+i32(208))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+192, uint32(i32(49199)))
 		m._put(v4+i32(640), i32(50305), v4+i32(192))
@@ -17226,25 +17226,25 @@ l0:
 		v6 = t25
 		store64(mem, uint64(uint32(t26))+176, uint64(v6))
 		store64(mem, uint64(uint32(v4))+184, uint64(v5-v6*i64(1000000)))
-		m._put(v4+i32(640), i32(119153), v4+i32(176))
+		m._put(v4+i32(640), i32(119265), v4+i32(176))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+160, uint32(i32(60314)))
-		store32(mem, uint64(uint32(v4))+164, uint32(i32(89166)))
+		store32(mem, uint64(uint32(v4))+164, uint32(i32(89208)))
 		store32(mem, uint64(uint32(v4))+168, uint32(i32(60314)))
 		store32(mem, uint64(uint32(v4))+172, uint32(i32(66686)))
 		t27 := int64(load64(mem, uint64(uint32(v4))+600))
 		v5 = t27
-		m._put(v4+i32(640), i32(119172), v4+i32(160))
+		m._put(v4+i32(640), i32(119284), v4+i32(160))
 		mem = m.memory
 		m._line(v4+i32(640), i32(60314), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+144, uint32(i32(44513)))
-		store32(mem, uint64(uint32(v4))+148, uint32(i32(90065)))
+		store32(mem, uint64(uint32(v4))+148, uint32(i32(90107)))
 		store32(mem, uint64(uint32(v4))+152, uint32(i32(44513)))
 		store32(mem, uint64(uint32(v4))+156, uint32(i32(66686)))
 		t28 := int64(load64(mem, uint64(uint32(v4))+608))
 		v5 = t28
-		m._put(v4+i32(640), i32(119172), v4+i32(144))
+		m._put(v4+i32(640), i32(119284), v4+i32(144))
 		mem = m.memory
 		m._line(v4+i32(640), i32(44513), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
@@ -17258,9 +17258,9 @@ l0:
 		memory_zero(mem, uint32(v4+i32(928)), uint32(i32(264)))
 		store32(mem, uint64(uint32(v4))+140, uint32(i32(66686)))
 		store32(mem, uint64(uint32(v4))+136, uint32(i32(0xddda)))
-		store32(mem, uint64(uint32(v4))+132, uint32(i32(89224)))
+		store32(mem, uint64(uint32(v4))+132, uint32(i32(89266)))
 		store32(mem, uint64(uint32(v4))+128, uint32(i32(0xddda)))
-		m._put(v4+i32(640), i32(119172), v4+i32(128))
+		m._put(v4+i32(640), i32(119284), v4+i32(128))
 		mem = m.memory
 		if v3 == 0 {
 			goto l2
@@ -17328,9 +17328,9 @@ l0:
 		}
 		store32(mem, uint64(uint32(v4))+124, uint32(i32(66686)))
 		store32(mem, uint64(uint32(v4))+120, uint32(i32(61258)))
-		store32(mem, uint64(uint32(v4))+116, uint32(i32(89407)))
+		store32(mem, uint64(uint32(v4))+116, uint32(i32(89449)))
 		store32(mem, uint64(uint32(v4))+112, uint32(i32(61258)))
-		m._put(v4+i32(640), i32(119172), v4+i32(112))
+		m._put(v4+i32(640), i32(119284), v4+i32(112))
 		mem = m.memory
 		v2 = i32(0)
 	l9:
@@ -17365,9 +17365,9 @@ l0:
 	l2:
 		store32(mem, uint64(uint32(v4))+108, uint32(i32(66686)))
 		store32(mem, uint64(uint32(v4))+104, uint32(i32(61258)))
-		store32(mem, uint64(uint32(v4))+100, uint32(i32(89407)))
+		store32(mem, uint64(uint32(v4))+100, uint32(i32(89449)))
 		store32(mem, uint64(uint32(v4))+96, uint32(i32(61258)))
-		m._put(v4+i32(640), i32(119172), v4+i32(96))
+		m._put(v4+i32(640), i32(119284), v4+i32(96))
 		mem = m.memory
 	l10:
 		v7 = i32(0)
@@ -17375,21 +17375,21 @@ l0:
 		{
 			t52 := v4
 			v2 = v7 << 4
-			t53 := int32(load32(mem, uint32(v2+i32(120116))))
+			t53 := int32(load32(mem, uint32(v2+i32(120228))))
 			store32(mem, uint64(uint32(t52))+92, uint32(t53))
-			t54 := int32(load32(mem, uint32(v2+i32(120112))))
+			t54 := int32(load32(mem, uint32(v2+i32(120224))))
 			t55 := v4
 			v3 = t54
 			store32(mem, uint64(uint32(t55))+88, uint32(v3))
-			t56 := int32(load32(mem, uint32(v2+i32(120120))))
+			t56 := int32(load32(mem, uint32(v2+i32(120232))))
 			store32(mem, uint64(uint32(v4))+84, uint32(t56))
 			store32(mem, uint64(uint32(v4))+80, uint32(v3))
-			m._put(v4+i32(640), i32(119172), v4+i32(80))
+			m._put(v4+i32(640), i32(119284), v4+i32(80))
 			mem = m.memory
 			if v1 == 0 {
 				goto l11
 			}
-			v8 = v2 + i32(120124)
+			v8 = v2 + i32(120236)
 			v2 = i32(0)
 		l12:
 			{
@@ -17412,9 +17412,9 @@ l0:
 			}
 			store32(mem, uint64(uint32(v4))+76, uint32(i32(58488)))
 			store32(mem, uint64(uint32(v4))+72, uint32(i32(49164)))
-			store32(mem, uint64(uint32(v4))+68, uint32(i32(89460)))
+			store32(mem, uint64(uint32(v4))+68, uint32(i32(89502)))
 			store32(mem, uint64(uint32(v4))+64, uint32(i32(49164)))
-			m._put(v4+i32(640), i32(119172), v4+i32(64))
+			m._put(v4+i32(640), i32(119284), v4+i32(64))
 			mem = m.memory
 			v9 = v4 + i32(760)
 			v10 = i32(0)
@@ -17474,7 +17474,7 @@ l0:
 				v11 = t72
 				store64(mem, uint64(uint32(t73))+16, uint64(v11))
 				store64(mem, uint64(uint32(v4))+24, uint64(v6-v11*i64(1000000)))
-				m._put(v4+i32(640), i32(119153), v4+i32(16))
+				m._put(v4+i32(640), i32(119265), v4+i32(16))
 				mem = m.memory
 				t74 := int32(load32(mem, uint64(uint32(v4))+664))
 				m._line(v4+i32(640), i32(41156), t74, i32(0), i32(0), v5)
@@ -17493,9 +17493,9 @@ l0:
 		}
 		store32(mem, uint64(uint32(v4))+12, uint32(i32(58488)))
 		store32(mem, uint64(uint32(v4))+8, uint32(i32(49164)))
-		store32(mem, uint64(uint32(v4))+4, uint32(i32(89460)))
+		store32(mem, uint64(uint32(v4))+4, uint32(i32(89502)))
 		store32(mem, uint32(v4), uint32(i32(49164)))
-		m._put(v4+i32(640), i32(119172), v4)
+		m._put(v4+i32(640), i32(119284), v4)
 		mem = m.memory
 	}
 l1:
@@ -17572,7 +17572,7 @@ func (m *Module) _line(v0, v1, v2, v3, v4 int32, v5 int64) {
 			p6 = v8
 		}
 		v8 = p6
-		memory_copy(mem, uint32(t5), uint32(i32(72350)), uint32(v8))
+		memory_copy(mem, uint32(t5), uint32(i32(72432)), uint32(v8))
 		t7 := int32(load32(mem, uint32(v0)))
 		t8 := int32(load32(mem, uint64(uint32(v0))+8))
 		mem[uint32(t7+(t8+v8))] = byte(i32(0))
@@ -17623,7 +17623,7 @@ l1:
 	m._put_labels(v0, v2, v3, v4)
 	mem = m.memory
 	store64(mem, uint32(v6), uint64(v5))
-	m._put(v0, i32(119166), v6)
+	m._put(v0, i32(119278), v6)
 	m.___stack_pointer = v6 + i32(16)
 }
 func (m *Module) _put_labels(v0, v1, v2, v3 int32) {
@@ -17731,7 +17731,7 @@ l10:
 				p31 = v2
 			}
 			v2 = p31
-			memory_copy(mem, uint32(t30), uint32(i32(118771)), uint32(v2))
+			memory_copy(mem, uint32(t30), uint32(i32(118883)), uint32(v2))
 			t32 := int32(load32(mem, uint32(v0)))
 			t33 := int32(load32(mem, uint64(uint32(v0))+8))
 			mem[uint32(t32+(t33+v2))] = byte(i32(0))
@@ -17829,7 +17829,7 @@ l10:
 				p63 = 1
 			}
 			v2 = p63
-			memory_copy(mem, uint32(t62), uint32(i32(118772)), uint32(v2))
+			memory_copy(mem, uint32(t62), uint32(i32(118884)), uint32(v2))
 			t64 := int32(load32(mem, uint32(v0)))
 			t65 := int32(load32(mem, uint64(uint32(v0))+8))
 			mem[uint32(t64+(t65+v2))] = byte(i32(0))
@@ -17844,7 +17844,7 @@ l10:
 			p68 = v2
 		}
 		store32(mem, uint64(uint32(t67))+8, uint32(p68))
-		v6 = i32(90308)
+		v6 = i32(90350)
 	}
 l0:
 	{
@@ -17879,9 +17879,9 @@ l9:
 		}
 		t76 := int32(load32(mem, uint32(v0)))
 		t78 := t76 + v1
-		p77 := i32(119151)
+		p77 := i32(119263)
 		if v3 != 0 {
-			p77 = i32(118774)
+			p77 = i32(118886)
 		}
 		t79 := v2
 		v1 = v6 + (v1 ^ i32(-1))
@@ -17999,7 +17999,7 @@ func (m *Module) _put_value(v0, v1 int32) {
 				if uint32(v5) > uint32(i32(1114111)) {
 					goto l1
 				}
-				t5 := int32(load32(mem, uint32(v6<<3+i32(120084))))
+				t5 := int32(load32(mem, uint32(v6<<3+i32(120196))))
 				if uint32(v5) < uint32(t5) {
 					goto l1
 				}
@@ -18053,9 +18053,9 @@ func (m *Module) _put_value(v0, v1 int32) {
 				}
 				mem[uint64(uint32(v2))+13] = byte(i32(120))
 				store16(mem, uint64(uint32(v2))+11, uint16(i32(23644)))
-				t21 := int32(mem[uint32(v3&i32(15)+i32(120048))])
+				t21 := int32(mem[uint32(v3&i32(15)+i32(120160))])
 				mem[uint64(uint32(v2))+15] = byte(t21)
-				t22 := int32(mem[uint32(int32(uint32(v3)>>4)+i32(120048))])
+				t22 := int32(mem[uint32(int32(uint32(v3)>>4)+i32(120160))])
 				mem[uint64(uint32(v2))+14] = byte(t22)
 				{
 					t23 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -18094,9 +18094,9 @@ func (m *Module) _put_value(v0, v1 int32) {
 			case 0:
 				goto l13
 			default:
-				p33 := i32(72873)
+				p33 := i32(72955)
 				if v6 == i32(34) {
-					p33 = i32(118768)
+					p33 = i32(118880)
 				}
 				v8 = p33
 				fallthrough
@@ -18292,7 +18292,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 				goto l3
 			}
 			v5 = i32(0)
-			v1 = i32(130432)
+			v1 = i32(130560)
 		l6:
 			{
 				t8 := m._rlk_option_text(v5, v4)
@@ -18312,7 +18312,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 						if t10 != 0 {
 							goto l5
 						}
-						t11 := m._strstr(v6, i32(118873))
+						t11 := m._strstr(v6, i32(118985))
 						mem = m.memory
 						if t11 == 0 {
 							goto l4
@@ -18328,7 +18328,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 					t15 := v3
 					p14 := i32(44347)
 					if v5 != 0 {
-						p14 = i32(76258)
+						p14 = i32(76340)
 					}
 					store32(mem, uint64(uint32(t15))+20, uint32(p14))
 					_ = m._snprintf(v3+i32(32), i32(1024), i32(50665), v3+i32(16))
@@ -18442,7 +18442,7 @@ func (m *Module) _rlk_key_format_is_disputed(v0 int32) int32 {
 		if t2 != t3 {
 			goto l0
 		}
-		t4 := m._getenv(i32(74517))
+		t4 := m._getenv(i32(74599))
 		v2 = t4
 		if v2 == 0 {
 			goto l0
@@ -18466,7 +18466,7 @@ func (m *Module) _rlk_key_format_refuse_variable(v0 int32) int32 {
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(16)
 	m.___stack_pointer = v1
-	store32(m.memory, uint32(v1), uint32(i32(74517)))
+	store32(m.memory, uint32(v1), uint32(i32(74599)))
 	t1 := m._rlk_error(v0, i32(-1), i32(66491), v1)
 	v0 = t1
 	m.___stack_pointer = v1 + i32(16)
@@ -18480,7 +18480,7 @@ func (m *Module) _rlk_environment_warning(v0, v1 int32) int32 {
 	v3 = i32(0)
 	mem := m.memory
 	mem[uint32(v0)] = byte(i32(0))
-	v4 = i32(130432)
+	v4 = i32(130560)
 l7:
 	{
 		t1 := int32(load32(mem, uint32(v4+i32(4))))
@@ -18530,9 +18530,9 @@ l7:
 			mem = m.memory
 			t9 := v2
 			v5 = t8
-			p10 := i32(119641)
+			p10 := i32(119753)
 			if v5 != 0 {
-				p10 = i32(119150)
+				p10 = i32(119262)
 			}
 			store32(mem, uint64(uint32(t9))+48, uint32(p10))
 			store32(mem, uint64(uint32(v2))+52, uint32(v2+i32(128)))
@@ -18552,7 +18552,7 @@ l7:
 		if t14 == 0 {
 			goto l0
 		}
-		t15 := m._memcmp(v2+i32(64), i32(74550), i32(15))
+		t15 := m._memcmp(v2+i32(64), i32(74632), i32(15))
 		mem = m.memory
 		if t15 == 0 {
 			goto l0
@@ -18606,9 +18606,9 @@ l7:
 		mem = m.memory
 		t24 := v2
 		v5 = t23
-		p25 := i32(119641)
+		p25 := i32(119753)
 		if v5 != 0 {
-			p25 = i32(119150)
+			p25 = i32(119262)
 		}
 		store32(mem, uint64(uint32(t24))+16, uint32(p25))
 		store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(64)))
@@ -18634,11 +18634,11 @@ l0:
 		t28 := m._strlen(v0)
 		mem = m.memory
 		v4 = t28
-		store32(mem, uint64(uint32(v2))+4, uint32(i32(71232)))
+		store32(mem, uint64(uint32(v2))+4, uint32(i32(71273)))
 		t30 := v2
-		p29 := i32(119641)
+		p29 := i32(119753)
 		if v4 != 0 {
-			p29 = i32(119147)
+			p29 = i32(119259)
 		}
 		store32(mem, uint32(t30), uint32(p29))
 		_ = m._snprintf(v0+v4, i32(640)-v4, i32(50102), v2)
@@ -18716,7 +18716,7 @@ func (m *Module) _redlock_options_init_sized(v0, v1 int32) {
 	v2 = t0 - i32(160)
 	m.___stack_pointer = v2
 	mem := m.memory
-	memory_copy(mem, uint32(v2+i32(8)), uint32(i32(131936)), uint32(i32(152)))
+	memory_copy(mem, uint32(v2+i32(8)), uint32(i32(132064)), uint32(i32(152)))
 	m._rlk_options_unset(v2 + i32(8))
 	mem = m.memory
 	{
@@ -18788,7 +18788,7 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 	v2 = t0 - i32(176)
 	m.___stack_pointer = v2
 	v3 = i32(0)
-	v4 = i32(130432)
+	v4 = i32(130560)
 	mem := m.memory
 	{
 	l3:
@@ -18837,7 +18837,7 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 			_ = m._snprintf(v2+i32(48), i32(128), i32(46260), v2+i32(16))
 			mem = m.memory
 			memory_zero(mem, uint32(v0), uint32(i32(128)))
-			t11 := int32(load32(mem, uint64(uint32(i32(130432)))+360))
+			t11 := int32(load32(mem, uint64(uint32(i32(130560)))+360))
 			store32(mem, uint64(uint32(v0))+128, uint32(t11))
 			store32(mem, uint32(v2), uint32(v2+i32(48)))
 			_ = m._snprintf(v0, i32(128), i32(51651), v2)
@@ -18888,23 +18888,23 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 				goto l9
 			}
 		l8:
-			t16 := int32(load32(mem, uint64(uint32(i32(0)))+130432))
+			t16 := int32(load32(mem, uint64(uint32(i32(0)))+130560))
 			store32(mem, uint64(uint32(v0))+128, uint32(t16))
 			memory_zero(mem, uint32(v0+i32(52)), uint32(i32(76)))
 			store32(mem, uint64(uint32(v0))+132, uint32(i32(0)))
-			t17 := int32(load32(mem, uint64(uint32(i32(0)))+93194))
+			t17 := int32(load32(mem, uint64(uint32(i32(0)))+93236))
 			store32(mem, uint32(v0+i32(48)), uint32(t17))
-			t18 := int64(load64(mem, uint64(uint32(i32(0)))+93186))
+			t18 := int64(load64(mem, uint64(uint32(i32(0)))+93228))
 			store64(mem, uint32(v0+i32(40)), uint64(t18))
-			t19 := int64(load64(mem, uint64(uint32(i32(0)))+93178))
+			t19 := int64(load64(mem, uint64(uint32(i32(0)))+93220))
 			store64(mem, uint32(v0+i32(32)), uint64(t19))
-			t20 := int64(load64(mem, uint64(uint32(i32(0)))+93170))
+			t20 := int64(load64(mem, uint64(uint32(i32(0)))+93212))
 			store64(mem, uint32(v0+i32(24)), uint64(t20))
-			t21 := int64(load64(mem, uint64(uint32(i32(0)))+93162))
+			t21 := int64(load64(mem, uint64(uint32(i32(0)))+93204))
 			store64(mem, uint32(v0+i32(16)), uint64(t21))
-			t22 := int64(load64(mem, uint64(uint32(i32(0)))+93154))
+			t22 := int64(load64(mem, uint64(uint32(i32(0)))+93196))
 			store64(mem, uint32(v0+i32(8)), uint64(t22))
-			t23 := int64(load64(mem, uint64(uint32(i32(0)))+93146))
+			t23 := int64(load64(mem, uint64(uint32(i32(0)))+93188))
 			store64(mem, uint32(v0), uint64(t23))
 			goto l1
 		}
@@ -18915,7 +18915,7 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 			if uint32(t24) < uint32(i32(1025)) {
 				goto l10
 			}
-			t25 := int32(load32(mem, uint64(uint32(i32(0)))+130432))
+			t25 := int32(load32(mem, uint64(uint32(i32(0)))+130560))
 			store32(mem, uint64(uint32(v0))+128, uint32(t25))
 			memory_zero(mem, uint32(v0+i32(34)), uint32(i32(94)))
 			store32(mem, uint64(uint32(v0))+132, uint32(i32(0)))
@@ -19016,7 +19016,7 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 			}
 		}
 	l11:
-		t48 := int32(load32(mem, uint64(uint32(i32(130432)))+480))
+		t48 := int32(load32(mem, uint64(uint32(i32(130560)))+480))
 		store32(mem, uint64(uint32(v0))+128, uint32(t48))
 		memory_zero(mem, uint32(v0+i32(45)), uint32(i32(83)))
 		store32(mem, uint64(uint32(v0))+132, uint32(i32(8)))
@@ -19042,7 +19042,7 @@ func (m *Module) _rlk_options_copy(v0, v1, v2 int32) int32 {
 	v3 = t0 - i32(160)
 	m.___stack_pointer = v3
 	mem := m.memory
-	memory_copy(mem, uint32(v3+i32(8)), uint32(i32(131936)), uint32(i32(152)))
+	memory_copy(mem, uint32(v3+i32(8)), uint32(i32(132064)), uint32(i32(152)))
 	m._rlk_options_unset(v3 + i32(8))
 	mem = m.memory
 	if v0 == 0 {
@@ -19105,7 +19105,7 @@ func (m *Module) _rlk_options_import(v0, v1, v2 int32) int32 {
 	v3 = t0 - i32(160)
 	m.___stack_pointer = v3
 	mem := m.memory
-	memory_copy(mem, uint32(v3+i32(8)), uint32(i32(131936)), uint32(i32(152)))
+	memory_copy(mem, uint32(v3+i32(8)), uint32(i32(132064)), uint32(i32(152)))
 	m._rlk_options_unset(v3 + i32(8))
 	mem = m.memory
 	if v0 == 0 {
@@ -19163,7 +19163,7 @@ l0:
 			}
 		}
 	l1:
-		m._rlk_options_fill(v0, i32(131936))
+		m._rlk_options_fill(v0, i32(132064))
 		mem = m.memory
 		{
 			t7 := int32(load32(mem, uint64(uint32(v0))+52))
@@ -19171,7 +19171,7 @@ l0:
 			if t8 != 0 {
 				goto l5
 			}
-			t9 := m._rlk_key_format_is_disputed(i32(119641))
+			t9 := m._rlk_key_format_is_disputed(i32(119753))
 			mem = m.memory
 			if t9 == 0 {
 				goto l5
@@ -19392,7 +19392,7 @@ func (m *Module) _rlk_key_format_check(v0, v1, v2 int32) int32 {
 	v3 = t0 - i32(1904)
 	m.___stack_pointer = v3
 	mem := m.memory
-	memory_copy(mem, uint32(v3+i32(1752)), uint32(i32(131936)), uint32(i32(152)))
+	memory_copy(mem, uint32(v3+i32(1752)), uint32(i32(132064)), uint32(i32(152)))
 	memory_zero(mem, uint32(v3+i32(536)), uint32(i32(1212)))
 	store32(mem, uint32(v3+i32(1076)), uint32(v3+i32(1752)))
 	{
@@ -19404,7 +19404,7 @@ func (m *Module) _rlk_key_format_check(v0, v1, v2 int32) int32 {
 		}
 		{
 			t2 := int32(load32(mem, uint64(uint32(v3))+1804))
-			t3 := int32(load32(mem, uint64(uint32(i32(131936)))+52))
+			t3 := int32(load32(mem, uint64(uint32(i32(132064)))+52))
 			v5 = t3
 			t4 := m._strcmp(t2, v5)
 			mem = m.memory
@@ -19687,7 +19687,7 @@ func (m *Module) _rlk_adopt_distrust(v0, v1, v2, v3, v4 int32) int32 {
 		v7 = p4
 	}
 l0:
-	memory_copy(mem, uint32(v5+i32(1224)), uint32(i32(131936)), uint32(i32(152)))
+	memory_copy(mem, uint32(v5+i32(1224)), uint32(i32(132064)), uint32(i32(152)))
 	memory_zero(mem, uint32(v5+i32(8)), uint32(i32(1212)))
 	store32(mem, uint32(v5+i32(548)), uint32(v5+i32(1224)))
 	{
@@ -19839,7 +19839,7 @@ func (m *Module) _rlk_settings_place(v0, v1 int32) {
 			t3 := int32(load32(mem, uint64(uint32(v2))+44))
 			store32(mem, uint64(uint32(v2))+40, uint32(t3))
 			store32(mem, uint64(uint32(v2))+32, uint32(v5))
-			t4 := int32(load32(mem, uint64(uint32(i32(130432)+v4*i32(60)))+4))
+			t4 := int32(load32(mem, uint64(uint32(i32(130560)+v4*i32(60)))+4))
 			store32(mem, uint64(uint32(v2))+36, uint32(t4))
 			_ = m._snprintf(v2+i32(48), i32(1024), i32(51311), v2+i32(32))
 			mem = m.memory
@@ -19875,7 +19875,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 			if v0 != 0 {
 				goto l0
 			}
-			t1 := m._rlk_error(v2, i32(-1), i32(76457), i32(0))
+			t1 := m._rlk_error(v2, i32(-1), i32(76539), i32(0))
 			mem = m.memory
 			v1 = t1
 			goto l1
@@ -19915,7 +19915,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 		m._redlock_options_init_sized(v6, v5)
 		mem = m.memory
 		t7 := int32(load32(mem, uint64(uint32(v4))+568))
-		m._rlk_options_fill(t7, i32(131936))
+		m._rlk_options_fill(t7, i32(132064))
 		mem = m.memory
 		t8 := int32(load32(mem, uint64(uint32(v4))+568))
 		store32(mem, uint32(t8), uint32(v1))
@@ -19926,7 +19926,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 			{
 				{
 					{
-						t10 := m._rlk_environment_get(i32(76923))
+						t10 := m._rlk_environment_get(i32(77005))
 						mem = m.memory
 						v1 = t10
 						if v1 != 0 {
@@ -19962,7 +19962,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 					t16 := m._open(v6, i32(0x4000000), i32(0))
 					mem = m.memory
 					v5 = t16
-					t17 := int32(load32(mem, uint32(m.___tls_base+i32(139064))))
+					t17 := int32(load32(mem, uint32(m.___tls_base+i32(139192))))
 					v6 = t17
 					{
 						var p18 int32
@@ -20051,7 +20051,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							if v1 > i32(-1) {
 								goto l15
 							}
-							t31 := int32(load32(mem, uint32(m.___tls_base+i32(139064))))
+							t31 := int32(load32(mem, uint32(m.___tls_base+i32(139192))))
 							t32 := m._strerror(t31)
 							mem = m.memory
 							v1 = t32
@@ -20075,7 +20075,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							t37 := m._rlk_path_shown(v3+i32(832), t36)
 							mem = m.memory
 							v1 = t37
-							store32(mem, uint64(uint32(v3))+100, uint32(i32(78885)))
+							store32(mem, uint64(uint32(v3))+100, uint32(i32(78967)))
 							store32(mem, uint64(uint32(v3))+96, uint32(v1))
 							t38 := m._rlk_error(v2, i32(-1), i32(51345), v3+i32(96))
 							mem = m.memory
@@ -20125,7 +20125,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 									goto l20
 								}
 								store32(mem, uint64(uint32(v3))+144, uint32(v7))
-								t47 := int32(load32(mem, uint64(uint32(i32(130432)+v1*i32(60)))+4))
+								t47 := int32(load32(mem, uint64(uint32(i32(130560)+v1*i32(60)))+4))
 								store32(mem, uint64(uint32(v3))+148, uint32(t47))
 								store32(mem, uint64(uint32(v3))+152, uint32(v3+i32(184)))
 								_ = m._snprintf(v3+i32(320), i32(512), i32(51311), v3+i32(144))
@@ -20205,7 +20205,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 					goto l25
 				}
 			l9:
-				t62 := m._rlk_environment_get(i32(74695))
+				t62 := m._rlk_environment_get(i32(74777))
 				mem = m.memory
 				v1 = t62
 				store32(mem, uint64(uint32(v4))+1236, uint32(v4+i32(32)))
@@ -20218,7 +20218,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						if v1 == 0 {
 							goto l26
 						}
-						store32(mem, uint32(v4+i32(968)), uint32(i32(74695)))
+						store32(mem, uint32(v4+i32(968)), uint32(i32(74777)))
 						t65 := v4
 						v6 = v4 + i32(700)
 						store32(mem, uint64(uint32(t65))+1236, uint32(v6))
@@ -20234,7 +20234,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 								if t67 != 0 {
 									goto l28
 								}
-								v1 = i32(90237)
+								v1 = i32(90279)
 								goto l27
 							}
 						l28:
@@ -20275,7 +20275,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 				l31:
 					store32(mem, uint64(uint32(v3))+20, uint32(v6))
 					store32(mem, uint64(uint32(v3))+16, uint32(i32(48309)))
-					t74 := m._rlk_error(v2, i32(-1), i32(74569), v3+i32(16))
+					t74 := m._rlk_error(v2, i32(-1), i32(74651), v3+i32(16))
 					mem = m.memory
 					v1 = t74
 				}
@@ -20380,7 +20380,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 				goto l35
 			}
 			t100 := int32(load32(mem, uint64(uint32(v4))+8))
-			store32(mem, uint64(uint32(t100))+52, uint32(i32(119641)))
+			store32(mem, uint64(uint32(t100))+52, uint32(i32(119753)))
 		}
 	l35:
 		store32(mem, uint32(v0), uint32(v4))
@@ -20517,9 +20517,9 @@ func (m *Module) _rlk_machine_read(v0, v1 int32) int32 {
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(656)
 	m.___stack_pointer = v2
-	t1 := m._rlk_environment_get(i32(76923))
+	t1 := m._rlk_environment_get(i32(77005))
 	v3 = t1
-	t2 := m._rlk_environment_get(i32(74695))
+	t2 := m._rlk_environment_get(i32(74777))
 	v4 = t2
 	t4 := v0
 	p3 := i32(60505)
@@ -20746,7 +20746,7 @@ func (m *Module) _redlock_nodes_parse(v0, v1, v2 int32) int32 {
 				p1 = i32(40271)
 			}
 			store32(mem, uint32(t2), uint32(p1))
-			t3 := m._rlk_error(v2, i32(-1), i32(76472), v3)
+			t3 := m._rlk_error(v2, i32(-1), i32(76554), v3)
 			v0 = t3
 			goto l2
 		}
@@ -20811,7 +20811,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			v11 = v0 + i32(544)
 			v12 = v0 + i32(648)
 			v13 = v0 + i32(644)
-			t9 := int32(load32(mem, uint32(i32(130432)+i32(328))))
+			t9 := int32(load32(mem, uint32(i32(130560)+i32(328))))
 			v14 = t9
 			v15 = i32(1)
 			v7 = v4
@@ -20836,14 +20836,14 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 				v2 = v2 + i32(1)
 				{
 					{
-						t11 := m._rlk_line_is_utf8(v17, i32(79412))
+						t11 := m._rlk_line_is_utf8(v17, i32(79494))
 						mem = m.memory
 						if t11 != 0 {
 							goto l6
 						}
-						store32(mem, uint64(uint32(v5))+268, uint32(i32(79853)))
-						store32(mem, uint64(uint32(v5))+264, uint32(i32(119641)))
-						store32(mem, uint64(uint32(v5))+260, uint32(i32(119641)))
+						store32(mem, uint64(uint32(v5))+268, uint32(i32(79935)))
+						store32(mem, uint64(uint32(v5))+264, uint32(i32(119753)))
+						store32(mem, uint64(uint32(v5))+260, uint32(i32(119753)))
 						store32(mem, uint64(uint32(v5))+256, uint32(v2))
 						_ = m._snprintf(v8, v7, i32(49962), v5+i32(256))
 						mem = m.memory
@@ -20925,7 +20925,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 						t23 := m._rlk_skip_export(v1)
 						mem = m.memory
 						v1 = t23
-						t24 := m._strncmp(v1, i32(90294), i32(2))
+						t24 := m._strncmp(v1, i32(90336), i32(2))
 						mem = m.memory
 						t25 := v1
 						var p26 int32
@@ -20975,7 +20975,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 													goto l19
 												}
 												if v22 == 0 {
-													t34 := m._strncmp(v18, i32(90285), i32(8))
+													t34 := m._strncmp(v18, i32(90327), i32(8))
 													mem = m.memory
 													t35 := v18
 													var p36 int32
@@ -21045,13 +21045,13 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 															}
 														}
 													l27:
-														store32(mem, uint64(uint32(v5))+248, uint32(i32(119641)))
-														store32(mem, uint64(uint32(v5))+244, uint32(i32(119641)))
+														store32(mem, uint64(uint32(v5))+248, uint32(i32(119753)))
+														store32(mem, uint64(uint32(v5))+244, uint32(i32(119753)))
 														store32(mem, uint64(uint32(v5))+240, uint32(v2))
 														t41 := v5
-														p40 := i32(88552)
+														p40 := i32(88594)
 														if v1&i32(255) != 0 {
-															p40 = i32(88758)
+															p40 = i32(88800)
 														}
 														store32(mem, uint64(uint32(t41))+252, uint32(p40))
 														_ = m._snprintf(v8, v7, i32(49962), v5+i32(240))
@@ -21072,7 +21072,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 															if v18 == 0 {
 																goto l75
 															}
-															t93 := m._strstr(v17, i32(89162))
+															t93 := m._strstr(v17, i32(89204))
 															mem = m.memory
 															if t93 == 0 {
 																goto l75
@@ -21128,7 +21128,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																goto l23
 															}
 															store32(mem, uint64(uint32(v5))+108, uint32(v17))
-															store32(mem, uint64(uint32(v5))+104, uint32(i32(119147)))
+															store32(mem, uint64(uint32(v5))+104, uint32(i32(119259)))
 															store32(mem, uint64(uint32(v5))+100, uint32(i32(49113)))
 															store32(mem, uint64(uint32(v5))+96, uint32(v2))
 															_ = m._snprintf(v8, v7, i32(49962), v5+i32(96))
@@ -21137,15 +21137,15 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 														}
 													l75:
 														store32(mem, uint64(uint32(v5))+92, uint32(i32(50385)))
-														store32(mem, uint64(uint32(v5))+88, uint32(i32(119641)))
-														store32(mem, uint64(uint32(v5))+84, uint32(i32(119641)))
+														store32(mem, uint64(uint32(v5))+88, uint32(i32(119753)))
+														store32(mem, uint64(uint32(v5))+84, uint32(i32(119753)))
 														store32(mem, uint64(uint32(v5))+80, uint32(v2))
 														_ = m._snprintf(v8, v7, i32(49962), v5+i32(80))
 														mem = m.memory
 														goto l7
 													}
 												l28:
-													v21 = i32(130432) + i32(4)
+													v21 = i32(130560) + i32(4)
 													v1 = i32(0)
 													v18 = v11
 												l35:
@@ -21240,7 +21240,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																					goto l54
 																				}
 																				v23 = i32(1)
-																				t63 := m._memchr(i32(72335), v22, i32(4))
+																				t63 := m._memchr(i32(72417), v22, i32(4))
 																				mem = m.memory
 																				if t63 != 0 {
 																					goto l55
@@ -21279,7 +21279,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																			}
 																		l55:
 																			v21 = i32(1)
-																			t69 := m._memchr(i32(72335), v22, i32(4))
+																			t69 := m._memchr(i32(72417), v22, i32(4))
 																			mem = m.memory
 																			if t69 != 0 {
 																				goto l58
@@ -21321,7 +21321,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																l64:
 																	{
 																		{
-																			t75 := m._memchr(i32(72335), v18<<24>>24, i32(4))
+																			t75 := m._memchr(i32(72417), v18<<24>>24, i32(4))
 																			mem = m.memory
 																			if t75 != 0 {
 																				if v18&i32(255) != v22&i32(255) {
@@ -21484,9 +21484,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																	store32(mem, uint64(uint32(t57))+164, uint32(v1))
 																	t58 := int32(mem[uint32(v1)])
 																	t60 := v5
-																	p59 := i32(119641)
+																	p59 := i32(119753)
 																	if t58 != 0 {
-																		p59 = i32(119147)
+																		p59 = i32(119259)
 																	}
 																	store32(mem, uint64(uint32(t60))+168, uint32(p59))
 																	_ = m._snprintf(v8, v7, i32(49962), v5+i32(160))
@@ -21508,9 +21508,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 													goto l36
 												l29:
 													if v18 == 0 {
-														store32(mem, uint64(uint32(v5))+220, uint32(i32(76264)))
-														store32(mem, uint64(uint32(v5))+216, uint32(i32(119641)))
-														store32(mem, uint64(uint32(v5))+212, uint32(i32(119641)))
+														store32(mem, uint64(uint32(v5))+220, uint32(i32(76346)))
+														store32(mem, uint64(uint32(v5))+216, uint32(i32(119753)))
+														store32(mem, uint64(uint32(v5))+212, uint32(i32(119753)))
 														store32(mem, uint64(uint32(v5))+208, uint32(v2))
 														_ = m._snprintf(v8, v7, i32(49962), v5+i32(208))
 														mem = m.memory
@@ -21567,7 +21567,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 												l70:
 													if v22 != 0 {
 														store32(mem, uint64(uint32(v5))+236, uint32(v22))
-														store32(mem, uint64(uint32(v5))+232, uint32(i32(119147)))
+														store32(mem, uint64(uint32(v5))+232, uint32(i32(119259)))
 														store32(mem, uint64(uint32(v5))+228, uint32(i32(49113)))
 														store32(mem, uint64(uint32(v5))+224, uint32(v2))
 														_ = m._snprintf(v8, v7, i32(49962), v5+i32(224))
@@ -21595,8 +21595,8 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											}
 										l66:
 											mem[uint32(v21)] = byte(i32(0))
-											v20 = i32(79853)
-											t101 := m._rlk_line_is_utf8(v19, i32(119641))
+											v20 = i32(79935)
+											t101 := m._rlk_line_is_utf8(v19, i32(119753))
 											mem = m.memory
 											if t101 == 0 {
 												goto l60
@@ -21639,7 +21639,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 															}
 															t106 := m._rlk_skip_blanks(v21)
 															mem = m.memory
-															t107 := m._strncmp(t106, i32(89163), i32(2))
+															t107 := m._strncmp(t106, i32(89205), i32(2))
 															mem = m.memory
 															if t107 != 0 {
 																goto l83
@@ -21685,7 +21685,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 												l92:
 													{
 														{
-															t111 := m._memchr(i32(72335), v18<<24>>24, i32(4))
+															t111 := m._memchr(i32(72417), v18<<24>>24, i32(4))
 															mem = m.memory
 															if t111 == 0 {
 																goto l89
@@ -21861,7 +21861,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 													store32(mem, uint64(uint32(t141))+128, uint32(p142))
 												}
 											l100:
-												t143 := int32(load32(mem, uint64(uint32(i32(130432)+v1*i32(60)))+8))
+												t143 := int32(load32(mem, uint64(uint32(i32(130560)+v1*i32(60)))+8))
 												if t143 != i32(6) {
 													goto l94
 												}
@@ -21928,7 +21928,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										if v17 != 0 {
 											goto l52
 										}
-										t150 := int32(load32(mem, uint64(uint32(i32(130432)+v1*i32(60)))+4))
+										t150 := int32(load32(mem, uint64(uint32(i32(130560)+v1*i32(60)))+4))
 										v1 = t150
 										goto l104
 									}
@@ -21946,9 +21946,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 								store32(mem, uint64(uint32(v5))+180, uint32(v1))
 								store32(mem, uint64(uint32(v5))+176, uint32(v2))
 								t154 := v5
-								p153 := i32(119641)
+								p153 := i32(119753)
 								if v21 != 0 {
-									p153 = i32(119147)
+									p153 = i32(119259)
 								}
 								store32(mem, uint64(uint32(t154))+184, uint32(p153))
 								_ = m._snprintf(v8, v7, i32(49962), v5+i32(176))
@@ -21969,9 +21969,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 						store32(mem, uint64(uint32(v5))+196, uint32(v1))
 						store32(mem, uint64(uint32(v5))+192, uint32(v2))
 						t159 := v5
-						p158 := i32(119641)
+						p158 := i32(119753)
 						if v21 != 0 {
-							p158 = i32(119147)
+							p158 = i32(119259)
 						}
 						store32(mem, uint64(uint32(t159))+200, uint32(p158))
 						_ = m._snprintf(v8, v7, i32(49962), v5+i32(192))
@@ -21979,13 +21979,13 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 						goto l7
 					}
 				l36:
-					memory_copy(mem, uint32(v5+i32(288)), uint32(i32(120256)), uint32(i32(384)))
+					memory_copy(mem, uint32(v5+i32(288)), uint32(i32(120368)), uint32(i32(384)))
 					v22 = i32(49113)
-					v17 = i32(119641)
+					v17 = i32(119753)
 					v1 = i32(4)
 				l106:
 					{
-						t161 := int32(load32(mem, uint32(i32(130432)+v1)))
+						t161 := int32(load32(mem, uint32(i32(130560)+v1)))
 						v18 = t161
 						if v18 == 0 {
 							goto l105
@@ -21997,7 +21997,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 						store32(mem, uint64(uint32(v5))+144, uint32(v17))
 						_ = m._snprintf(v21+(v5+i32(288)), i32(384)-v21, i32(50102), v5+i32(144))
 						mem = m.memory
-						v17 = i32(119150)
+						v17 = i32(119262)
 						v22 = v18
 					}
 				l105:
@@ -22011,8 +22011,8 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 					store32(mem, uint64(uint32(v5))+128, uint32(v22))
 					_ = m._snprintf(v1+(v5+i32(288)), i32(384)-v1, i32(51023), v5+i32(128))
 					mem = m.memory
-					store32(mem, uint64(uint32(v5))+120, uint32(i32(119641)))
-					store32(mem, uint64(uint32(v5))+116, uint32(i32(119641)))
+					store32(mem, uint64(uint32(v5))+120, uint32(i32(119753)))
+					store32(mem, uint64(uint32(v5))+116, uint32(i32(119753)))
 					store32(mem, uint64(uint32(v5))+112, uint32(v2))
 					store32(mem, uint64(uint32(v5))+124, uint32(v5+i32(288)))
 					_ = m._snprintf(v8, v7, i32(49962), v5+i32(112))
@@ -22069,7 +22069,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			}
 			t176 := int32(load32(mem, uint32(t175+p174+i32(544))))
 			v1 = t176
-			store32(mem, uint64(uint32(v5))+76, uint32(i32(73263)))
+			store32(mem, uint64(uint32(v5))+76, uint32(i32(73345)))
 			store32(mem, uint64(uint32(v5))+64, uint32(v1))
 			t178 := v5
 			p177 := i32(67148)
@@ -22080,9 +22080,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			store32(mem, uint64(uint32(t178))+68, uint32(v1))
 			t179 := int32(mem[uint32(v1)])
 			t181 := v5
-			p180 := i32(119641)
+			p180 := i32(119753)
 			if t179 != 0 {
-				p180 = i32(119147)
+				p180 = i32(119259)
 			}
 			store32(mem, uint64(uint32(t181))+72, uint32(p180))
 			_ = m._snprintf(v8, v7, i32(49962), v5+i32(64))
@@ -22113,7 +22113,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 				if v2 == 0 {
 					goto l112
 				}
-				t193 := int32(load32(mem, uint32(i32(130432)+i32(184))))
+				t193 := int32(load32(mem, uint32(i32(130560)+i32(184))))
 				v1 = t193
 				t194 := int32(mem[uint32(v1)])
 				v2 = t194
@@ -22123,9 +22123,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 				store32(mem, uint64(uint32(v5))+20, uint32(v1))
 				store32(mem, uint64(uint32(v5))+16, uint32(v21))
 				t197 := v5
-				p196 := i32(119641)
+				p196 := i32(119753)
 				if v2 != 0 {
-					p196 = i32(119147)
+					p196 = i32(119259)
 				}
 				store32(mem, uint64(uint32(t197))+24, uint32(p196))
 				_ = m._snprintf(v8, v7, i32(49962), v5+i32(16))
@@ -22136,7 +22136,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			if v2 != 0 {
 				goto l112
 			}
-			t187 := int32(load32(mem, uint32(i32(130432)+i32(124))))
+			t187 := int32(load32(mem, uint32(i32(130560)+i32(124))))
 			v1 = t187
 			t188 := int32(mem[uint32(v1)])
 			v2 = t188
@@ -22146,9 +22146,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			store32(mem, uint64(uint32(v5))+36, uint32(v1))
 			store32(mem, uint64(uint32(v5))+32, uint32(v21))
 			t191 := v5
-			p190 := i32(119641)
+			p190 := i32(119753)
 			if v2 != 0 {
-				p190 = i32(119147)
+				p190 = i32(119259)
 			}
 			store32(mem, uint64(uint32(t191))+40, uint32(p190))
 			_ = m._snprintf(v8, v7, i32(49962), v5+i32(32))
@@ -22168,7 +22168,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			if v2 == 0 {
 				goto l113
 			}
-			t202 := int32(load32(mem, uint32(i32(130432)+i32(364))))
+			t202 := int32(load32(mem, uint32(i32(130560)+i32(364))))
 			v1 = t202
 			t203 := int32(mem[uint32(v1)])
 			v21 = t203
@@ -22182,9 +22182,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			store32(mem, uint64(uint32(v5))+4, uint32(v1))
 			store32(mem, uint32(v5), uint32(v2))
 			t208 := v5
-			p207 := i32(119641)
+			p207 := i32(119753)
 			if v21 != 0 {
-				p207 = i32(119147)
+				p207 = i32(119259)
 			}
 			store32(mem, uint64(uint32(t208))+8, uint32(p207))
 			_ = m._snprintf(v8, v7, i32(49962), v5)
@@ -23329,7 +23329,7 @@ func (m *Module) _rlk_answers_add(v0, v1, v2, v3 int32) int32 {
 		store64(mem, uint32(v5+i32(20)), uint64(t29))
 		t30 := int64(load64(mem, uint32(v4+i32(4)+i32(8))))
 		store64(mem, uint32(v5+i32(12)), uint64(t30))
-		store32(mem, uint32(v6), uint32(i32(119641)))
+		store32(mem, uint32(v6), uint32(i32(119753)))
 		{
 			t31 := int32(load32(mem, uint32(v7)))
 			v5 = t31
@@ -23468,7 +23468,7 @@ l1:
 		}
 		memory_zero(mem, uint32(v7), uint32(v6))
 		store32(mem, uint64(uint32(v7))+40, uint32(v0))
-		store32(mem, uint32(v7), uint32(i32(120640)))
+		store32(mem, uint32(v7), uint32(i32(120752)))
 		store32(mem, uint64(uint32(v7))+104, uint32(v7+v5))
 		t8 := int64(load64(mem, uint64(uint32(v0))+84))
 		store64(mem, uint64(uint32(v7))+72, uint64(t8))
@@ -23700,7 +23700,7 @@ l0:
 		v6 = v0 + v1*i32(40)
 		t12 := int32(mem[uint32(v6+i32(129))])
 		if t12 != 0 {
-			m.___assert_fail(i32(69778), i32(71818), i32(433), i32(59655))
+			m.___assert_fail(i32(69778), i32(71859), i32(433), i32(59655))
 			panic("unreachable")
 		}
 		t13 := int32(load32(mem, uint64(uint32(v0))+40))
@@ -24075,7 +24075,7 @@ l0:
 		t16 := int32(load32(mem, uint64(uint32(v0))+32))
 		v4 = t16
 		if v4 == 0 {
-			m.___assert_fail(i32(45906), i32(71818), i32(53), i32(57745))
+			m.___assert_fail(i32(45906), i32(71859), i32(53), i32(57745))
 			panic("unreachable")
 		}
 		t17 := v0
@@ -24199,7 +24199,7 @@ func (m *Module) _rlk_attempt_abandon(v0 int32) {
 					}
 					t19 := int32(mem[uint32(v2+i32(-5))])
 					if t19 != 0 {
-						m.___assert_fail(i32(69778), i32(71818), i32(433), i32(59655))
+						m.___assert_fail(i32(69778), i32(71859), i32(433), i32(59655))
 						panic("unreachable")
 					}
 					t20 := int32(load32(mem, uint64(uint32(v0))+32))
@@ -24226,7 +24226,7 @@ func (m *Module) _rlk_attempt_abandon(v0 int32) {
 		t27 := int32(load32(mem, uint64(uint32(v0))+32))
 		v2 = t27
 		if v2 == 0 {
-			m.___assert_fail(i32(45906), i32(71818), i32(53), i32(57745))
+			m.___assert_fail(i32(45906), i32(71859), i32(53), i32(57745))
 			panic("unreachable")
 		}
 		t28 := v0
@@ -24552,7 +24552,7 @@ l0:
 				t14 := int32(load32(mem, uint64(uint32(v4))+4))
 				v5 = t14
 				t15 := int32(load32(mem, uint32(v5)))
-				if t15 != i32(120640) {
+				if t15 != i32(120752) {
 					goto l5
 				}
 				t16 := int32(mem[uint64(uint32(v5))+37])
@@ -24811,7 +24811,7 @@ l1:
 		t13 := int32(load32(mem, uint32(v1+i32(-80))))
 		v0 = t13
 		if v0 == 0 {
-			m.___assert_fail(i32(45906), i32(71818), i32(53), i32(57745))
+			m.___assert_fail(i32(45906), i32(71859), i32(53), i32(57745))
 			panic("unreachable")
 		}
 		v1 = v1 + i32(-112)
@@ -25552,7 +25552,7 @@ l23:
 		}
 		v6 = p47
 		if uint32(t48) < uint32(v6) {
-			m.___assert_fail(i32(45906), i32(71818), i32(53), i32(57745))
+			m.___assert_fail(i32(45906), i32(71859), i32(53), i32(57745))
 			panic("unreachable")
 		}
 		t49 := v0
@@ -25853,7 +25853,7 @@ func (m *Module) _rlk_check_answer(v0, v1, v2 int32, v3 int64) {
 			if t8 != 0 {
 				goto l5
 			}
-			store32(mem, uint64(uint32(v0))+1852, uint32(i32(120648)))
+			store32(mem, uint64(uint32(v0))+1852, uint32(i32(120760)))
 			m._rlk_node_wake_by(v0, v3)
 			mem = m.memory
 			return
@@ -26249,7 +26249,7 @@ func (m *Module) _rlk_check_reviewed(v0, v1 int32) {
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(16)
 	m.___stack_pointer = v2
-	v3 = i32(121040)
+	v3 = i32(121152)
 	mem := m.memory
 	{
 		t1 := int32(load32(mem, uint64(uint32(v1))+4))
@@ -26264,7 +26264,7 @@ func (m *Module) _rlk_check_reviewed(v0, v1 int32) {
 		if t3 != 0 {
 			goto l0
 		}
-		v3 = i32(121236)
+		v3 = i32(121348)
 		t4 := m._rlk_guard_is_same_process(v0, v1)
 		mem = m.memory
 		if t4 == 0 {
@@ -26285,11 +26285,11 @@ func (m *Module) _rlk_check_reviewed(v0, v1 int32) {
 		t10 := int64(load64(mem, uint32(v1+i32(184))))
 		t11 := v4
 		v5 = t10
-		p12 := i32(121236)
+		p12 := i32(121348)
 		if uint64(t11) <= uint64(v5+i64(2)) {
 			p12 = i32(0)
 		}
-		p13 := i32(121236)
+		p13 := i32(121348)
 		if uint64(v5) <= uint64(v4+i64(2)) {
 			p13 = p12
 		}
@@ -26404,7 +26404,7 @@ l4:
 			if t44 == 0 {
 				goto l7
 			}
-			v3 = i32(120844)
+			v3 = i32(120956)
 			t45 := int32(mem[uint64(uint32(v2))+8])
 			t46 := int32(mem[uint64(uint32(v2))+9])
 			if t45|t46&i32(1) == 0 {
@@ -26713,7 +26713,7 @@ func (m *Module) _rlk_cluster_init(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 	mem := m.memory
 	{
 		if v6 == i64(0) {
-			m.___assert_fail(i32(88321), i32(71872), i32(156), i32(41800))
+			m.___assert_fail(i32(88363), i32(71913), i32(156), i32(41800))
 			panic("unreachable")
 		}
 		v8 = i32(0)
@@ -27150,7 +27150,7 @@ func (m *Module) _rlk_cluster_fini(v0 int32) {
 		if t0 == 0 {
 			goto l0
 		}
-		m.___assert_fail(i32(76400), i32(71872), i32(246), i32(59682))
+		m.___assert_fail(i32(76482), i32(71913), i32(246), i32(59682))
 		panic("unreachable")
 	}
 l0:
@@ -31414,7 +31414,7 @@ func (m *Module) _rlk_group_answered(v0, v1, v2, v3, v4 int32) {
 		mem[uint64(uint32(v1))+566] = byte(i32(0))
 		t1 := int32(load32(mem, uint64(uint32(v1))+568))
 		store32(mem, uint64(uint32(v1))+568, uint32(t1+i32(1)))
-		memory_copy(mem, uint32(v1+i32(572)), uint32(i32(121432)), uint32(i32(196)))
+		memory_copy(mem, uint32(v1+i32(572)), uint32(i32(121544)), uint32(i32(196)))
 		m._rlk_term_wake(v0)
 		mem = m.memory
 		return
@@ -31898,7 +31898,7 @@ l1:
 						mem = m.memory
 					}
 				l26:
-					m._rlk_node_down(v9, i32(121628))
+					m._rlk_node_down(v9, i32(121740))
 					mem = m.memory
 					goto l27
 				}
@@ -31907,7 +31907,7 @@ l1:
 				if t88 == 0 {
 					goto l27
 				}
-				m._log_in_again(v9, i32(121824))
+				m._log_in_again(v9, i32(121936))
 				mem = m.memory
 			}
 		l27:
@@ -31959,7 +31959,7 @@ l1:
 							m._rlk_trace(v20, i32(40061), v2)
 							mem = m.memory
 							store64(mem, uint32(v9+i32(1976)), uint64(i64(0)))
-							m._log_in_again(v9, i32(122020))
+							m._log_in_again(v9, i32(122132))
 							mem = m.memory
 							goto l31
 						}
@@ -32374,7 +32374,7 @@ l1:
 					t187 := v6
 					v10 = t186 + i32(1)
 					store32(mem, uint64(uint32(t187))+568, uint32(v10))
-					memory_copy(mem, uint32(v6+i32(572)), uint32(i32(122216)), uint32(i32(196)))
+					memory_copy(mem, uint32(v6+i32(572)), uint32(i32(122328)), uint32(i32(196)))
 				}
 			l57:
 				v4 = i64(1)
@@ -32722,7 +32722,7 @@ l1:
 				v14 = t256
 			}
 		l79:
-			memory_copy(mem, uint32(v2+i32(24)), uint32(i32(122216)), uint32(i32(196)))
+			memory_copy(mem, uint32(v2+i32(24)), uint32(i32(122328)), uint32(i32(196)))
 			{
 				if uint64(v14) > uint64(v1) {
 					goto l81
@@ -35395,7 +35395,7 @@ func (m *Module) _rlk_term_screen(v0, v1, v2 int32, v3 int64) int32 {
 		if uint64(v5) < uint64(v6) {
 			p6 = t5
 		}
-		p7 := i32(122464)
+		p7 := i32(122576)
 		if uint64(p6) > uint64(v3) {
 			p7 = t2
 		}
@@ -37625,7 +37625,7 @@ l7:
 		v7 = t91
 		t92 := int64(load64(mem, uint64(uint32(v0))+72))
 		t94 := v3 + i32(16)
-		p93 := i32(119641)
+		p93 := i32(119753)
 		if uint64(t92) < uint64(v10) {
 			p93 = i32(39020)
 		}
@@ -37970,7 +37970,7 @@ func (m *Module) _rlk_guard_rechecked(v0, v1 int32) int32 {
 		t19 := v2
 		p18 := i32(46978)
 		if uint64(v5) < uint64(v6) {
-			p18 = i32(119641)
+			p18 = i32(119753)
 		}
 		store32(mem, uint64(uint32(t19))+4, uint32(p18))
 		m._rlk_trace(v4, i32(50281), v2)
@@ -38461,7 +38461,7 @@ func (m *Module) _rlk_guard_logged_in(v0, v1 int32, v2 int64) {
 	t3 := v0
 	v5 = t2
 	mem[uint64(uint32(t3))+15] = byte(v5)
-	v4 = i32(119641)
+	v4 = i32(119753)
 	{
 		if v5 != 0 {
 			goto l0
@@ -43048,7 +43048,7 @@ func (m *Module) _rlk_lock_free(v0 int32) {
 		if t1 == 0 {
 			goto l0
 		}
-		m.___assert_fail(i32(70728), i32(71891), i32(275), i32(67074))
+		m.___assert_fail(i32(70728), i32(71932), i32(275), i32(67074))
 		mem = m.memory
 		panic("unreachable")
 	}
@@ -44005,7 +44005,7 @@ func (m *Module) _rlk_names_free(v0 int32) {
 	{
 		t0 := int32(load32(mem, uint32(v0+i32(224))))
 		if t0 != 0 {
-			m.___assert_fail(i32(88295), i32(71855), i32(133), i32(67059))
+			m.___assert_fail(i32(88337), i32(71896), i32(133), i32(67059))
 			panic("unreachable")
 		}
 		{
@@ -45917,7 +45917,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 	{
 		t1 := int32(mem[uint64(uint32(v1))+23])
 		if t1&i32(1) == 0 {
-			m.___assert_fail(i32(41179), i32(71944), i32(385), i32(51765))
+			m.___assert_fail(i32(41179), i32(71985), i32(385), i32(51765))
 			panic("unreachable")
 		}
 		{
@@ -46434,11 +46434,11 @@ l6:
 			if t43 != 0 {
 				goto l10
 			}
-			v4 = i32(119641)
+			v4 = i32(119753)
 			goto l11
 		}
 	l10:
-		v4 = i32(119088)
+		v4 = i32(119200)
 		t44 := int32(mem[uint64(uint32(v0))+16])
 		if t44 != 0 {
 			goto l11
@@ -47143,7 +47143,7 @@ l0:
 			v5 = t30
 			t31 := int32(load32(mem, uint32(v5)))
 			t32 := int32(load32(mem, uint64(uint32(t31))+4))
-			m.t0[uint(t32)].(func(int32, int32, int32, int32))(v5, v0, v1, i32(122520))
+			m.t0[uint(t32)].(func(int32, int32, int32, int32))(v5, v0, v1, i32(122632))
 			mem = m.memory
 			t33 := int32(mem[uint64(uint32(v1))+22])
 			v5 = v1 + (i32(0)-t33)*i32(24)
@@ -47290,7 +47290,7 @@ l0:
 			v2 = t14
 			t15 := int32(load32(mem, uint32(v2)))
 			t16 := int32(load32(mem, uint64(uint32(t15))+4))
-			m.t0[uint(t16)].(func(int32, int32, int32, int32))(v2, v0, v1, i32(122520))
+			m.t0[uint(t16)].(func(int32, int32, int32, int32))(v2, v0, v1, i32(122632))
 			mem = m.memory
 			t17 := int32(mem[uint64(uint32(v1))+22])
 			v2 = v1 + (i32(0)-t17)*i32(24)
@@ -47762,7 +47762,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 						v3 = t77
 						t78 := int32(load32(mem, uint32(v3)))
 						t79 := int32(load32(mem, uint64(uint32(t78))+4))
-						m.t0[uint(t79)].(func(int32, int32, int32, int32))(v3, v0, v11, i32(122776))
+						m.t0[uint(t79)].(func(int32, int32, int32, int32))(v3, v0, v11, i32(122888))
 						mem = m.memory
 						t80 := int32(mem[uint64(uint32(v11))+22])
 						v13 = v11 + (i32(0)-t80)*i32(24)
@@ -47837,7 +47837,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 					v3 = t99
 					t100 := int32(load32(mem, uint32(v3)))
 					t101 := int32(load32(mem, uint64(uint32(t100))+4))
-					m.t0[uint(t101)].(func(int32, int32, int32, int32))(v3, v0, v11, i32(122776))
+					m.t0[uint(t101)].(func(int32, int32, int32, int32))(v3, v0, v11, i32(122888))
 					mem = m.memory
 				}
 			l14:
@@ -47956,7 +47956,7 @@ func (m *Module) _rlk_node_why_log_in_anew(v0 int32, v1 int64) int32 {
 			if t2 == 0 {
 				goto l1
 			}
-			v2 = i32(122576)
+			v2 = i32(122688)
 			t3 := int64(load64(mem, uint64(uint32(v0))+32))
 			if uint64(t3) <= uint64(v1) {
 				goto l0
@@ -49665,7 +49665,7 @@ func (m *Module) _rlk_node_unsubscribed(v0, v1, v2 int32) {
 	m._rlk_trace(v4, i32(51180), v3+i32(16))
 	mem = m.memory
 	t6 := v3
-	p5 := i32(119641)
+	p5 := i32(119753)
 	if v2 != 0 {
 		p5 = v2
 	}
@@ -59366,7 +59366,7 @@ func (m *Module) _serve(v0 int32) {
 										if uint32(v19) > uint32(i32(3)) {
 											goto l13
 										}
-										t40 := int32(load32(mem, uint32(v19<<2+i32(122832))))
+										t40 := int32(load32(mem, uint32(v19<<2+i32(122944))))
 										v18 = t40
 									}
 								l13:
@@ -59376,7 +59376,7 @@ func (m *Module) _serve(v0 int32) {
 										if uint32(v19) > uint32(i32(3)) {
 											goto l14
 										}
-										t42 := int32(load32(mem, uint32(v19<<2+i32(122832))))
+										t42 := int32(load32(mem, uint32(v19<<2+i32(122944))))
 										v17 = t42
 									}
 								l14:
@@ -60244,7 +60244,7 @@ func (m *Module) _rlk_slot_answered(v0, v1 int32) int32 {
 					if uint32(v10) > uint32(i32(3)) {
 						goto l23
 					}
-					t62 := int32(load32(mem, uint32(v10<<2+i32(122832))))
+					t62 := int32(load32(mem, uint32(v10<<2+i32(122944))))
 					v7 = t62
 				}
 			l23:
@@ -60254,7 +60254,7 @@ func (m *Module) _rlk_slot_answered(v0, v1 int32) int32 {
 					if uint32(v10) > uint32(i32(3)) {
 						goto l24
 					}
-					t64 := int32(load32(mem, uint32(v10<<2+i32(122832))))
+					t64 := int32(load32(mem, uint32(v10<<2+i32(122944))))
 					v5 = t64
 				}
 			l24:
@@ -64690,7 +64690,7 @@ func (m *Module) _rlk_survey_start(v0, v1, v2 int32) {
 	mem := m.memory
 	store32(mem, uint64(uint32(v0))+16, uint32(v2))
 	store32(mem, uint64(uint32(v0))+12, uint32(v1))
-	store32(mem, uint32(v0), uint32(i32(122848)))
+	store32(mem, uint32(v0), uint32(i32(122960)))
 	store32(mem, uint32(v0+i32(56)), uint32(i32(75)))
 	t0 := int32(load32(mem, uint64(uint32(v1))+64))
 	t1 := v0
@@ -65134,7 +65134,7 @@ func (m *Module) fn647(v0, v1, v2, v3 int32) {
 				v5 = i32(9)
 			l4:
 				{
-					t21 := m._memcmp(v13+v5+i32(-9), i32(122856), i32(9))
+					t21 := m._memcmp(v13+v5+i32(-9), i32(122968), i32(9))
 					mem = m.memory
 					v6 = t21
 					var p22 int32
@@ -65594,7 +65594,7 @@ func (m *Module) _rlk_switch_note(v0, v1 int32, v2, v3 int64) {
 			}
 			t70 := int32(load32(mem, uint64(uint32(v0))+4))
 			store32(mem, uint32(v4), uint32(t70+i32(1)))
-			m._rlk_trace(v9, i32(72228), v4)
+			m._rlk_trace(v9, i32(72310), v4)
 			mem = m.memory
 			store64(mem, uint32(v0+i32(1576)), uint64(v3))
 			t71 := int64(load64(mem, uint64(uint32(v1))+16))
@@ -67829,9 +67829,9 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 						}
 						t155 := v4
 						v1 = v19 << 1
-						t156 := int32(mem[uint32(v1+i32(122867))])
+						t156 := int32(mem[uint32(v1+i32(122979))])
 						mem[uint64(uint32(t155))+192] = byte(t156)
-						t157 := int32(int8(mem[uint32(v1+i32(122866))]))
+						t157 := int32(int8(mem[uint32(v1+i32(122978))]))
 						m._rlk_lock_end(v4, t157)
 						mem = m.memory
 						goto l57
@@ -69116,7 +69116,7 @@ func (m *Module) _rlk_votes_open(v0 int32, v1 int64) {
 	{
 		t4 := int32(load32(mem, uint64(uint32(v3))+84))
 		if t4 == 0 {
-			m.___assert_fail(i32(88331), i32(60193), i32(52), i32(57889))
+			m.___assert_fail(i32(88373), i32(60193), i32(52), i32(57889))
 			panic("unreachable")
 		}
 		v5 = v3 + i32(84)
@@ -72684,9 +72684,9 @@ func (m *Module) _start(v0, v1, v2, v3 int32) int32 {
 	v4 = t0 - i32(32)
 	m.___stack_pointer = v4
 	mem := m.memory
-	t1 := int64(load64(mem, uint64(uint32(i32(0)))+122888))
+	t1 := int64(load64(mem, uint64(uint32(i32(0)))+123000))
 	store64(mem, uint32(v4+i32(16)), uint64(t1))
-	t2 := int64(load64(mem, uint64(uint32(i32(0)))+122880))
+	t2 := int64(load64(mem, uint64(uint32(i32(0)))+122992))
 	store64(mem, uint64(uint32(v4))+8, uint64(t2))
 	{
 		{
@@ -72976,7 +72976,7 @@ func (m *Module) _on_permits(v0, v1, v2 int32) {
 			store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(128)))
 			store32(mem, uint64(uint32(v3))+8, uint32(v3+i32(144)))
 			{
-				t5 := m._sscanf(v2, i32(72677), v3)
+				t5 := m._sscanf(v2, i32(72759), v3)
 				mem = m.memory
 				if t5 != i32(3) {
 					goto l1
@@ -73170,7 +73170,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 				goto l1
 			}
 			t3 := int32(load32(mem, uint64(uint32(v5))+100))
-			t4 := m._rlk_error(t3, i32(-1), i32(71359), i32(0))
+			t4 := m._rlk_error(t3, i32(-1), i32(71400), i32(0))
 			mem = m.memory
 			v4 = t4
 			goto l0
@@ -73186,7 +73186,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 		l2:
 			store32(mem, uint32(v5), uint32(i32(16)))
 			t5 := int32(load32(mem, uint64(uint32(v5))+100))
-			t6 := m._rlk_error(t5, i32(-1), i32(71627), v5)
+			t6 := m._rlk_error(t5, i32(-1), i32(71668), v5)
 			mem = m.memory
 			v4 = t6
 			goto l0
@@ -73201,9 +73201,9 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 			}
 		l4:
 			t8 := v5
-			p7 := i32(76481)
+			p7 := i32(76563)
 			if v0 != 0 {
-				p7 = i32(79081)
+				p7 = i32(79163)
 			}
 			store32(mem, uint64(uint32(t8))+16, uint32(p7))
 			t9 := int32(load32(mem, uint64(uint32(v5))+100))
@@ -73373,10 +73373,10 @@ func (m *Module) _redlock_lock_free(v0 int32) {
 	}
 	return
 l6:
-	m.___assert_fail(i32(118500), i32(71926), i32(95), i32(67088))
+	m.___assert_fail(i32(118612), i32(71967), i32(95), i32(67088))
 	panic("unreachable")
 l3:
-	m.___assert_fail(i32(118647), i32(71926), i32(94), i32(67088))
+	m.___assert_fail(i32(118759), i32(71967), i32(94), i32(67088))
 	panic("unreachable")
 }
 func (m *Module) _redlock_acquire(v0 int32, v1 int64, v2, v3 int32) int32 {
@@ -74809,7 +74809,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 				if v10 != 0 {
 					goto l4
 				}
-				v6 = i32(76492)
+				v6 = i32(76574)
 				goto l1
 			}
 		l4:
@@ -75620,7 +75620,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 			}
 		l64:
 			mem[uint64(uint32(v13))+79] = byte(v6)
-			m._rlk_lock_init(v13+i32(88), v1+i32(304), v11, v5+i32(200), i32(122900))
+			m._rlk_lock_init(v13+i32(88), v1+i32(304), v11, v5+i32(200), i32(123012))
 			mem = m.memory
 			store32(mem, uint32(v0), uint32(v13))
 			v6 = i32(0)
@@ -76774,7 +76774,7 @@ l2:
 			if uint32(v2) >= uint32(i32(3)) {
 				goto l4
 			}
-			t17 := int32(load32(mem, uint32(v2<<2+i32(122932))))
+			t17 := int32(load32(mem, uint32(v2<<2+i32(123044))))
 			v2 = t17
 			goto l8
 		}
@@ -77064,7 +77064,7 @@ l1:
 	l9:
 		t37 := int32(load32(mem, uint64(uint32(v5))+52))
 		t38 := int32(load32(mem, uint64(uint32(v4))+32))
-		m._rlk_slots_init(v3+i32(16), t37+i32(88), i32(122912), t38)
+		m._rlk_slots_init(v3+i32(16), t37+i32(88), i32(123024), t38)
 		mem = m.memory
 		store32(mem, uint32(v0), uint32(v3+i32(328)))
 		v6 = i32(0)
@@ -77708,7 +77708,7 @@ func (m *Module) _rlk_admit(v0 int32) {
 			v4 = t5
 			store32(mem, uint64(uint32(v1))+16, uint32(v2))
 			t7 := v1
-			p6 := i32(119641)
+			p6 := i32(119753)
 			if v4 != 0 {
 				p6 = i32(39775)
 			}
@@ -77740,7 +77740,7 @@ func (m *Module) _rlk_admit(v0 int32) {
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+28, uint32(v1+i32(32)))
 		store32(mem, uint64(uint32(v1))+24, uint32(v1+i32(64)))
-		t16 := int32(load32(mem, uint64(uint32(i32(128928)))+272))
+		t16 := int32(load32(mem, uint64(uint32(i32(129056)))+272))
 		m._rlk_restart_guard_run_script(v0, i32(116), t16, v1+i32(24), i32(2))
 	}
 l1:
@@ -77811,7 +77811,7 @@ func (m *Module) _decide(v0 int32) {
 			p11 = 1
 		}
 		v4 = p10 & p11
-		t12 := int32(load32(mem, uint64(uint32(i32(128928)))+272))
+		t12 := int32(load32(mem, uint64(uint32(i32(129056)))+272))
 		v8 = t12
 		v9 = v1 + i32(64)
 		v3 = i32(0)
@@ -77924,7 +77924,7 @@ func (m *Module) _on_verdict(v0, v1, v2 int32) {
 					if t8 != 0 {
 						goto l4
 					}
-					m._scan_for_locks(v0, i32(88350))
+					m._scan_for_locks(v0, i32(88392))
 					mem = m.memory
 					goto l0
 				}
@@ -78063,9 +78063,9 @@ func (m *Module) _scan_for_locks(v0, v1 int32) {
 	}
 l1:
 	store32(mem, uint64(uint32(v2))+44, uint32(v1))
-	store32(mem, uint64(uint32(v2))+40, uint32(i32(88350)))
-	store32(mem, uint64(uint32(v2))+32, uint32(i32(76526)))
-	t9 := int32(load32(mem, uint64(uint32(i32(128928)))+288))
+	store32(mem, uint64(uint32(v2))+40, uint32(i32(88392)))
+	store32(mem, uint64(uint32(v2))+32, uint32(i32(76608)))
+	t9 := int32(load32(mem, uint64(uint32(i32(129056)))+288))
 	t10 := v2
 	v5 = t9
 	store32(mem, uint64(uint32(t10))+36, uint32(v5))
@@ -78144,7 +78144,7 @@ func (m *Module) _on_scanned(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		m._rlk_link_unexpected(v0, i32(76526))
+		m._rlk_link_unexpected(v0, i32(76608))
 		mem = m.memory
 		return
 	l4:
@@ -78166,7 +78166,7 @@ func (m *Module) _on_scanned(v0, v1, v2 int32) {
 		{
 			t8 := int32(load32(mem, uint64(uint32(v1))+28))
 			v1 = t8
-			t9 := m._strcmp(v1, i32(88350))
+			t9 := m._strcmp(v1, i32(88392))
 			mem = m.memory
 			if t9 != 0 {
 				goto l6
@@ -78379,7 +78379,7 @@ func (m *Module) _rlk_link_check(v0 int32) {
 			if t0 == 0 {
 				goto l0
 			}
-			m._rlk_link_write_bytes(v0, i32(118), i32(136192), i32(119355), i32(43))
+			m._rlk_link_write_bytes(v0, i32(118), i32(136320), i32(119467), i32(43))
 			mem = m.memory
 			goto l1
 		}
@@ -78389,7 +78389,7 @@ func (m *Module) _rlk_link_check(v0 int32) {
 			if t1 == 0 {
 				goto l2
 			}
-			m._rlk_link_write_bytes(v0, i32(119), i32(136192), i32(119452), i32(32))
+			m._rlk_link_write_bytes(v0, i32(119), i32(136320), i32(119564), i32(32))
 			mem = m.memory
 			goto l1
 		}
@@ -78399,7 +78399,7 @@ func (m *Module) _rlk_link_check(v0 int32) {
 			if t2 == 0 {
 				goto l3
 			}
-			m._rlk_link_write_bytes(v0, i32(120), i32(136192), i32(119425), i32(26))
+			m._rlk_link_write_bytes(v0, i32(120), i32(136320), i32(119537), i32(26))
 			mem = m.memory
 			goto l1
 		}
@@ -78408,9 +78408,9 @@ func (m *Module) _rlk_link_check(v0 int32) {
 		if t3 == 0 {
 			goto l1
 		}
-		m._rlk_link_write_bytes(v0, i32(121), i32(136192), i32(119425), i32(26))
+		m._rlk_link_write_bytes(v0, i32(121), i32(136320), i32(119537), i32(26))
 		mem = m.memory
-		m._rlk_link_write_bytes(v0, i32(122), i32(136192), i32(119584), i32(14))
+		m._rlk_link_write_bytes(v0, i32(122), i32(136320), i32(119696), i32(14))
 		mem = m.memory
 	}
 l1:
@@ -78423,7 +78423,7 @@ l1:
 		if t5 != 0 {
 			goto l4
 		}
-		m._rlk_link_write_bytes(v0, i32(123), i32(136192), i32(119399), i32(25))
+		m._rlk_link_write_bytes(v0, i32(123), i32(136320), i32(119511), i32(25))
 		mem = m.memory
 	}
 l4:
@@ -78438,12 +78438,12 @@ l4:
 			if uint32(t8) < uint32(i32(7)) {
 				goto l6
 			}
-			m._rlk_link_write_bytes(v0, i32(124), i32(136192), i32(119485), i32(92))
+			m._rlk_link_write_bytes(v0, i32(124), i32(136320), i32(119597), i32(92))
 			mem = m.memory
 			goto l5
 		}
 	l6:
-		m._rlk_link_write_bytes(v0, i32(124), i32(136192), i32(119599), i32(39))
+		m._rlk_link_write_bytes(v0, i32(124), i32(136320), i32(119711), i32(39))
 		mem = m.memory
 	}
 l5:
@@ -78463,8 +78463,8 @@ l5:
 		v2 = t11
 	}
 l8:
-	m._rlk_encode_get(v1+i32(48), v2, i32(119641))
-	m._rlk_link_write(v0, i32(125), i32(136192))
+	m._rlk_encode_get(v1+i32(48), v2, i32(119753))
+	m._rlk_link_write(v0, i32(125), i32(136320))
 }
 func (m *Module) _on_both(v0, v1, v2 int32) {
 	m._on_replication(v0, v1, v2)
@@ -78494,7 +78494,7 @@ func (m *Module) _on_replication(v0, v1, v2 int32) {
 						goto l3
 					}
 					v6 = v5 + v6
-					t4 := m._memcmp(v6, i32(79512), i32(5))
+					t4 := m._memcmp(v6, i32(79594), i32(5))
 					mem = m.memory
 					if t4 != 0 {
 						goto l3
@@ -78504,7 +78504,7 @@ func (m *Module) _on_replication(v0, v1, v2 int32) {
 				}
 			l3:
 				{
-					t5 := m._strstr(v5, i32(79512))
+					t5 := m._strstr(v5, i32(79594))
 					mem = m.memory
 					v6 = t5
 					if v6 != 0 {
@@ -78546,7 +78546,7 @@ func (m *Module) _on_replication(v0, v1, v2 int32) {
 				goto l6
 			}
 			v1 = v5 + v6
-			t13 := m._memcmp(v1, i32(79518), i32(15))
+			t13 := m._memcmp(v1, i32(79600), i32(15))
 			mem = m.memory
 			if t13 != 0 {
 				goto l6
@@ -78555,7 +78555,7 @@ func (m *Module) _on_replication(v0, v1, v2 int32) {
 			goto l1
 		}
 	l6:
-		t14 := m._strstr(v5, i32(79518))
+		t14 := m._strstr(v5, i32(79600))
 		mem = m.memory
 		v1 = t14
 		if v1 == 0 {
@@ -78594,7 +78594,7 @@ l1:
 			goto l7
 		}
 	l8:
-		t21 := m._strcspn(v3, i32(119636))
+		t21 := m._strcspn(v3, i32(119748))
 		mem = m.memory
 		v1 = t21
 		p22 := i32(63)
@@ -78719,7 +78719,7 @@ l0:
 			goto l2
 		}
 	l3:
-		t9 := m._strstr(v3, i32(79534))
+		t9 := m._strstr(v3, i32(79616))
 		mem = m.memory
 		v1 = t9
 		if v1 == 0 {
@@ -78758,7 +78758,7 @@ l2:
 			return
 		}
 	l5:
-		t16 := m._strcspn(v4, i32(119636))
+		t16 := m._strcspn(v4, i32(119748))
 		mem = m.memory
 		v1 = t16
 		p17 := i32(63)
@@ -78862,14 +78862,14 @@ l0:
 					goto l3
 				}
 				v1 = v3 + v5
-				t8 := m._memcmp(v1, i32(79472), i32(19))
+				t8 := m._memcmp(v1, i32(79554), i32(19))
 				mem = m.memory
 				if t8 == 0 {
 					goto l4
 				}
 			}
 		l3:
-			t9 := m._strstr(v3, i32(79472))
+			t9 := m._strstr(v3, i32(79554))
 			mem = m.memory
 			v1 = t9
 			if v1 == 0 {
@@ -78943,7 +78943,7 @@ l2:
 					goto l3
 				}
 				v4 = v3 + v4
-				t8 := m._memcmp(v4, i32(79543), i32(26))
+				t8 := m._memcmp(v4, i32(79625), i32(26))
 				mem = m.memory
 				if t8 == 0 {
 					goto l4
@@ -78951,7 +78951,7 @@ l2:
 			}
 		l3:
 			{
-				t9 := m._strstr(v3, i32(79543))
+				t9 := m._strstr(v3, i32(79625))
 				mem = m.memory
 				v4 = t9
 				if v4 != 0 {
@@ -78983,7 +78983,7 @@ l2:
 				goto l8
 			}
 			v1 = v3 + v4
-			t15 := m._memcmp(v1, i32(79446), i32(14))
+			t15 := m._memcmp(v1, i32(79528), i32(14))
 			mem = m.memory
 			if t15 == 0 {
 				goto l9
@@ -78991,7 +78991,7 @@ l2:
 		}
 	l8:
 		{
-			t16 := m._strstr(v3, i32(79446))
+			t16 := m._strstr(v3, i32(79528))
 			mem = m.memory
 			v1 = t16
 			if v1 != 0 {
@@ -79033,7 +79033,7 @@ func (m *Module) _on_incarnation(v0, v1, v2 int32) {
 	store64(mem, uint32(v3+i32(216)), uint64(t5))
 	t6 := int64(load64(mem, uint64(uint32(v0))+11096))
 	store64(mem, uint64(uint32(v3))+208, uint64(t6))
-	v4 = i32(119641)
+	v4 = i32(119753)
 	{
 		t7 := int32(load32(mem, uint32(v1)))
 		if t7 != i32(1) {
@@ -79400,7 +79400,7 @@ func (m *Module) _connect_to_master(v0 int32) {
 		if v3 != 0 {
 			goto l2
 		}
-		m._rlk_link_fail(v0, i32(0), i32(119641))
+		m._rlk_link_fail(v0, i32(0), i32(119753))
 		mem = m.memory
 		goto l1
 	l2:
@@ -79528,7 +79528,7 @@ l0:
 	mem[uint32(v0+i32(9572))] = byte(i32(0))
 	mem[uint32(v0+i32(9296))] = byte(v1)
 	{
-		t6 := m._rlk_io_open(v0+i32(6940), i32(122944), v0, v0+i32(7232), v0+i32(11648))
+		t6 := m._rlk_io_open(v0+i32(6940), i32(123056), v0, v0+i32(7232), v0+i32(11648))
 		mem = m.memory
 		if t6 != 0 {
 			goto l1
@@ -79861,7 +79861,7 @@ l1:
 }
 func (m *Module) _on_vanished(v0 int32) {
 	m._rlk_link_close(v0)
-	m._rlk_link_lost(v0, i32(122964))
+	m._rlk_link_lost(v0, i32(123076))
 }
 func (m *Module) _rlk_link_move(v0, v1, v2, v3 int32) {
 	mem := m.memory
@@ -80031,7 +80031,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				mem = m.memory
 				v1 = t1
 				if v1 < i32(0) {
-					t5 := int32(load32(mem, uint32(m.___tls_base+i32(139064))))
+					t5 := int32(load32(mem, uint32(m.___tls_base+i32(139192))))
 					t6 := m._strerror(t5)
 					mem = m.memory
 					v3 = t6
@@ -80042,7 +80042,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				if t2 == 0 {
 					goto l1
 				}
-				t3 := int32(load32(mem, uint32(m.___tls_base+i32(139064))))
+				t3 := int32(load32(mem, uint32(m.___tls_base+i32(139192))))
 				t4 := m._strerror(t3)
 				mem = m.memory
 				v3 = t4
@@ -80087,14 +80087,14 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				if v6 > i32(-1) {
 					goto l8
 				}
-				t12 := int32(load32(mem, uint32(m.___tls_base+i32(139064))))
+				t12 := int32(load32(mem, uint32(m.___tls_base+i32(139192))))
 				t13 := m._strerror(t12)
 				mem = m.memory
 				v3 = t13
 				goto l9
 			}
 		l8:
-			v3 = i32(123168)
+			v3 = i32(123280)
 			if uint32(v6) > uint32(i32(0x20000)) {
 				goto l9
 			}
@@ -80110,15 +80110,15 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 			t17 := m._strlen(v6)
 			mem = m.memory
 			store32(mem, uint64(uint32(t16))+12, uint32(t17))
-			v3 = i32(79853)
-			v7 = i32(119641)
-			t18 := m._rlk_line_is_utf8(v6, i32(119641))
+			v3 = i32(79935)
+			v7 = i32(119753)
+			t18 := m._rlk_line_is_utf8(v6, i32(119753))
 			mem = m.memory
 			if t18 == 0 {
 				goto l9
 			}
-			store32(mem, uint32(v0), uint32(i32(119641)))
-			store32(mem, uint64(uint32(v0))+4, uint32(i32(119641)))
+			store32(mem, uint32(v0), uint32(i32(119753)))
+			store32(mem, uint64(uint32(v0))+4, uint32(i32(119753)))
 			{
 				t19 := int32(load32(mem, uint64(uint32(v0))+8))
 				v3 = t19
@@ -80178,7 +80178,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				goto l9
 			}
 		l15:
-			v3 = i32(123168)
+			v3 = i32(123280)
 			t28 := int32(load32(mem, uint32(v0)))
 			t29 := m._strlen(t28)
 			mem = m.memory
@@ -80189,7 +80189,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 			mem = m.memory
 			p31 := i32(0)
 			if uint32(t30) > uint32(i32(0xffff)) {
-				p31 = i32(123168)
+				p31 = i32(123280)
 			}
 			v3 = p31
 		}
@@ -80276,7 +80276,7 @@ func (m *Module) _redlock_credentials_set(v0, v1, v2 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		p1 := i32(119641)
+		p1 := i32(119753)
 		if v1 != 0 {
 			p1 = v1
 		}
@@ -80449,8 +80449,8 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 	v7 = v4 + i32(4)
 	store32(mem, uint64(uint32(t2))+20, uint32(v7))
 	store64(mem, uint64(uint32(v0))+12, uint64(i64(0)))
-	store32(mem, uint64(uint32(v0))+8, uint32(i32(119641)))
-	store32(mem, uint64(uint32(v0))+4, uint32(i32(119641)))
+	store32(mem, uint64(uint32(v0))+8, uint32(i32(119753)))
+	store32(mem, uint64(uint32(v0))+4, uint32(i32(119753)))
 	store32(mem, uint32(v0), uint32(v6))
 	{
 		{
@@ -80482,11 +80482,11 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 		if v3 == 0 {
 			goto l2
 		}
-		t14 := int32(mem[uint64(uint32(i32(0)))+118982])
+		t14 := int32(mem[uint64(uint32(i32(0)))+119094])
 		mem[uint32(v7+i32(16))] = byte(t14)
-		t15 := int64(load64(mem, uint64(uint32(i32(0)))+118974))
+		t15 := int64(load64(mem, uint64(uint32(i32(0)))+119086))
 		store64(mem, uint32(v7+i32(8)), uint64(t15))
-		t16 := int64(load64(mem, uint64(uint32(i32(0)))+118966))
+		t16 := int64(load64(mem, uint64(uint32(i32(0)))+119078))
 		store64(mem, uint32(v7), uint64(t16))
 		v7 = i32(-1)
 		{
@@ -80944,7 +80944,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			t3 := v2
 			v1 = t2
 			store32(mem, uint64(uint32(t3))+44, uint32(v1))
-			t4 := m._rlk_wire_is_error(v1, i32(76955))
+			t4 := m._rlk_wire_is_error(v1, i32(77037))
 			mem = m.memory
 			v3 = t4
 			v1 = i32(1)
@@ -80977,7 +80977,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 					goto l9
 				}
 				t6 := int32(load32(mem, uint64(uint32(v1))+28))
-				t7 := m._strcmp(t6, i32(76543))
+				t7 := m._strcmp(t6, i32(76625))
 				mem = m.memory
 				if t7 == 0 {
 					goto l7
@@ -80985,7 +80985,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			}
 		l9:
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(123248)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(123360)))
 			store32(mem, uint32(v2), uint32(i32(7)))
 			goto l7
 		case 3:
@@ -81042,14 +81042,14 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 					}
 				l15:
 					store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-					store32(mem, uint64(uint32(v2))+44, uint32(i32(123248)))
+					store32(mem, uint64(uint32(v2))+44, uint32(i32(123360)))
 					store32(mem, uint32(v2), uint32(i32(7)))
 					goto l7
 				}
 			}
 		l12:
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(123248)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(123360)))
 			store32(mem, uint32(v2), uint32(i32(7)))
 			goto l7
 		case 1, 4, 6:
@@ -81090,7 +81090,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 						goto l7
 					l21:
 						store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-						store32(mem, uint64(uint32(v2))+44, uint32(i32(123248)))
+						store32(mem, uint64(uint32(v2))+44, uint32(i32(123360)))
 						store32(mem, uint32(v2), uint32(i32(7)))
 						goto l7
 					}
@@ -81119,7 +81119,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 				goto l7
 			}
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(123248)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(123360)))
 			store32(mem, uint32(v2), uint32(i32(7)))
 			goto l7
 		case 7, 8:
@@ -81195,7 +81195,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 							goto l7
 						default:
 							store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-							store32(mem, uint64(uint32(v2))+44, uint32(i32(123248)))
+							store32(mem, uint64(uint32(v2))+44, uint32(i32(123360)))
 							store32(mem, uint32(v2), uint32(i32(7)))
 							goto l7
 						}
@@ -81204,7 +81204,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			}
 		l24:
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(123248)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(123360)))
 			store32(mem, uint32(v2), uint32(i32(7)))
 			goto l7
 		}
@@ -81218,7 +81218,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 		}
 		t46 := int32(load32(mem, uint64(uint32(v2))+44))
 		var p47 int32
-		if t46 != i32(123248) {
+		if t46 != i32(123360) {
 			p47 = 1
 		}
 		v1 = p47
@@ -81259,7 +81259,7 @@ func (m *Module) _decode_fenced(v0, v1, v2 int32) {
 	}
 l0:
 	store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-	store32(mem, uint64(uint32(v2))+44, uint32(i32(123248)))
+	store32(mem, uint64(uint32(v2))+44, uint32(i32(123360)))
 	store32(mem, uint32(v2), uint32(i32(7)))
 	return
 l1:
@@ -81312,7 +81312,7 @@ l2:
 		v8 = t14 + i64(5)
 		if uint64(v8) > uint64(i64(6)) {
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(123248)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(123360)))
 			store32(mem, uint32(v2), uint32(i32(7)))
 			return
 		}
@@ -81328,19 +81328,19 @@ l2:
 		case 5:
 			store64(mem, uint64(uint32(v2))+24, uint64(v5))
 			store32(mem, uint32(v2), uint32(i32(1)))
-			t15 := m._is_text(v4, i32(81197))
+			t15 := m._is_text(v4, i32(81239))
 			mem = m.memory
 			mem[uint64(uint32(v2))+8] = byte(t15)
 			return
 		case 2:
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(54)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(123280)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(123392)))
 			store32(mem, uint32(v2), uint32(i32(7)))
 			return
 		case 1:
 			if v0 != i32(3) {
 				store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-				store32(mem, uint64(uint32(v2))+44, uint32(i32(123248)))
+				store32(mem, uint64(uint32(v2))+44, uint32(i32(123360)))
 				store32(mem, uint32(v2), uint32(i32(7)))
 				return
 			}
@@ -81360,7 +81360,7 @@ l9:
 		return
 	}
 	store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-	store32(mem, uint64(uint32(v2))+44, uint32(i32(123248)))
+	store32(mem, uint64(uint32(v2))+44, uint32(i32(123360)))
 	store32(mem, uint32(v2), uint32(i32(7)))
 }
 func (m *Module) _read_place(v0, v1, v2 int32) int32 {
@@ -81556,7 +81556,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 								goto l8
 							default:
 								store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-								store32(mem, uint64(uint32(v2))+44, uint32(i32(123248)))
+								store32(mem, uint64(uint32(v2))+44, uint32(i32(123360)))
 								v0 = i32(7)
 								store32(mem, uint32(v2), uint32(i32(7)))
 								goto l8
@@ -81729,7 +81729,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 								goto l26
 							}
 							t33 := int32(load32(mem, uint64(uint32(v1))+28))
-							t34 := m._strcmp(t33, i32(76543))
+							t34 := m._strcmp(t33, i32(76625))
 							mem = m.memory
 							if t34 != 0 {
 								goto l26
@@ -81745,7 +81745,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 						}
 					l26:
 						store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-						store32(mem, uint64(uint32(v2))+44, uint32(i32(123248)))
+						store32(mem, uint64(uint32(v2))+44, uint32(i32(123360)))
 						v0 = i32(7)
 						store32(mem, uint32(v2), uint32(i32(7)))
 						v1 = i32(0)
@@ -81773,7 +81773,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 				goto l2
 			}
 			t4 := int32(load32(mem, uint64(uint32(v1))+28))
-			t5 := m._rlk_reply_denies(t4, i32(117854))
+			t5 := m._rlk_reply_denies(t4, i32(117966))
 			mem = m.memory
 			if t5 == 0 {
 				goto l2
@@ -81822,7 +81822,7 @@ func (m *Module) _rlk_target_of(v0, v1 int32) {
 	t8 := int32(load32(mem, uint64(uint32(v1))+9292))
 	t9 := v0
 	v3 = t8
-	p10 := i32(119641)
+	p10 := i32(119753)
 	if v3 != 0 {
 		p10 = v3<<6 + v1 + i32(8198)
 	}
@@ -81867,7 +81867,7 @@ func (m *Module) _rlk_dial_failed(v0, v1 int32) {
 	v2 = t0 - i32(16)
 	m.___stack_pointer = v2
 	mem := m.memory
-	t1 := int32(load32(mem, uint32(m.___tls_base+i32(139064))))
+	t1 := int32(load32(mem, uint32(m.___tls_base+i32(139192))))
 	t2 := _rlk_errno_code(t1)
 	mem = m.memory
 	v3 = t2
@@ -81881,7 +81881,7 @@ func (m *Module) _rlk_dial_failed(v0, v1 int32) {
 			goto l1
 		}
 	l0:
-		t4 := int32(load32(mem, uint32(m.___tls_base+i32(139064))))
+		t4 := int32(load32(mem, uint32(m.___tls_base+i32(139192))))
 		t5 := m._strerror(t4)
 		mem = m.memory
 		v0 = t5
@@ -81899,7 +81899,7 @@ func (m *Module) _rlk_dial(v0, v1 int32) int32 {
 	v3 = m.___tls_base
 	_rlk_socket_prepare()
 	mem := m.memory
-	store32(mem, uint32(v3+i32(139064)), uint32(i32(0)))
+	store32(mem, uint32(v3+i32(139192)), uint32(i32(0)))
 	{
 		{
 			t1 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -81921,7 +81921,7 @@ func (m *Module) _rlk_dial(v0, v1 int32) int32 {
 		v0 = t6
 	}
 l1:
-	t7 := int32(load32(mem, uint32(m.___tls_base+i32(139064))))
+	t7 := int32(load32(mem, uint32(m.___tls_base+i32(139192))))
 	v4 = t7
 	{
 		t8 := _rlk_hiredis_version_matches(v0, v1+i32(4), i32(192))
@@ -81937,7 +81937,7 @@ l1:
 				mem = m.memory
 				goto l4
 			}
-			store32(mem, uint32(m.___tls_base+i32(139064)), uint32(v4))
+			store32(mem, uint32(m.___tls_base+i32(139192)), uint32(v4))
 			t10 := _rlk_errno_code(v4)
 			mem = m.memory
 			v3 = t10
@@ -81951,7 +81951,7 @@ l1:
 					goto l7
 				}
 			l6:
-				t12 := int32(load32(mem, uint32(m.___tls_base+i32(139064))))
+				t12 := int32(load32(mem, uint32(m.___tls_base+i32(139192))))
 				t13 := m._strerror(t12)
 				mem = m.memory
 				v4 = t13
@@ -82038,7 +82038,7 @@ func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 	var v3 int32
 	mem := m.memory
 	store32(mem, uint64(uint32(v2))+4, uint32(i32(80374)))
-	store32(mem, uint32(v2), uint32(i32(75041)))
+	store32(mem, uint32(v2), uint32(i32(75123)))
 	v3 = i32(2)
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+8))
@@ -82046,7 +82046,7 @@ func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 		if t1 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v2))+8, uint32(i32(76573)))
+		store32(mem, uint64(uint32(v2))+8, uint32(i32(76655)))
 		t2 := int32(load32(mem, uint64(uint32(v0))+4))
 		t3 := v2
 		v3 = t2
@@ -82062,7 +82062,7 @@ func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 	}
 l0:
 	v2 = v2 + v3<<2
-	store32(mem, uint32(v2), uint32(i32(76970)))
+	store32(mem, uint32(v2), uint32(i32(77052)))
 	store32(mem, uint32(v2+i32(4)), uint32(v1))
 	return v3 + i32(2)
 }
@@ -82073,7 +82073,7 @@ func (m *Module) _rlk_dial_auth_args(v0, v1 int32) int32 {
 		t0 := int32(load32(mem, uint64(uint32(v0))+8))
 		t1 := int32(mem[uint32(t0)])
 		if t1 != 0 {
-			store32(mem, uint32(v1), uint32(i32(76573)))
+			store32(mem, uint32(v1), uint32(i32(76655)))
 			v2 = i32(1)
 			{
 				t2 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -82104,7 +82104,7 @@ func (m *Module) _rlk_dial_lacks_hello(v0 int32) int32 {
 		t1 := int32(load32(m.memory, uint64(uint32(v0))+28))
 		v2 = t1
 		v3 = i32(0)
-		v0 = i32(123344)
+		v0 = i32(123456)
 	l1:
 		{
 			t2 := int32(load32(m.memory, uint32(v0)))
@@ -82157,7 +82157,7 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 			}
 			m._rlk_server_error_quote(v5+i32(24), v7, v0+i32(24))
 			mem = m.memory
-			v1 = i32(119641)
+			v1 = i32(119753)
 			v2 = i32(40497)
 			goto l1
 		}
@@ -82170,12 +82170,12 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 			m._rlk_node_error_of_tls(v5+i32(24), v3+i32(24))
 			mem = m.memory
 			t6 := int32(mem[uint64(uint32(v0))+20])
-			p7 := i32(74565)
+			p7 := i32(74647)
 			if t6 != 0 {
 				p7 = i32(40497)
 			}
 			v2 = p7
-			v1 = i32(119641)
+			v1 = i32(119753)
 			goto l1
 		}
 	l2:
@@ -82190,7 +82190,7 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 		mem = m.memory
 		t10 := int32(load32(mem, uint64(uint32(v1))+4))
 		v7 = t10
-		v1 = i32(119641)
+		v1 = i32(119753)
 		{
 			t11 := int32(mem[uint64(uint32(v0))+20])
 			if t11 != 0 {
@@ -82247,11 +82247,11 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 				if t18 != 0 {
 					goto l8
 				}
-				v1 = i32(88404)
+				v1 = i32(88446)
 				goto l3
 			}
 		l8:
-			v1 = i32(119641)
+			v1 = i32(119753)
 		}
 	l3:
 		if v7 != i32(4) {
@@ -82264,7 +82264,7 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 		t19 := int32(mem[uint32(v3+i32(28))])
 		p20 := i32(40497)
 		if t19 != 0 {
-			p20 = i32(74565)
+			p20 = i32(74647)
 		}
 		v2 = p20
 	}
@@ -82567,7 +82567,7 @@ func (m *Module) _rlk_wire_script(v0 int32) int32 {
 			if uint32(v2) >= uint32(i32(9)) {
 				goto l0
 			}
-			t29 := int32(load32(mem, uint32(v2<<2+i32(123396))))
+			t29 := int32(load32(mem, uint32(v2<<2+i32(123508))))
 			return t29
 		}
 	l17:
@@ -82580,7 +82580,7 @@ func (m *Module) _rlk_wire_script(v0 int32) int32 {
 			if uint32(v2) >= uint32(i32(6)) {
 				goto l0
 			}
-			t31 := int32(load32(mem, uint32(v2<<2+i32(123432))))
+			t31 := int32(load32(mem, uint32(v2<<2+i32(123544))))
 			return t31
 		}
 	l18:
@@ -83099,7 +83099,7 @@ func (m *Module) _rlk_encode_get(v0, v1, v2 int32) {
 	m.___stack_pointer = v3
 	mem := m.memory
 	store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
-	store32(mem, uint64(uint32(v3))+20, uint32(i32(74501)))
+	store32(mem, uint64(uint32(v3))+20, uint32(i32(74583)))
 	store32(mem, uint64(uint32(v3))+16, uint32(v2))
 	store32(mem, uint64(uint32(v3))+12, uint32(i32(1)))
 	t1 := m._strlen(v1)
@@ -83196,13 +83196,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				}
 				store32(mem, uint64(uint32(t5))+108, uint32(p4))
 				t7 := v3
-				p6 := i32(76526)
+				p6 := i32(76608)
 				if v5 != 0 {
-					p6 = i32(79022)
+					p6 = i32(79104)
 				}
 				store32(mem, uint64(uint32(t7))+20, uint32(p6))
 				t8 := v3 + i32(112)
-				v6 = i32(128928) + v4<<4
+				v6 = i32(129056) + v4<<4
 				p9 := v6
 				if v5 != 0 {
 					p9 = v6 + i32(4)
@@ -83495,9 +83495,9 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 					goto l24
 				case 0:
 					t65 := int32(load32(mem, uint32(v1)))
-					p66 := i32(88350)
+					p66 := i32(88392)
 					if t65 == i32(2) {
-						p66 = i32(83820)
+						p66 = i32(83862)
 					}
 					v11 = p66
 					v2 = i32(1)
@@ -83612,25 +83612,25 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 					t84 := int32(mem[uint64(uint32(v1))+58])
 					if t84 != i32(2) {
 						store32(mem, uint64(uint32(v3))+8, uint32(i32(1)))
-						store32(mem, uint64(uint32(v3))+20, uint32(i32(76910)))
+						store32(mem, uint64(uint32(v3))+20, uint32(i32(76992)))
 						v2 = i32(4)
 						v6 = i32(0)
 						goto l40
 					}
-					store32(mem, uint32(v3+i32(24)), uint32(i32(73258)))
+					store32(mem, uint32(v3+i32(24)), uint32(i32(73340)))
 					store64(mem, uint32(v3+i32(112)), uint64(i64(0x400000004)))
-					store32(mem, uint32(v3+i32(28)), uint32(i32(76960)))
+					store32(mem, uint32(v3+i32(28)), uint32(i32(77042)))
 					store32(mem, uint32(v3+i32(32)), uint32(i32(59108)))
 					v2 = i32(6)
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(6)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(74483)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(74565)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(4)))
 					v6 = i32(3)
 					goto l40
 				case 0:
 					store32(mem, uint32(v3+i32(24)), uint32(v2+i32(68)))
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(4)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(75395)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(75477)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(2)))
 					t85 := int32(load32(mem, uint64(uint32(v2))+64))
 					v2 = t85
@@ -83641,7 +83641,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
 					t86 := int32(load32(mem, uint64(uint32(v2))+64))
 					store32(mem, uint32(v3+i32(112)), uint32(t86))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(74490)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(74572)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(2)))
 					{
 						{
@@ -83681,8 +83681,8 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 					t97 := int32(load32(mem, uint64(uint32(v1))+12))
 					store32(mem, uint32(v3+i32(116)), uint32(t97))
 					store32(mem, uint32(v3+i32(28)), uint32(v2))
-					store32(mem, uint32(v3+i32(32)), uint32(i32(72980)))
-					store32(mem, uint32(v3+i32(36)), uint32(i32(72977)))
+					store32(mem, uint32(v3+i32(32)), uint32(i32(73062)))
+					store32(mem, uint32(v3+i32(36)), uint32(i32(73059)))
 					store64(mem, uint32(v3+i32(120)), uint64(i64(0x200000002)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(5)))
 					store32(mem, uint64(uint32(v3))+340, uint32(i32(1)))
@@ -83776,7 +83776,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(v3+i32(8)+v6<<2+i32(100)), uint32(v2))
 				goto l50
 			}
-			m.___assert_fail(i32(59069), i32(71960), i32(548), i32(67243))
+			m.___assert_fail(i32(59069), i32(72001), i32(548), i32(67243))
 			mem = m.memory
 			panic("unreachable")
 		l34:
@@ -83789,13 +83789,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(t112))+108, uint32(p111))
 			t114 := v3
-			p113 := i32(76526)
+			p113 := i32(76608)
 			if v5 != 0 {
-				p113 = i32(79022)
+				p113 = i32(79104)
 			}
 			store32(mem, uint64(uint32(t114))+20, uint32(p113))
 			t115 := v3 + i32(112)
-			v6 = i32(128928) + v4<<4
+			v6 = i32(129056) + v4<<4
 			p116 := v6
 			if v5 != 0 {
 				p116 = v6 + i32(4)
@@ -84450,9 +84450,9 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 					}
 					v2 = v3 + i32(8) + v13<<2
 					t223 := v2 + i32(12)
-					p222 := i32(88350)
+					p222 := i32(88392)
 					if v11 == i32(2) {
-						p222 = i32(83820)
+						p222 = i32(83862)
 					}
 					store32(mem, uint32(t223), uint32(p222))
 					store32(mem, uint32(v2+i32(100)), uint32(i32(1)))
@@ -84499,7 +84499,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				mem = m.memory
 				m._add_number(v3+i32(8), i64(86400000))
 				mem = m.memory
-				v2 = i32(83820)
+				v2 = i32(83862)
 				{
 					t231 := int32(load32(mem, uint32(v1)))
 					switch t231 + i32(-2) {
@@ -84507,7 +84507,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 						goto l102
 					default:
 						t232 := int32(mem[uint64(uint32(v1))+55])
-						p233 := i32(88350)
+						p233 := i32(88392)
 						if t232 != 0 {
 							p233 = i32(80227)
 						}
@@ -84553,7 +84553,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 	l105:
 		memory_zero(mem, uint32(v3+i32(44)), uint32(i32(400)))
 		store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
-		store32(mem, uint64(uint32(v3))+20, uint32(i32(74490)))
+		store32(mem, uint64(uint32(v3))+20, uint32(i32(74572)))
 		store32(mem, uint64(uint32(v3))+16, uint32(i32(59148)))
 		store32(mem, uint64(uint32(v3))+12, uint32(v6))
 		t240 := m._strlen(v2)
@@ -84562,9 +84562,9 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 		store32(mem, uint32(v3+i32(24)), uint32(v2))
 		store32(mem, uint32(v3+i32(28)), uint32(i32(59141)))
 		store64(mem, uint32(v3+i32(116)), uint64(i64(0x20000000d)))
-		store32(mem, uint32(v3+i32(32)), uint32(i32(72980)))
-		store32(mem, uint32(v3+i32(36)), uint32(i32(72977)))
-		store32(mem, uint32(v3+i32(40)), uint32(i32(83820)))
+		store32(mem, uint32(v3+i32(32)), uint32(i32(73062)))
+		store32(mem, uint32(v3+i32(36)), uint32(i32(73059)))
+		store32(mem, uint32(v3+i32(40)), uint32(i32(83862)))
 		store64(mem, uint32(v3+i32(124)), uint64(i64(0x100000002)))
 		store32(mem, uint64(uint32(v3))+8, uint32(i32(6)))
 		m._put_all(v0, v3+i32(8))
@@ -84651,40 +84651,40 @@ func (m *Module) _add_ticket(v0, v1 int32) {
 	t19 := int32(load32(mem, uint64(uint32(t18))+8))
 	t20 := v0 + i32(391)
 	v2 = t19
-	t21 := int32(mem[uint32(v2&i32(15)+i32(123376))])
+	t21 := int32(mem[uint32(v2&i32(15)+i32(123488))])
 	mem[uint32(t20)] = byte(t21)
-	t22 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(123376))])
+	t22 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(123488))])
 	mem[uint32(v0+i32(384))] = byte(t22)
-	t23 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(123376))])
+	t23 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(123488))])
 	mem[uint32(v0+i32(390))] = byte(t23)
-	t24 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(123376))])
+	t24 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(123488))])
 	mem[uint32(v0+i32(389))] = byte(t24)
-	t25 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(123376))])
+	t25 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(123488))])
 	mem[uint32(v0+i32(388))] = byte(t25)
-	t26 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(123376))])
+	t26 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(123488))])
 	mem[uint32(v0+i32(387))] = byte(t26)
-	t27 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(123376))])
+	t27 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(123488))])
 	mem[uint32(v0+i32(386))] = byte(t27)
-	t28 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(123376))])
+	t28 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(123488))])
 	mem[uint32(v0+i32(385))] = byte(t28)
 	t29 := int32(load32(mem, uint32(v1+i32(40))))
 	t30 := v0 + i32(399)
 	v2 = t29
-	t31 := int32(mem[uint32(v2&i32(15)+i32(123376))])
+	t31 := int32(mem[uint32(v2&i32(15)+i32(123488))])
 	mem[uint32(t30)] = byte(t31)
-	t32 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(123376))])
+	t32 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(123488))])
 	mem[uint32(v0+i32(392))] = byte(t32)
-	t33 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(123376))])
+	t33 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(123488))])
 	mem[uint32(v0+i32(398))] = byte(t33)
-	t34 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(123376))])
+	t34 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(123488))])
 	mem[uint32(v0+i32(397))] = byte(t34)
-	t35 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(123376))])
+	t35 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(123488))])
 	mem[uint32(v0+i32(396))] = byte(t35)
-	t36 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(123376))])
+	t36 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(123488))])
 	mem[uint32(v0+i32(395))] = byte(t36)
-	t37 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(123376))])
+	t37 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(123488))])
 	mem[uint32(v0+i32(394))] = byte(t37)
-	t38 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(123376))])
+	t38 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(123488))])
 	mem[uint32(v0+i32(393))] = byte(t38)
 	v2 = v0 + i32(336)
 	{
@@ -84848,9 +84848,9 @@ l0:
 		store64(mem, uint64(uint32(v2))+8, uint64(i64(2)))
 		store32(mem, uint64(uint32(v2))+340, uint32(i32(0)))
 		t10 := v2
-		p9 := i32(74490)
+		p9 := i32(74572)
 		if v4 != 0 {
-			p9 = i32(74501)
+			p9 = i32(74583)
 		}
 		store32(mem, uint64(uint32(t10))+20, uint32(p9))
 		{
@@ -84904,8 +84904,8 @@ l0:
 			default:
 				goto l1
 			case 0, 2:
-				store32(mem, uint32(v2+i32(32)), uint32(i32(72980)))
-				store32(mem, uint32(v2+i32(36)), uint32(i32(72977)))
+				store32(mem, uint32(v2+i32(32)), uint32(i32(73062)))
+				store32(mem, uint32(v2+i32(36)), uint32(i32(73059)))
 				store64(mem, uint32(v2+i32(120)), uint64(i64(0x200000002)))
 				store32(mem, uint64(uint32(v2))+8, uint32(i32(5)))
 				store32(mem, uint64(uint32(v2))+340, uint32(i32(1)))
@@ -84997,10 +84997,10 @@ l0:
 				goto l16
 			case 1:
 				store32(mem, uint32(v2+i32(120)), uint32(i32(4)))
-				store32(mem, uint32(v2+i32(32)), uint32(i32(75005)))
+				store32(mem, uint32(v2+i32(32)), uint32(i32(75087)))
 				store32(mem, uint32(v2+i32(124)), uint32(v6))
 				store32(mem, uint32(v2+i32(36)), uint32(v4))
-				store32(mem, uint32(v2+i32(40)), uint32(i32(72977)))
+				store32(mem, uint32(v2+i32(40)), uint32(i32(73059)))
 				store32(mem, uint32(v2+i32(128)), uint32(i32(2)))
 				store32(mem, uint64(uint32(v2))+8, uint32(i32(6)))
 				store32(mem, uint64(uint32(v2))+340, uint32(i32(1)))
@@ -85102,13 +85102,13 @@ l0:
 				store32(mem, uint32(v2+i32(8)+v3+i32(100)), uint32(v1))
 				t53 := v6
 				v3 = v4 + i32(1)
-				store32(mem, uint32(t53+v3<<2), uint32(i32(74501)))
+				store32(mem, uint32(t53+v3<<2), uint32(i32(74583)))
 				store32(mem, uint64(uint32(v2))+8, uint32(v4+i32(2)))
 				v1 = i32(3)
 				goto l16
 			case 4:
 				store32(mem, uint32(v2+i32(120)), uint32(i32(4)))
-				store32(mem, uint32(v2+i32(32)), uint32(i32(75005)))
+				store32(mem, uint32(v2+i32(32)), uint32(i32(75087)))
 				store32(mem, uint64(uint32(v2))+8, uint32(i32(4)))
 				{
 					t54 := int32(mem[uint64(uint32(v1))+57])
@@ -85117,7 +85117,7 @@ l0:
 					}
 					store32(mem, uint32(v2+i32(124)), uint32(v6))
 					store32(mem, uint32(v2+i32(36)), uint32(v4))
-					store32(mem, uint32(v2+i32(40)), uint32(i32(75392)))
+					store32(mem, uint32(v2+i32(40)), uint32(i32(75474)))
 					store32(mem, uint64(uint32(v2))+8, uint32(i32(6)))
 					v1 = i32(7)
 					v3 = i32(5)
@@ -85144,8 +85144,8 @@ l0:
 				store32(mem, uint32(v2+i32(124)), uint32(v6))
 				store32(mem, uint32(v2+i32(36)), uint32(v4))
 				store32(mem, uint32(v2+i32(128)), uint32(i32(4)))
-				store32(mem, uint32(v2+i32(40)), uint32(i32(74512)))
-				store32(mem, uint32(v2+i32(44)), uint32(i32(83820)))
+				store32(mem, uint32(v2+i32(40)), uint32(i32(74594)))
+				store32(mem, uint32(v2+i32(44)), uint32(i32(83862)))
 				store32(mem, uint64(uint32(v2))+8, uint32(i32(7)))
 				v1 = i32(1)
 				v3 = i32(6)
@@ -85188,10 +85188,10 @@ func (m *Module) _rlk_exchange_send(v0, v1 int32) int32 {
 		v3 = t3
 	}
 l0:
-	store32(mem, uint64(uint32(v2))+40, uint32(i32(83820)))
-	t4 := int32(load32(mem, uint64(uint32(i32(128928)))+64))
+	store32(mem, uint64(uint32(v2))+40, uint32(i32(83862)))
+	t4 := int32(load32(mem, uint64(uint32(i32(129056)))+64))
 	store32(mem, uint64(uint32(v2))+36, uint32(t4))
-	store32(mem, uint64(uint32(v2))+32, uint32(i32(76526)))
+	store32(mem, uint64(uint32(v2))+32, uint32(i32(76608)))
 	{
 		{
 			t5 := int32(load32(mem, uint64(uint32(v0))+11996))
@@ -85215,7 +85215,7 @@ l2:
 	v5 = t8
 	store32(mem, uint64(uint32(t9))+64, uint32(v5+i32(328)))
 	t10 := int32(mem[uint64(uint32(v5))+513])
-	t11 := int32(load32(mem, uint32(v3<<3|t10<<2+i32(123456))))
+	t11 := int32(load32(mem, uint32(v3<<3|t10<<2+i32(123568))))
 	store32(mem, uint64(uint32(v2))+68, uint32(t11))
 	store32(mem, uint64(uint32(v2))+72, uint32(v2+i32(96)))
 	store32(mem, uint64(uint32(v2))+76, uint32(v2+i32(80)))
@@ -85415,12 +85415,12 @@ func (m *Module) _rlk_group_name_master(v0, v1 int32) {
 					mem = m.memory
 					v0 = t5
 					store32(mem, uint32(v2+i32(16)), uint32(v4))
-					store32(mem, uint32(v2), uint32(i32(118794)))
+					store32(mem, uint32(v2), uint32(i32(118906)))
 					store32(mem, uint64(uint32(v2))+4, uint32(i32(48)))
 					t7 := v2
-					p6 := i32(119641)
+					p6 := i32(119753)
 					if uint32(v0) > uint32(i32(48)) {
-						p6 = i32(90281)
+						p6 = i32(90323)
 					}
 					store32(mem, uint64(uint32(t7))+12, uint32(p6))
 					store32(mem, uint64(uint32(v2))+8, uint32(v2+i32(224)))
@@ -85626,7 +85626,7 @@ l4:
 			store32(mem, uint64(uint32(v3))+8, uint32(i32(64)))
 			store32(mem, uint64(uint32(v3))+4, uint32(v8))
 			store32(mem, uint32(v3), uint32(v7))
-			m._rlk_node_error_set(v2, i32(58), i32(71571), v3)
+			m._rlk_node_error_set(v2, i32(58), i32(71612), v3)
 			mem = m.memory
 			goto l10
 		}
@@ -85780,32 +85780,32 @@ func (m *Module) _add_witness(v0, v1 int32) {
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(304)
 	m.___stack_pointer = v2
-	v3 = i32(119641)
+	v3 = i32(119753)
 	mem := m.memory
 	{
 		t1 := int32(mem[uint64(uint32(v1))+564])
 		if t1 != 0 {
 			goto l0
 		}
-		v3 = i32(119641)
+		v3 = i32(119753)
 		t2 := int32(mem[uint64(uint32(v1))+560])
 		if t2 != 0 {
 			goto l0
 		}
-		v3 = i32(118794)
+		v3 = i32(118906)
 		{
 			t3 := int32(load32(mem, uint64(uint32(v1))+572))
 			switch t3 + i32(-2) {
 			case 0, 3, 5, 7, 9, 12, 29, 57:
 				goto l0
 			default:
-				v3 = i32(119641)
+				v3 = i32(119753)
 			}
 		}
 	}
 l0:
 	v0 = v0 + i32(4)
-	_ = m._rlk_append(v0, i32(192), i32(79413), i32(0))
+	_ = m._rlk_append(v0, i32(192), i32(79495), i32(0))
 	mem = m.memory
 	t5 := int32(load32(mem, uint32(v1+i32(300))))
 	m._rlk_address_show(v2+i32(32), v1+i32(44), t5)
@@ -85817,9 +85817,9 @@ l0:
 	store32(mem, uint32(v2), uint32(v3))
 	store32(mem, uint64(uint32(v2))+4, uint32(i32(48)))
 	t8 := v2
-	p7 := i32(119641)
+	p7 := i32(119753)
 	if uint32(v4) > uint32(i32(48)) {
-		p7 = i32(90281)
+		p7 = i32(90323)
 	}
 	store32(mem, uint64(uint32(t8))+12, uint32(p7))
 	store32(mem, uint64(uint32(v2))+8, uint32(v2+i32(32)))
@@ -86036,7 +86036,7 @@ l23:
 				if v5 != i32(0) {
 					p42 = 1
 				}
-				m._rlk_group_init(t39, t40, i32(123480), t41, p42)
+				m._rlk_group_init(t39, t40, i32(123592), t41, p42)
 				mem = m.memory
 				store32(mem, uint64(uint32(v6))+3796, uint32(v0))
 				t43 := int32(load32(mem, uint64(uint32(v0))+324))
@@ -86528,7 +86528,7 @@ func (m *Module) _rlk_hash_tag_check(v0, v1 int32) int32 {
 		if uint32(t2) > uint32(i32(1)) {
 			goto l0
 		}
-		v2 = i32(117493)
+		v2 = i32(117605)
 		t3 := int32(mem[uint32(v1)])
 		v3 = t3
 		if v3 == 0 {
@@ -86576,7 +86576,7 @@ func (m *Module) _rlk_hash_tag_check(v0, v1 int32) int32 {
 			}
 		l2:
 		}
-		p11 := i32(117493)
+		p11 := i32(117605)
 		if uint32(v1) > uint32(v0+i32(1)) {
 			p11 = i32(0)
 		}
@@ -86591,7 +86591,7 @@ func (m *Module) _rlk_hash_tag_init(v0, v1, v2, v3, v4 int32) {
 	v5 = t0 - i32(16)
 	m.___stack_pointer = v5
 	v6 = i32(0)
-	v7 = i32(119641)
+	v7 = i32(119753)
 	mem := m.memory
 	{
 		{
@@ -86658,7 +86658,7 @@ func (m *Module) _rlk_hash_tag_init(v0, v1, v2, v3, v4 int32) {
 			}
 		}
 	l2:
-		t10 := int32(load32(mem, uint32(v2<<2+i32(123508))))
+		t10 := int32(load32(mem, uint32(v2<<2+i32(123620))))
 		v7 = t10
 		v8 = v7
 	}
@@ -86967,9 +86967,9 @@ func (m *Module) _rlk_group_find_missing(v0, v1 int32) {
 					store32(mem, uint64(uint32(v2))+4, uint32(v14))
 					t15 := int32(mem[uint64(uint32(v2))+16])
 					t17 := v2
-					p16 := i32(119641)
+					p16 := i32(119753)
 					if t15 != 0 {
-						p16 = i32(119151)
+						p16 = i32(119263)
 					}
 					store32(mem, uint32(t17), uint32(p16))
 					_ = m._rlk_append(v8, i32(328), i32(50102), v2)
@@ -87379,8 +87379,8 @@ func (m *Module) _rlk_term_record_identify(v0 int32) {
 			goto l0
 		}
 		store32(mem, uint32(v0+i32(10064)), uint32(i32(141)))
-		store32(mem, uint64(uint32(v1))+12, uint32(i32(74753)))
-		store32(mem, uint64(uint32(v1))+8, uint32(i32(74787)))
+		store32(mem, uint64(uint32(v1))+12, uint32(i32(74835)))
+		store32(mem, uint64(uint32(v1))+8, uint32(i32(74869)))
 		m._rlk_link_ask(v0, i32(133), i32(2), v1+i32(8), i32(0))
 	}
 l0:
@@ -87500,15 +87500,15 @@ func (m *Module) _rlk_term_record_write(v0, v1 int32) {
 		_ = m._snprintf(v2+i32(304), i32(1078), i32(58311), v2+i32(80))
 		mem = m.memory
 		store32(mem, uint32(v0+i32(10060)), uint32(v1))
-		t9 := int32(load32(mem, uint64(uint32(i32(128928)))+304))
+		t9 := int32(load32(mem, uint64(uint32(i32(129056)))+304))
 		store32(mem, uint64(uint32(v2))+92, uint32(t9))
-		store32(mem, uint64(uint32(v2))+88, uint32(i32(76526)))
+		store32(mem, uint64(uint32(v2))+88, uint32(i32(76608)))
 		t10 := int32(load32(mem, uint64(uint32(v2))+1392))
 		store32(mem, uint64(uint32(v2))+104, uint32(t10))
 		t11 := int64(load64(mem, uint64(uint32(v2))+1416))
 		store64(mem, uint64(uint32(v2))+64, uint64(t11))
 		store32(mem, uint64(uint32(v2))+100, uint32(v2+i32(304)))
-		store32(mem, uint64(uint32(v2))+96, uint32(i32(83820)))
+		store32(mem, uint64(uint32(v2))+96, uint32(i32(83862)))
 		_ = m._snprintf(v2+i32(176), i32(24), i32(40100), v2+i32(64))
 		mem = m.memory
 		t13 := int64(load64(mem, uint64(uint32(v2))+136))
@@ -87523,9 +87523,9 @@ func (m *Module) _rlk_term_record_write(v0, v1 int32) {
 		t16 := int64(load64(mem, uint64(uint32(v2))+144))
 		store64(mem, uint64(uint32(v2))+32, uint64(t16))
 		t18 := v2
-		p17 := i32(88350)
+		p17 := i32(88392)
 		if v1 != 0 {
-			p17 = i32(83820)
+			p17 = i32(83862)
 		}
 		store32(mem, uint64(uint32(t18))+116, uint32(p17))
 		v1 = v2 + i32(224)
@@ -87546,9 +87546,9 @@ func (m *Module) _rlk_term_record_write(v0, v1 int32) {
 		store32(mem, uint64(uint32(v2))+128, uint32(v1))
 		t24 := int32(mem[uint64(uint32(v2))+168])
 		t26 := v2
-		p25 := i32(88350)
+		p25 := i32(88392)
 		if t24 != 0 {
-			p25 = i32(83820)
+			p25 = i32(83862)
 		}
 		store32(mem, uint64(uint32(t26))+132, uint32(p25))
 		m._rlk_link_ask(v0, i32(142), i32(12), v2+i32(88), i32(0))
@@ -87558,8 +87558,8 @@ func (m *Module) _rlk_term_record_write(v0, v1 int32) {
 			goto l1
 		}
 		store32(mem, uint32(v0+i32(10064)), uint32(i32(141)))
-		store32(mem, uint64(uint32(v2))+1660, uint32(i32(74753)))
-		store32(mem, uint64(uint32(v2))+1656, uint32(i32(74787)))
+		store32(mem, uint64(uint32(v2))+1660, uint32(i32(74835)))
+		store32(mem, uint64(uint32(v2))+1656, uint32(i32(74869)))
 		m._rlk_link_ask(v0, i32(133), i32(2), v2+i32(1656), i32(0))
 	}
 l1:
@@ -87659,7 +87659,7 @@ func (m *Module) _rlk_term_record_check(v0 int32) {
 	m.___stack_pointer = v1
 	mem := m.memory
 	store32(mem, uint64(uint32(v1))+12, uint32(i32(57668)))
-	store32(mem, uint64(uint32(v1))+8, uint32(i32(75123)))
+	store32(mem, uint64(uint32(v1))+8, uint32(i32(75205)))
 	t1 := int32(load32(mem, uint32(v0)))
 	m._rlk_encode_args(t1+i32(48), i32(2), v1+i32(8), i32(0))
 	mem = m.memory
@@ -87712,7 +87712,7 @@ func (m *Module) _on_read(v0, v1, v2 int32) {
 					goto l1
 				}
 				t5 := int32(load32(mem, uint64(uint32(v1))+28))
-				t6 := m._rlk_wire_is_error(t5, i32(78609))
+				t6 := m._rlk_wire_is_error(t5, i32(78691))
 				mem = m.memory
 				v0 = t6 ^ i32(1)
 				goto l2
@@ -87729,7 +87729,7 @@ func (m *Module) _on_read(v0, v1, v2 int32) {
 		t8 := int32(mem[uint64(uint32(v0))+10056])
 		store32(mem, uint64(uint32(v3))+8, uint32(t8))
 		store64(mem, uint32(v3), uint64(v7))
-		_ = m._snprintf(v3+i32(16), i32(48), i32(71562), v3)
+		_ = m._snprintf(v3+i32(16), i32(48), i32(71603), v3)
 		if v6 != 0 {
 			goto l3
 		}
@@ -87764,7 +87764,7 @@ func (m *Module) _rlk_read_sentinel_id(v0, v1 int32) int32 {
 		t2 := int32(load32(mem, uint64(uint32(v1))+28))
 		memory_copy(mem, uint32(v0), uint32(t2), uint32(v3))
 		mem[uint32(v0+v3)] = byte(i32(0))
-		t3 := m._strspn(v0, i32(72556))
+		t3 := m._strspn(v0, i32(72638))
 		var p4 int32
 		if t3 == v3 {
 			p4 = 1
@@ -87827,7 +87827,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 				}
 			l3:
 				v6 = i32(0)
-				v7 = i32(119641)
+				v7 = i32(119753)
 			l4:
 				if uint32(v2) >= uint32(i32(2)) {
 					v4 = i32(1)
@@ -87968,7 +87968,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 											}
 										l22:
 											v5 = i32(0)
-											v6 = i32(119641)
+											v6 = i32(119753)
 										l23:
 											v3 = i32(1)
 										l28:
@@ -88008,7 +88008,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 											}
 										l26:
 											v4 = i32(0)
-											v3 = i32(119641)
+											v3 = i32(119753)
 										l27:
 											{
 												if uint32(v5+i32(-1)) > uint32(i32(254)) {
@@ -88016,7 +88016,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 												}
 												memory_copy(mem, uint32(v7), uint32(v6), uint32(v5))
 												mem[uint32(v0+v5+i32(100))] = byte(i32(0))
-												t49 := m._strspn(v7, i32(118399))
+												t49 := m._strspn(v7, i32(118511))
 												mem = m.memory
 												if t49 != v5 {
 													goto l29
@@ -88184,8 +88184,8 @@ func (m *Module) _rlk_read_sentinel_address(v0, v1 int32) int32 {
 			goto l0
 		}
 		v5 = i32(0)
-		v4 = i32(119641)
-		v6 = i32(119641)
+		v4 = i32(119753)
+		v6 = i32(119753)
 		v7 = i32(0)
 		{
 			t4 := int32(load32(mem, uint64(uint32(v1))+40))
@@ -88221,7 +88221,7 @@ func (m *Module) _rlk_read_sentinel_address(v0, v1 int32) int32 {
 			}
 			memory_copy(mem, uint32(v3), uint32(v6), uint32(v7))
 			mem[uint32(v0+v7+i32(100))] = byte(i32(0))
-			t13 := m._strspn(v3, i32(118399))
+			t13 := m._strspn(v3, i32(118511))
 			mem = m.memory
 			if t13 != v7 {
 				goto l3
@@ -88363,10 +88363,10 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 					}
 				l4:
 					v18 = i32(0)
-					v19 = i32(119641)
+					v19 = i32(119753)
 				l5:
 					v20 = i32(0)
-					v21 = i32(119641)
+					v21 = i32(119753)
 					{
 						if v15 != 0 {
 							goto l7
@@ -88416,7 +88416,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 					}
 					memory_copy(mem, uint32(v6), uint32(v19), uint32(v18))
 					mem[uint32(v3+i32(8)+v18+i32(44))] = byte(i32(0))
-					t28 := m._strspn(v6, i32(118399))
+					t28 := m._strspn(v6, i32(118511))
 					mem = m.memory
 					if t28 != v18 {
 						goto l2
@@ -88587,7 +88587,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 						t57 := int32(load32(mem, uint64(uint32(v4))+28))
 						memory_copy(mem, uint32(v3+i32(8)), uint32(t57), uint32(v16))
 						mem[uint32(v3+i32(8)+v16)] = byte(i32(0))
-						t58 := m._strspn(v3+i32(8), i32(72556))
+						t58 := m._strspn(v3+i32(8), i32(72638))
 						mem = m.memory
 						if t58 != v16 {
 							goto l13
@@ -88859,7 +88859,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 				}
 				memory_copy(mem, uint32(v4+i32(8)), uint32(v12), uint32(v16))
 				mem[uint32(v4+i32(8)+v16)] = byte(i32(0))
-				t53 := m._strspn(v4+i32(8), i32(72556))
+				t53 := m._strspn(v4+i32(8), i32(72638))
 				mem = m.memory
 				if t53 != v16 {
 					goto l2
@@ -89116,7 +89116,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 							}
 							memory_copy(mem, uint32(v11), uint32(int32(v34)), uint32(v19))
 							mem[uint32(v4+i32(8)+v19+i32(304))] = byte(i32(0))
-							t102 := m._strspn(v11, i32(118399))
+							t102 := m._strspn(v11, i32(118511))
 							mem = m.memory
 							if t102 == v19 {
 								goto l16
@@ -89143,7 +89143,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 						}
 						memory_copy(mem, uint32(v10), uint32(v18), uint32(v15))
 						mem[uint32(v4+i32(8)+v15+i32(44))] = byte(i32(0))
-						t105 := m._strspn(v10, i32(118399))
+						t105 := m._strspn(v10, i32(118511))
 						mem = m.memory
 						v16 = t105
 						if v12 == 0 {
@@ -89274,7 +89274,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 								if v12 != i32(5) {
 									goto l26
 								}
-								t123 := m._memcmp(v21, i32(79075), i32(5))
+								t123 := m._memcmp(v21, i32(79157), i32(5))
 								mem = m.memory
 								if t123 != 0 {
 									goto l26
@@ -89547,7 +89547,7 @@ func (m *Module) _rlk_url_next_host(v0, v1, v2 int32) int32 {
 		{
 			t1 := int32(load32(mem, uint32(v0)))
 			v4 = t1
-			t2 := m._strcspn(v4, i32(119151))
+			t2 := m._strcspn(v4, i32(119263))
 			mem = m.memory
 			v5 = t2
 			if v5 != 0 {
@@ -89563,7 +89563,7 @@ func (m *Module) _rlk_url_next_host(v0, v1, v2 int32) int32 {
 		mem = m.memory
 		t4 := int32(load32(mem, uint32(v0)))
 		v5 = t4 + v5 + i32(1)
-		t5 := m._strcspn(v5, i32(119151))
+		t5 := m._strcspn(v5, i32(119263))
 		mem = m.memory
 		t6 := v0
 		t7 := v5
@@ -89588,7 +89588,7 @@ func (m *Module) _rlk_url_lists_host(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		v0 = v0 + i32(1680)
-		t1 := m._strcspn(v0, i32(119151))
+		t1 := m._strcspn(v0, i32(119263))
 		mem = m.memory
 		v4 = t1
 		if v4 == 0 {
@@ -89603,7 +89603,7 @@ func (m *Module) _rlk_url_lists_host(v0, v1, v2 int32) int32 {
 			mem = m.memory
 			t3 := v3
 			v0 = v0 + v4 + i32(1)
-			t4 := m._strcspn(v0, i32(119151))
+			t4 := m._strcspn(v0, i32(119263))
 			mem = m.memory
 			v4 = t4
 			store32(mem, uint64(uint32(t3))+300, uint32(v4))
@@ -89629,7 +89629,7 @@ func (m *Module) _rlk_url_lists_host(v0, v1, v2 int32) int32 {
 			}
 		l2:
 			v0 = v0 + v4 + i32(1)
-			t9 := m._strcspn(v0, i32(119151))
+			t9 := m._strcspn(v0, i32(119263))
 			mem = m.memory
 			v4 = t9
 			if v4 != 0 {
@@ -89666,7 +89666,7 @@ func (m *Module) _rlk_url_same_group(v0, v1 int32) int32 {
 	l2:
 		{
 			{
-				t4 := m._strcspn(v0, i32(119151))
+				t4 := m._strcspn(v0, i32(119263))
 				mem = m.memory
 				v3 = t4
 				if v3 != 0 {
@@ -89682,7 +89682,7 @@ func (m *Module) _rlk_url_same_group(v0, v1 int32) int32 {
 			mem = m.memory
 			t6 := v2
 			v0 = v0 + v3 + i32(1)
-			t7 := m._strcspn(v0, i32(119151))
+			t7 := m._strcspn(v0, i32(119263))
 			mem = m.memory
 			v5 = t7
 			store32(mem, uint64(uint32(t6))+300, uint32(v5))
@@ -89739,7 +89739,7 @@ func (m *Module) _has_three_hosts(v0 int32) int32 {
 	mem := m.memory
 	{
 		v0 = v0 + i32(1680)
-		t1 := m._strcspn(v0, i32(119151))
+		t1 := m._strcspn(v0, i32(119263))
 		mem = m.memory
 		v2 = t1
 		if v2 != 0 {
@@ -89759,7 +89759,7 @@ l2:
 		mem = m.memory
 		t3 := v1
 		v0 = v0 + v2 + i32(1)
-		t4 := m._strcspn(v0, i32(119151))
+		t4 := m._strcspn(v0, i32(119263))
 		mem = m.memory
 		v2 = t4
 		store32(mem, uint64(uint32(t3))+300, uint32(v2))
@@ -89773,7 +89773,7 @@ l2:
 		}
 		v3 = v3 + i32(1)
 		v0 = v0 + v2 + i32(1)
-		t7 := m._strcspn(v0, i32(119151))
+		t7 := m._strcspn(v0, i32(119263))
 		mem = m.memory
 		v2 = t7
 		if v2 != 0 {
@@ -89804,7 +89804,7 @@ func (m *Module) _rlk_url_set_voter(v0, v1 int32) {
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(mem, uint32(v1<<2+i32(123520))))
+		t2 := int32(load32(mem, uint32(v1<<2+i32(123632))))
 		v3 = t2
 	}
 l1:
@@ -89812,7 +89812,7 @@ l1:
 	v1 = v0 + i32(4)
 	{
 		v4 = v0 + i32(1680)
-		t3 := m._strcspn(v4, i32(119151))
+		t3 := m._strcspn(v4, i32(119263))
 		mem = m.memory
 		v5 = t3
 		if v5 == 0 {
@@ -89824,7 +89824,7 @@ l1:
 		mem = m.memory
 		t5 := v2
 		v5 = v0 + v5 + i32(1681)
-		t6 := m._strcspn(v5, i32(119151))
+		t6 := m._strcspn(v5, i32(119263))
 		mem = m.memory
 		store32(mem, uint64(uint32(t5))+52, uint32(t6))
 		store32(mem, uint64(uint32(v2))+48, uint32(v5))
@@ -89850,19 +89850,19 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 	m.___stack_pointer = v2
 	mem := m.memory
 	store32(mem, uint64(uint32(v2))+52, uint32(v1))
-	t1 := m._strcspn(v1, i32(118479))
+	t1 := m._strcspn(v1, i32(118591))
 	mem = m.memory
 	t2 := m._strchr(v1+t1, i32(64))
 	mem = m.memory
 	v3 = t2
-	t3 := m._strstr(v1, i32(72339))
+	t3 := m._strstr(v1, i32(72421))
 	mem = m.memory
 	v4 = t3
 	{
 		if v3 == 0 {
 			goto l0
 		}
-		v5 = i32(83904)
+		v5 = i32(83946)
 		if v4 == 0 {
 			goto l1
 		}
@@ -89870,35 +89870,35 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 			goto l1
 		}
 	l0:
-		t4 := m._strcspn(v1, i32(118467))
+		t4 := m._strcspn(v1, i32(118579))
 		mem = m.memory
 		t5 := v1
 		v4 = t4
 		v5 = t5 + v4
 		{
-			t6 := m._strcspn(v5, i32(118468))
+			t6 := m._strcspn(v5, i32(118580))
 			mem = m.memory
 			v3 = v5 + t6
 			t7 := int32(mem[uint32(v3)])
 			if t7 != i32(64) {
 				goto l2
 			}
-			v5 = i32(78796)
-			t8 := m._strcspn(v1, i32(90308))
+			v5 = i32(78878)
+			t8 := m._strcspn(v1, i32(90350))
 			mem = m.memory
 			if uint32(t8) < uint32(v4) {
 				goto l1
 			}
 		}
 	l2:
-		t9 := m._strcspn(v3, i32(118478))
+		t9 := m._strcspn(v3, i32(118590))
 		mem = m.memory
 		v1 = v3 + t9
-		t10 := m._strcspn(v1, i32(118473))
+		t10 := m._strcspn(v1, i32(118585))
 		mem = m.memory
 		v1 = v1 + t10
-		v5 = i32(78796)
-		t11 := m._strcspn(v1, i32(118468))
+		v5 = i32(78878)
+		t11 := m._strcspn(v1, i32(118580))
 		mem = m.memory
 		t12 := int32(mem[uint32(v1+t11)])
 		if t12 == i32(64) {
@@ -89926,7 +89926,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				l3:
 					t14 := int32(load32(mem, uint64(uint32(v2))+52))
 					v1 = t14
-					t15 := m._strcspn(v1, i32(118478))
+					t15 := m._strcspn(v1, i32(118590))
 					mem = m.memory
 					t16 := v2
 					t17 := v1
@@ -89956,23 +89956,23 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						v1 = t21
 						t22 := int32(load32(mem, uint64(uint32(v0))+1668))
 						if t22 != i32(1) {
-							p38 := i32(74258)
+							p38 := i32(74340)
 							if v1 == i32(1) {
-								p38 = i32(73965)
+								p38 = i32(74047)
 							}
 							v5 = p38
 							goto l7
 						}
-						p23 := i32(77677)
+						p23 := i32(77759)
 						if v1 == i32(1) {
-							p23 = i32(77138)
+							p23 = i32(77220)
 						}
 						v5 = p23
 						goto l7
 					}
 				l5:
 					{
-						t24 := m._strcspn(v1, i32(118364))
+						t24 := m._strcspn(v1, i32(118476))
 						mem = m.memory
 						if uint32(t24) >= uint32(v5) {
 							t29 := int64(load64(mem, uint64(uint32(v2))+56))
@@ -89984,7 +89984,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 								goto l7
 							}
 							{
-								t31 := m._strspn(v3, i32(79719))
+								t31 := m._strspn(v3, i32(79801))
 								mem = m.memory
 								t32 := int32(mem[uint32(v0+t31+i32(4))])
 								if t32 != 0 {
@@ -89997,12 +89997,12 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 										store32(mem, uint64(uint32(v2))+32, uint32(v3))
 										t36 := v0 + v4 + i32(1680)
 										v1 = i32(4096) - v4
-										t37 := m._snprintf(t36, v1, i32(118787), v2+i32(32))
+										t37 := m._snprintf(t36, v1, i32(118899), v2+i32(32))
 										mem = m.memory
 										if uint32(t37) < uint32(v1) {
 											goto l12
 										}
-										v5 = i32(78935)
+										v5 = i32(79017)
 										goto l7
 									}
 									v5 = i32(44836)
@@ -90017,16 +90017,16 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						{
 							t26 := int32(load32(mem, uint64(uint32(v0))+1668))
 							if t26 != i32(1) {
-								p28 := i32(74173)
+								p28 := i32(74255)
 								if v1 == i32(1) {
-									p28 = i32(73879)
+									p28 = i32(73961)
 								}
 								v5 = p28
 								goto l7
 							}
-							p27 := i32(77591)
+							p27 := i32(77673)
 							if v1 == i32(1) {
-								p27 = i32(77051)
+								p27 = i32(77133)
 							}
 							v5 = p27
 							goto l7
@@ -90063,7 +90063,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				}
 				v1 = t47 + p48
 				store32(mem, uint64(uint32(t46))+52, uint32(v1))
-				t49 := m._strcspn(v1, i32(118479))
+				t49 := m._strcspn(v1, i32(118591))
 				mem = m.memory
 				t50 := v2
 				v5 = t49
@@ -90075,9 +90075,9 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						goto l15
 					}
 					t51 := int32(load32(mem, uint32(v0)))
-					p52 := i32(78014)
+					p52 := i32(78096)
 					if t51 == i32(1) {
-						p52 = i32(77479)
+						p52 = i32(77561)
 					}
 					v5 = p52
 					goto l7
@@ -90093,10 +90093,10 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				if t55 == 0 {
 					goto l7
 				}
-				v5 = i32(118300)
+				v5 = i32(118412)
 				t56 := int32(load32(mem, uint64(uint32(v2))+56))
 				v3 = t56
-				t57 := m._strcspn(v3, i32(79404))
+				t57 := m._strcspn(v3, i32(79486))
 				mem = m.memory
 				t58 := int32(load32(mem, uint64(uint32(v2))+60))
 				v4 = t58
@@ -90108,7 +90108,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				if t59 != 0 {
 					goto l7
 				}
-				v5 = i32(88445)
+				v5 = i32(88487)
 				t60 := m._strcspn(v3, i32(38264))
 				mem = m.memory
 				if uint32(t60) < uint32(v4) {
@@ -90147,7 +90147,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 		}
 		v1 = t68 + p69
 		store32(mem, uint64(uint32(t67))+52, uint32(v1))
-		t70 := m._strcspn(v1, i32(118480))
+		t70 := m._strcspn(v1, i32(118592))
 		mem = m.memory
 		t71 := v2
 		v5 = t70
@@ -90255,16 +90255,16 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					{
 						t125 := int32(load32(mem, uint64(uint32(v0))+1668))
 						if t125 != i32(1) {
-							p127 := i32(74362)
+							p127 := i32(74444)
 							if v1 == i32(1) {
-								p127 = i32(74070)
+								p127 = i32(74152)
 							}
 							v5 = p127
 							goto l1
 						}
-						p126 := i32(77911)
+						p126 := i32(77993)
 						if v1 == i32(1) {
-							p126 = i32(77375)
+							p126 = i32(77457)
 						}
 						v5 = p126
 						goto l1
@@ -90278,7 +90278,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					if t87 != i32(1) {
 						goto l20
 					}
-					t88 := m._strncmp(v1, i32(79327), i32(18))
+					t88 := m._strncmp(v1, i32(79409), i32(18))
 					mem = m.memory
 					t89 := v1
 					v5 = t88
@@ -90289,14 +90289,14 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					v1 = t89 + p90
 					{
 						if v5 != 0 {
-							t98 := m._strncmp(v1, i32(79220), i32(18))
+							t98 := m._strncmp(v1, i32(79302), i32(18))
 							mem = m.memory
 							v5 = t98
 							if v5 != 0 {
 								t108 := int32(load32(mem, uint32(v0)))
-								p109 := i32(78436)
+								p109 := i32(78518)
 								if t108 == i32(1) {
-									p109 = i32(78276)
+									p109 = i32(78358)
 								}
 								v5 = p109
 								goto l1
@@ -90313,7 +90313,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 								goto l22
 							}
 							store32(mem, uint64(uint32(v2))+56, uint32(v1))
-							t102 := m._strcspn(v1, i32(118483))
+							t102 := m._strcspn(v1, i32(118595))
 							mem = m.memory
 							t103 := v2
 							v5 = t102
@@ -90321,7 +90321,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							t104 := int64(load64(mem, uint64(uint32(v2))+56))
 							store64(mem, uint64(uint32(v2))+8, uint64(t104))
 							v1 = v1 + v5
-							v5 = i32(94710)
+							v5 = i32(94752)
 							t105 := m._rlk_url_decode(v2+i32(8), v3, i32(512))
 							mem = m.memory
 							if t105 == 0 {
@@ -90344,7 +90344,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							goto l22
 						}
 						store32(mem, uint64(uint32(v2))+56, uint32(v1))
-						t92 := m._strcspn(v1, i32(118483))
+						t92 := m._strcspn(v1, i32(118595))
 						mem = m.memory
 						t93 := v2
 						v5 = t92
@@ -90352,7 +90352,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						t94 := int64(load64(mem, uint64(uint32(v2))+56))
 						store64(mem, uint32(v2), uint64(t94))
 						v1 = v1 + v5
-						v5 = i32(94710)
+						v5 = i32(94752)
 						t95 := m._rlk_url_decode(v2, v7, i32(512))
 						mem = m.memory
 						if t95 == 0 {
@@ -90372,16 +90372,16 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				}
 			l20:
 				{
-					t110 := m._strncmp(v1, i32(79151), i32(7))
+					t110 := m._strncmp(v1, i32(79233), i32(7))
 					mem = m.memory
 					v5 = t110
 					if v5 == 0 {
 						goto l25
 					}
 					t111 := int32(load32(mem, uint32(v0)))
-					p112 := i32(72786)
+					p112 := i32(72868)
 					if t111 == i32(1) {
-						p112 = i32(72698)
+						p112 = i32(72780)
 					}
 					v5 = p112
 					goto l1
@@ -90432,7 +90432,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					v1 = v1 + v4
 				}
 			l28:
-				t122 := m._strcspn(v1, i32(118483))
+				t122 := m._strcspn(v1, i32(118595))
 				mem = m.memory
 				v5 = t122
 				if v5 != 0 {
@@ -90597,7 +90597,7 @@ func (m *Module) _dial(v0 int32) {
 	m.___stack_pointer = v1
 	mem := m.memory
 	{
-		t1 := m._rlk_io_open(v0+i32(5880), i32(123532), v0, v0+i32(5884), v1+i32(8))
+		t1 := m._rlk_io_open(v0+i32(5880), i32(123644), v0, v0+i32(5884), v1+i32(8))
 		mem = m.memory
 		if t1 != 0 {
 			goto l0
@@ -90785,7 +90785,7 @@ l0:
 				p13 = i32(1)
 			}
 			v3 = p13
-			v4 = v3*i32(12) + i32(123760)
+			v4 = v3*i32(12) + i32(123872)
 		l3:
 			{
 				store32(mem, uint64(uint32(v2))+12, uint32(v0+i32(9576)))
@@ -90858,7 +90858,7 @@ func (m *Module) _on_retry(v0 int32, v1 int64) {
 		if t1 != i32(3) {
 			goto l0
 		}
-		memory_copy(mem, uint32(v2+i32(8)), uint32(i32(123832)), uint32(i32(196)))
+		memory_copy(mem, uint32(v2+i32(8)), uint32(i32(123944)), uint32(i32(196)))
 		{
 			t2 := int32(mem[uint64(uint32(v3))+4580])
 			if t2 != 0 {
@@ -91012,7 +91012,7 @@ func (m *Module) fn893(v0, v1, v2, v3 int32) {
 		p2 = i32(146)
 	}
 	v3 = p2
-	v6 = v1*i32(12) + i32(123760)
+	v6 = v1*i32(12) + i32(123872)
 	t3 := int32(mem[uint32(v4+i32(64))])
 	v2 = t3
 	{
@@ -91078,7 +91078,7 @@ func (m *Module) fn893(v0, v1, v2, v3 int32) {
 			return
 		}
 		t21 := int32(load32(mem, uint64(uint32(v0))+4048))
-		m._rlk_group_failed(t21, v0, i32(123552))
+		m._rlk_group_failed(t21, v0, i32(123664))
 	}
 }
 func (m *Module) _try_host(v0, v1 int32) {
@@ -91295,7 +91295,7 @@ func (m *Module) _rlk_witness_hang_up(v0, v1 int32) {
 		if t2 != 0 {
 			goto l0
 		}
-		memory_copy(mem, uint32(v2+i32(8)), uint32(i32(123832)), uint32(i32(196)))
+		memory_copy(mem, uint32(v2+i32(8)), uint32(i32(123944)), uint32(i32(196)))
 		v3 = i32(0)
 		{
 			t3 := int32(mem[uint32(v1+i32(4580))])
@@ -91728,7 +91728,7 @@ l2:
 			p58 = i32(1)
 		}
 		v2 = p58
-		v5 = v2*i32(12) + i32(123760)
+		v5 = v2*i32(12) + i32(123872)
 	l15:
 		{
 			store32(mem, uint64(uint32(v1))+236, uint32(v6+i32(9576)))
@@ -91835,7 +91835,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 	t0 := m.___stack_pointer
 	v3 = t0 - i32(496)
 	m.___stack_pointer = v3
-	v4 = v2 - i32(123760)
+	v4 = v2 - i32(123872)
 	v5 = v4 / i32(12)
 	mem := m.memory
 	{
@@ -92024,7 +92024,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 				if v7 != i32(1) {
 					goto l14
 				}
-				t36 := int64(load64(mem, uint32(v5*i32(12)+i32(123760))))
+				t36 := int64(load64(mem, uint32(v5*i32(12)+i32(123872))))
 				store64(mem, uint32(v3), uint64(t36))
 				m._rlk_node_error_set(v3+i32(248), i32(25), i32(49540), v3)
 				mem = m.memory
@@ -93225,7 +93225,7 @@ l0:
 										t8 := int32(load32(mem, uint64(uint32(v0))+528))
 										t9 := int32(load32(mem, uint64(uint32(v0))+536))
 										t10 := int32(load32(mem, uint64(uint32(t8+t9<<3))+4))
-										if t10 != i32(136192) {
+										if t10 != i32(136320) {
 											goto l3
 										}
 										t11 := int32(load32(mem, uint64(uint32(v6))+132))
@@ -93330,7 +93330,7 @@ l0:
 										if uint32(v5) < uint32(i32(5)) {
 											goto l4
 										}
-										t27 := m._memcmp(v11, i32(119578), i32(5))
+										t27 := m._memcmp(v11, i32(119690), i32(5))
 										mem = m.memory
 										if t27 != 0 {
 											goto l4
@@ -93338,10 +93338,10 @@ l0:
 										v5 = i32(5)
 										store32(mem, uint64(uint32(v0))+128, uint32(i32(5)))
 										store64(mem, uint64(uint32(v7))+4, uint64(i64(0)))
-										t28 := int32(mem[uint64(uint32(i32(0)))+76545])
+										t28 := int32(mem[uint64(uint32(i32(0)))+76627])
 										mem[uint32(v0+i32(178))] = byte(t28)
 										v9 = v0 + i32(176)
-										t29 := int32(load16(mem, uint64(uint32(i32(0)))+76543))
+										t29 := int32(load16(mem, uint64(uint32(i32(0)))+76625))
 										store16(mem, uint32(v9), uint16(t29))
 										store64(mem, uint32(v7+i32(12)), uint64(i64(0)))
 										store32(mem, uint32(v7+i32(20)), uint32(i32(0)))
@@ -93516,7 +93516,7 @@ l0:
 						if v7 == 0 {
 							t62 := int32(load32(mem, uint64(uint32(v6))+176))
 							t63 := int32(load32(mem, uint32(t62)))
-							t64 := m.t0[uint(t63)].(func(int32, int32, int32) int32)(v3+i32(16), i32(124032), i32(28))
+							t64 := m.t0[uint(t63)].(func(int32, int32, int32) int32)(v3+i32(16), i32(124144), i32(28))
 							mem = m.memory
 							t65 := v3
 							v7 = t64
@@ -94044,7 +94044,7 @@ l14:
 		mem = m.memory
 		goto l14
 	l15:
-		t13 := int32(load32(mem, uint32(m.___tls_base+i32(139064))))
+		t13 := int32(load32(mem, uint32(m.___tls_base+i32(139192))))
 		v4 = t13
 		if v4 == i32(27) {
 			goto l14
@@ -94451,7 +94451,7 @@ l1:
 			}
 			t9 := int32(load32(mem, uint64(uint32(v3))+4))
 			v2 = t9
-			t10 := int32(load32(mem, uint32(m.___tls_base+i32(139064))))
+			t10 := int32(load32(mem, uint32(m.___tls_base+i32(139192))))
 			t12 := v0
 			p11 := i32(0)
 			if v2 == i32(1) {
@@ -95329,7 +95329,7 @@ l0:
 		}
 		t9 := int32(load32(mem, uint32(v0)))
 		v4 = t9
-		store32(mem, uint64(uint32(v3))+8, uint32(i32(75395)))
+		store32(mem, uint64(uint32(v3))+8, uint32(i32(75477)))
 		store32(mem, uint32(v3), uint32(i32(4)))
 		store32(mem, uint64(uint32(v3))+12, uint32(v1+i32(68)))
 		t10 := int32(load32(mem, uint64(uint32(v1))+64))
@@ -95575,7 +95575,7 @@ func (m *Module) fn946(v0, v1 int32) {
 			v4 = v3 + i32(68)
 			memory_copy(mem, uint32(t13), uint32(v4), uint32(v6))
 			store32(mem, uint64(uint32(v2))+20, uint32(v4))
-			store32(mem, uint64(uint32(v2))+16, uint32(i32(75395)))
+			store32(mem, uint64(uint32(v2))+16, uint32(i32(75477)))
 			t14 := int32(load32(mem, uint32(v0)))
 			v1 = t14
 			m._rlk_encode_args(v1+i32(48), i32(2), v2+i32(16), v2+i32(96))
@@ -95595,7 +95595,7 @@ func (m *Module) fn946(v0, v1 int32) {
 				goto l2
 			}
 			store32(mem, uint64(uint32(v2))+184, uint32(v4))
-			store32(mem, uint64(uint32(v2))+180, uint32(i32(76960)))
+			store32(mem, uint64(uint32(v2))+180, uint32(i32(77042)))
 			t20 := int32(load32(mem, uint32(v0)))
 			v1 = t20
 			m._rlk_encode_args(v1+i32(48), i32(2), v2+i32(180), v2+i32(96))
@@ -95615,11 +95615,11 @@ func (m *Module) fn946(v0, v1 int32) {
 	l3:
 		v5 = i32(0)
 		memory_zero(mem, uint32(v2+i32(96)), uint32(i32(76)))
-		t26 := int32(load32(mem, uint64(uint32(i32(128928)))+256))
+		t26 := int32(load32(mem, uint64(uint32(i32(129056)))+256))
 		t27 := v2
 		v1 = t26
 		store32(mem, uint64(uint32(t27))+100, uint32(v1))
-		store32(mem, uint64(uint32(v2))+96, uint32(i32(76526)))
+		store32(mem, uint64(uint32(v2))+96, uint32(i32(76608)))
 		store32(mem, uint64(uint32(v2))+104, uint32(v2+i32(180)))
 		memory_zero(mem, uint32(v2+i32(16)), uint32(i32(76)))
 		store32(mem, uint64(uint32(v2))+16, uint32(i32(4)))
@@ -95655,7 +95655,7 @@ func (m *Module) fn946(v0, v1 int32) {
 		}
 	l4:
 		store32(mem, uint32(v2), uint32(v6+i32(-3)))
-		t33 := m._snprintf(v2+i32(180), i32(12), i32(71652), v2)
+		t33 := m._snprintf(v2+i32(180), i32(12), i32(71693), v2)
 		mem = m.memory
 		store32(mem, uint64(uint32(v2))+24, uint32(t33))
 		t34 := int32(load32(mem, uint32(v0)))
@@ -96112,7 +96112,7 @@ func (m *Module) _warn(v0, v1, v2, v3 int32) {
 		}
 	l3:
 		store32(mem, uint32(v4), uint32(v4+i32(16)))
-		m._rlk_warn(v5, i32(3), (int64(uint64(v6)>>32)^v6^i64(-1))&i64(-2), v4+i32(16), i32(118015), v4)
+		m._rlk_warn(v5, i32(3), (int64(uint64(v6)>>32)^v6^i64(-1))&i64(-2), v4+i32(16), i32(118127), v4)
 	}
 l1:
 	m.___stack_pointer = v4 + i32(128)
@@ -96506,7 +96506,7 @@ l0:
 			{
 				{
 					t6 := int32(load32(mem, uint64(uint32(v1))+28))
-					t7 := m._rlk_reply_denies(t6, i32(118179))
+					t7 := m._rlk_reply_denies(t6, i32(118291))
 					mem = m.memory
 					if t7 == 0 {
 						goto l2
@@ -96516,7 +96516,7 @@ l0:
 				}
 			l2:
 				t8 := int32(load32(mem, uint64(uint32(v1))+28))
-				t9 := m._rlk_wire_is_error(t8, i32(74464))
+				t9 := m._rlk_wire_is_error(t8, i32(74546))
 				mem = m.memory
 				if t9 == 0 {
 					goto l1
@@ -96842,7 +96842,7 @@ l0:
 			m._rlk_timer_stop(t97+i32(96), v0+i32(9304))
 			mem = m.memory
 			t98 := int32(load32(mem, uint64(uint32(v0))+4))
-			m._rlk_node_down(t98, i32(124064))
+			m._rlk_node_down(t98, i32(124176))
 			mem = m.memory
 			goto l7
 		}
@@ -96854,17 +96854,17 @@ l0:
 		{
 			t100 := int32(load32(mem, uint64(uint32(v1))+28))
 			v2 = t100
-			t101 := m._rlk_wire_is_error(v2, i32(72968))
+			t101 := m._rlk_wire_is_error(v2, i32(73050))
 			mem = m.memory
 			if t101 != 0 {
 				goto l27
 			}
-			t102 := m._rlk_wire_is_error(v2, i32(76915))
+			t102 := m._rlk_wire_is_error(v2, i32(76997))
 			mem = m.memory
 			if t102 != 0 {
 				goto l27
 			}
-			t103 := m._rlk_wire_is_error(v2, i32(75140))
+			t103 := m._rlk_wire_is_error(v2, i32(75222))
 			mem = m.memory
 			if t103 != 0 {
 				goto l27
@@ -96873,7 +96873,7 @@ l0:
 			v1 = t104
 			t105 := int32(load32(mem, uint64(uint32(v0))+4))
 			v4 = t105
-			t106 := m._rlk_wire_is_error(v2, i32(78609))
+			t106 := m._rlk_wire_is_error(v2, i32(78691))
 			mem = m.memory
 			v6 = t106
 			{
@@ -96884,7 +96884,7 @@ l0:
 					if v6 != 0 {
 						goto l29
 					}
-					t107 := m._rlk_wire_is_error(v2, i32(75128))
+					t107 := m._rlk_wire_is_error(v2, i32(75210))
 					mem = m.memory
 					if t107 == 0 {
 						goto l30
@@ -96945,7 +96945,7 @@ l0:
 			if t123 != 0 {
 				goto l7
 			}
-			t124 := m._rlk_reply_denies(v2, i32(117854))
+			t124 := m._rlk_reply_denies(v2, i32(117966))
 			mem = m.memory
 			if t124 == 0 {
 				goto l7
@@ -97272,7 +97272,7 @@ func (m *Module) fn972(v0 int32, v1 int64) {
 			t2 := int32(load32(mem, uint32(v3)))
 			t3 := int32(load32(mem, uint64(uint32(t2))+40))
 			v6 = t3
-			t4 := m._rlk_io_open(v3+i32(6948), i32(124260), v3, v3+i32(6952), v2+i32(8))
+			t4 := m._rlk_io_open(v3+i32(6948), i32(124372), v3, v3+i32(6952), v2+i32(8))
 			mem = m.memory
 			if t4 == 0 {
 				goto l0
@@ -97318,7 +97318,7 @@ func (m *Module) fn973(v0 int32) {
 	mem := m.memory
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+6948))
-		t1 := m._rlk_io_command(t0, i32(172), i32(0), i32(124280), i32(14))
+		t1 := m._rlk_io_command(t0, i32(172), i32(0), i32(124392), i32(14))
 		mem = m.memory
 		if t1 != 0 {
 			return
@@ -97347,13 +97347,13 @@ func (m *Module) _on_pong(v0, v1, v2 int32) {
 			goto l2
 		case 1:
 			t1 := int32(load32(mem, uint64(uint32(v1))+28))
-			t2 := m._rlk_wire_is_error(t1, i32(76546))
+			t2 := m._rlk_wire_is_error(t1, i32(76628))
 			mem = m.memory
 			if t2 != 0 {
 				goto l0
 			}
 			t3 := int32(load32(mem, uint64(uint32(v1))+28))
-			t4 := m._rlk_wire_is_error(t3, i32(75366))
+			t4 := m._rlk_wire_is_error(t3, i32(75448))
 			mem = m.memory
 			if t4 == 0 {
 				goto l2
@@ -97469,7 +97469,7 @@ func (m *Module) _on_hello(v0, v1, v2 int32) {
 			t2 := int32(load32(m.memory, uint32(v1)))
 			switch t2 + i32(-2) {
 			default:
-				m._rlk_link_unexpected(v0, i32(75041))
+				m._rlk_link_unexpected(v0, i32(75123))
 				goto l0
 			case 0, 4:
 				{
@@ -97536,34 +97536,34 @@ func (m *Module) _send_facts(v0 int32) {
 		store32(mem, uint32(v1), uint32(v3))
 		_ = m._snprintf(v1+i32(96), i32(16), i32(40268), v1)
 		mem = m.memory
-		store32(mem, uint64(uint32(v1))+88, uint32(i32(74505)))
+		store32(mem, uint64(uint32(v1))+88, uint32(i32(74587)))
 		store32(mem, uint64(uint32(v1))+92, uint32(v1+i32(96)))
 		m._rlk_link_ask(v0, i32(177), i32(2), v1+i32(88), i32(0))
 		mem = m.memory
 	}
 l0:
 	store32(mem, uint64(uint32(v1))+84, uint32(i32(55547)))
-	store32(mem, uint64(uint32(v1))+80, uint32(i32(75123)))
+	store32(mem, uint64(uint32(v1))+80, uint32(i32(75205)))
 	m._rlk_link_ask(v0, i32(178), i32(2), v1+i32(80), i32(0))
 	mem = m.memory
 	store32(mem, uint64(uint32(v1))+76, uint32(i32(38525)))
-	store32(mem, uint64(uint32(v1))+72, uint32(i32(75123)))
+	store32(mem, uint64(uint32(v1))+72, uint32(i32(75205)))
 	m._rlk_link_ask(v0, i32(179), i32(2), v1+i32(72), i32(0))
 	mem = m.memory
 	store32(mem, uint64(uint32(v1))+68, uint32(i32(57668)))
-	store32(mem, uint64(uint32(v1))+64, uint32(i32(75123)))
+	store32(mem, uint64(uint32(v1))+64, uint32(i32(75205)))
 	m._rlk_link_ask(v0, i32(179), i32(2), v1+i32(64), i32(0))
 	mem = m.memory
 	store32(mem, uint64(uint32(v1))+60, uint32(i32(67426)))
-	store32(mem, uint64(uint32(v1))+56, uint32(i32(75123)))
+	store32(mem, uint64(uint32(v1))+56, uint32(i32(75205)))
 	m._rlk_link_ask(v0, i32(179), i32(2), v1+i32(56), i32(0))
 	mem = m.memory
 	store32(mem, uint64(uint32(v1))+52, uint32(i32(44519)))
-	store32(mem, uint64(uint32(v1))+48, uint32(i32(75123)))
+	store32(mem, uint64(uint32(v1))+48, uint32(i32(75205)))
 	m._rlk_link_ask(v0, i32(179), i32(2), v1+i32(48), i32(0))
 	mem = m.memory
 	store32(mem, uint64(uint32(v1))+44, uint32(i32(44524)))
-	store32(mem, uint64(uint32(v1))+40, uint32(i32(75123)))
+	store32(mem, uint64(uint32(v1))+40, uint32(i32(75205)))
 	m._rlk_link_ask(v0, i32(179), i32(2), v1+i32(40), i32(0))
 	mem = m.memory
 	{
@@ -97579,15 +97579,15 @@ l0:
 		}
 		store32(mem, uint64(uint32(v1))+36, uint32(i32(44524)))
 		store32(mem, uint64(uint32(v1))+32, uint32(i32(57668)))
-		store32(mem, uint64(uint32(v1))+28, uint32(i32(75123)))
+		store32(mem, uint64(uint32(v1))+28, uint32(i32(75205)))
 		m._rlk_link_ask(v0, i32(180), i32(3), v1+i32(28), i32(0))
 		mem = m.memory
 	}
 l1:
 	store32(mem, uint64(uint32(v1))+24, uint32(i32(65927)))
-	store32(mem, uint64(uint32(v1))+20, uint32(i32(90310)))
-	store32(mem, uint64(uint32(v1))+16, uint32(i32(74501)))
-	store32(mem, uint64(uint32(v1))+12, uint32(i32(76931)))
+	store32(mem, uint64(uint32(v1))+20, uint32(i32(90352)))
+	store32(mem, uint64(uint32(v1))+16, uint32(i32(74583)))
+	store32(mem, uint64(uint32(v1))+12, uint32(i32(77013)))
 	t8 := v0
 	p7 := i32(3)
 	if uint32(v2) > uint32(i32(7)) {
@@ -97610,7 +97610,7 @@ func (m *Module) _on_select(v0, v1, v2 int32) {
 			if uint32(v3+i32(-5)) < uint32(i32(2)) {
 				goto l1
 			}
-			m._rlk_link_unexpected(v0, i32(74505))
+			m._rlk_link_unexpected(v0, i32(74587))
 			return
 		}
 	l1:
@@ -97654,7 +97654,7 @@ func (m *Module) _on_info(v0, v1, v2 int32) {
 			case 0:
 				goto l1
 			default:
-				m._rlk_link_unexpected(v0, i32(75123))
+				m._rlk_link_unexpected(v0, i32(75205))
 				return
 			case 5:
 				t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
@@ -97693,11 +97693,11 @@ func (m *Module) _on_sections(v0, v1, v2 int32) {
 			}
 			t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
 			v1 = t2
-			t3 := m._strstr(v1, i32(79518))
+			t3 := m._strstr(v1, i32(79600))
 			if t3 == 0 {
 				goto l1
 			}
-			t4 := m._strstr(v1, i32(79446))
+			t4 := m._strstr(v1, i32(79528))
 			var p5 int32
 			if t4 != i32(0) {
 				p5 = 1
@@ -97722,7 +97722,7 @@ func (m *Module) fn984(v0, v1, v2 int32) {
 			case 0:
 				goto l1
 			default:
-				m._rlk_link_unexpected(v0, i32(74494))
+				m._rlk_link_unexpected(v0, i32(74576))
 				return
 			case 4:
 				t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
@@ -97759,7 +97759,7 @@ func (m *Module) _on_auth(v0, v1, v2 int32) {
 			if uint32(v3+i32(-5)) < uint32(i32(2)) {
 				goto l1
 			}
-			m._rlk_link_unexpected(v0, i32(76573))
+			m._rlk_link_unexpected(v0, i32(76655))
 			return
 		}
 	l1:
@@ -97817,21 +97817,21 @@ func (m *Module) _go_on(v0 int32) {
 						p6 = i32(44530)
 					}
 					v2 = p6
-					v3 = i32(73253)
+					v3 = i32(73335)
 					goto l3
 				}
 			l2:
 				if v2 != i32(2) {
 					goto l4
 				}
-				v3 = i32(73253)
+				v3 = i32(73335)
 				v2 = i32(46719)
 				goto l3
 			l4:
 				v3 = v0 + i32(1404)
 				t7 := m._strlen(v3)
 				mem = m.memory
-				p8 := i32(73253)
+				p8 := i32(73335)
 				if uint32(t7) < uint32(i32(96)) {
 					p8 = v3
 				}
@@ -97845,7 +97845,7 @@ func (m *Module) _go_on(v0 int32) {
 		l3:
 			store32(mem, uint64(uint32(v1))+68, uint32(v3))
 			store32(mem, uint64(uint32(v1))+64, uint32(v2))
-			m._rlk_node_error_set(v0+i32(9580), i32(33), i32(76978), v1+i32(64))
+			m._rlk_node_error_set(v0+i32(9580), i32(33), i32(77060), v1+i32(64))
 			mem = m.memory
 			goto l5
 		}
@@ -97982,7 +97982,7 @@ func (m *Module) _go_on(v0 int32) {
 									}
 								}
 							l17:
-								t37 := m._strcspn(v2, i32(119151))
+								t37 := m._strcspn(v2, i32(119263))
 								mem = m.memory
 								v2 = v2 + t37
 								t38 := int32(mem[uint32(v2)])
@@ -98008,12 +98008,12 @@ func (m *Module) _go_on(v0 int32) {
 						if t43 != 0 {
 							goto l14
 						}
-						m._rlk_node_error_set(v4, i32(67), i32(70816), i32(0))
+						m._rlk_node_error_set(v4, i32(67), i32(70857), i32(0))
 						mem = m.memory
 						goto l13
 					}
 					store32(mem, uint64(uint32(v1))+32, uint32(v3))
-					m._rlk_node_error_set(v4, i32(38), i32(70975), v1+i32(32))
+					m._rlk_node_error_set(v4, i32(38), i32(71016), v1+i32(32))
 					mem = m.memory
 					t32 := int32(load32(mem, uint64(uint32(v0))+9580))
 					t33 := m._rlk_server_info_unseen_code(v0, t32)
@@ -98043,7 +98043,7 @@ func (m *Module) _go_on(v0 int32) {
 				goto l13
 			}
 		l18:
-			m._rlk_node_error_set(v4, i32(27), i32(70899), i32(0))
+			m._rlk_node_error_set(v4, i32(27), i32(70940), i32(0))
 			mem = m.memory
 		l13:
 			t48 := int32(load32(mem, uint64(uint32(v0))+9580))
@@ -98087,7 +98087,7 @@ func (m *Module) _go_on(v0 int32) {
 			store32(mem, uint32(t60), uint32(p59))
 			_ = m._snprintf(v1+i32(80), i32(202), i32(49935), v1)
 			mem = m.memory
-			store32(mem, uint64(uint32(v1))+72, uint32(i32(75395)))
+			store32(mem, uint64(uint32(v1))+72, uint32(i32(75477)))
 			store32(mem, uint64(uint32(v1))+76, uint32(v1+i32(80)))
 			m._rlk_link_ask(v0, i32(182), i32(2), v1+i32(72), i32(0))
 			mem = m.memory
@@ -99000,9 +99000,9 @@ l0:
 				goto l2
 			}
 			t28 := v0 + v3 + i32(428)
-			p27 := i32(119641)
+			p27 := i32(119753)
 			if v3 != 0 {
-				p27 = i32(119637)
+				p27 = i32(119749)
 			}
 			t29 := m.___stpcpy(t28, p27)
 			mem = m.memory
@@ -99219,7 +99219,7 @@ func (m *Module) _rlk_profile_begin(v0, v1, v2 int32) int32 {
 	m.___stack_pointer = v3
 	mem := m.memory
 	store32(mem, uint64(uint32(v3))+16, uint32(v1))
-	t1 := m._sprintf(v0, i32(118790), v3+i32(16))
+	t1 := m._sprintf(v0, i32(118902), v3+i32(16))
 	mem = m.memory
 	v4 = v0 + t1
 	{
@@ -99281,17 +99281,17 @@ func (m *Module) _add_name(v0, v1, v2 int32) int32 {
 	{
 		{
 			{
-				t1 := m._strncmp(v1, i32(90232), i32(4))
+				t1 := m._strncmp(v1, i32(90274), i32(4))
 				mem = m.memory
 				if t1 == 0 {
 					goto l0
 				}
-				t2 := m._strncmp(v1, i32(79435), i32(10))
+				t2 := m._strncmp(v1, i32(79517), i32(10))
 				mem = m.memory
 				if t2 == 0 {
 					goto l0
 				}
-				t3 := m._strncmp(v1, i32(79570), i32(6))
+				t3 := m._strncmp(v1, i32(79652), i32(6))
 				mem = m.memory
 				if t3 != 0 {
 					goto l1
@@ -99322,7 +99322,7 @@ func (m *Module) _add_name(v0, v1, v2 int32) int32 {
 l2:
 	{
 		{
-			t8 := m._rlk_percent_write(v3+i32(1072), v1, i32(1024), i32(118389))
+			t8 := m._rlk_percent_write(v3+i32(1072), v1, i32(1024), i32(118501))
 			mem = m.memory
 			v2 = t8 - (v3 + i32(1072))
 			if uint32(v2) > uint32(i32(72)) {
@@ -99371,7 +99371,7 @@ func (m *Module) _rlk_profile_add_third_voter(v0, v1, v2, v3 int32) int32 {
 	v4 = t0 - i32(16)
 	m.___stack_pointer = v4
 	store32(m.memory, uint32(v4), uint32(v1))
-	t1 := m._sprintf(v0, i32(88365), v4)
+	t1 := m._sprintf(v0, i32(88407), v4)
 	t2 := m._add_name(v0+t1, v2, v3)
 	v0 = t2
 	m.___stack_pointer = v4 + i32(16)
@@ -99696,19 +99696,19 @@ func (m *Module) _rlk_other_name(v0, v1 int32) {
 	mem := m.memory
 	t1 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+40, uint64(t1))
-	m._read_part(v2+i32(40), i32(79133), v2+i32(192), i32(65))
+	m._read_part(v2+i32(40), i32(79215), v2+i32(192), i32(65))
 	mem = m.memory
 	t2 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+32, uint64(t2))
-	m._read_part(v2+i32(32), i32(79368), v2+i32(176), i32(16))
+	m._read_part(v2+i32(32), i32(79450), v2+i32(176), i32(16))
 	mem = m.memory
 	t3 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+24, uint64(t3))
-	m._read_part(v2+i32(24), i32(79192), v2+i32(128), i32(33))
+	m._read_part(v2+i32(24), i32(79274), v2+i32(128), i32(33))
 	mem = m.memory
 	t4 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+16, uint64(t4))
-	m._read_part(v2+i32(16), i32(79164), v2+i32(48), i32(65))
+	m._read_part(v2+i32(16), i32(79246), v2+i32(48), i32(65))
 	mem = m.memory
 	{
 		{
@@ -99733,7 +99733,7 @@ l1:
 	store32(mem, uint64(uint32(v2))+8, uint32(v2+i32(176)))
 	store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(48)))
 	store32(mem, uint32(v2), uint32(v2+i32(192)))
-	_ = m._snprintf(v0, i32(256), i32(92990), v2)
+	_ = m._snprintf(v0, i32(256), i32(93032), v2)
 l2:
 	m.___stack_pointer = v2 + i32(272)
 }
@@ -100152,7 +100152,7 @@ l21:
 			goto l10
 		}
 		t23 := int32(load32(mem, uint32(v5+i32(20))))
-		t24 := m._memcmp(t23, i32(88367), i32(7))
+		t24 := m._memcmp(t23, i32(88409), i32(7))
 		mem = m.memory
 		if t24 != 0 {
 			goto l10
@@ -100210,7 +100210,7 @@ l21:
 			goto l10
 		}
 		t33 := int32(load32(mem, uint32(v5+i32(20))))
-		t34 := m._memcmp(t33, i32(88367), i32(7))
+		t34 := m._memcmp(t33, i32(88409), i32(7))
 		mem = m.memory
 		if t34 != 0 {
 			goto l10
@@ -101298,7 +101298,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 		store32(mem, uint64(uint32(v4))+80, uint32(v1+i32(404)))
 		store32(mem, uint64(uint32(v4))+88, uint32(v4+i32(928)))
 		store32(mem, uint64(uint32(v4))+84, uint32(v4+i32(416)))
-		_ = m._snprintf(v3, i32(1536), i32(75540), v4+i32(80))
+		_ = m._snprintf(v3, i32(1536), i32(75622), v4+i32(80))
 		mem = m.memory
 		goto l2
 	case 7:
@@ -101481,22 +101481,22 @@ func (m *Module) _name_unpaired(v0, v1, v2, v3 int32) {
 				if v5 != 0 {
 					goto l5
 				}
-				v1 = i32(119641)
+				v1 = i32(119753)
 				goto l6
 			}
 		l5:
 			mem[uint32(v5)] = byte(i32(0))
-			v1 = i32(118829)
+			v1 = i32(118941)
 		l6:
 			store32(mem, uint64(uint32(v4))+8, uint32(v1))
 			t11 := v4
-			p10 := i32(119641)
+			p10 := i32(119753)
 			if v8 != 0 {
-				p10 = i32(118848)
+				p10 = i32(118960)
 			}
 			store32(mem, uint32(t11), uint32(p10))
 			t13 := v4
-			p12 := i32(119641)
+			p12 := i32(119753)
 			if v5 != 0 {
 				p12 = v5 + i32(1)
 			}
@@ -101818,16 +101818,16 @@ l2:
 l7:
 	{
 		{
-			t2 := m._strcspn(v0, i32(119151))
+			t2 := m._strcspn(v0, i32(119263))
 			v3 = t2
 			if v3 == 0 {
 				goto l6
 			}
-			t3 := m._strspn(v0, i32(72910))
+			t3 := m._strspn(v0, i32(72992))
 			if t3 != v3 {
 				goto l6
 			}
-			t4 := m._strncmp(v0, i32(118868), i32(4))
+			t4 := m._strncmp(v0, i32(118980), i32(4))
 			if t4 == 0 {
 				goto l6
 			}
@@ -101914,109 +101914,109 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 	v1 = i32(0)
 	mem := m.memory
 	{
-		t0 := m._rlk_wire_is_error(v0, i32(74536))
+		t0 := m._rlk_wire_is_error(v0, i32(74618))
 		mem = m.memory
 		if t0 != 0 {
 			goto l0
 		}
 		v1 = i32(1)
-		t1 := m._rlk_wire_is_error(v0, i32(76546))
+		t1 := m._rlk_wire_is_error(v0, i32(76628))
 		mem = m.memory
 		if t1 != 0 {
 			goto l0
 		}
 		v1 = i32(2)
-		t2 := m._rlk_wire_is_error(v0, i32(75366))
+		t2 := m._rlk_wire_is_error(v0, i32(75448))
 		mem = m.memory
 		if t2 != 0 {
 			goto l0
 		}
 		v1 = i32(3)
-		t3 := m._rlk_wire_is_error(v0, i32(76507))
+		t3 := m._rlk_wire_is_error(v0, i32(76589))
 		mem = m.memory
 		if t3 != 0 {
 			goto l0
 		}
 		v1 = i32(4)
-		t4 := m._rlk_wire_is_error(v0, i32(72968))
+		t4 := m._rlk_wire_is_error(v0, i32(73050))
 		mem = m.memory
 		if t4 != 0 {
 			goto l0
 		}
 		v1 = i32(5)
-		t5 := m._rlk_wire_is_error(v0, i32(75140))
+		t5 := m._rlk_wire_is_error(v0, i32(75222))
 		mem = m.memory
 		if t5 != 0 {
 			goto l0
 		}
 		v1 = i32(6)
-		t6 := m._rlk_wire_is_error(v0, i32(76915))
+		t6 := m._rlk_wire_is_error(v0, i32(76997))
 		mem = m.memory
 		if t6 != 0 {
 			goto l0
 		}
 		v1 = i32(7)
-		t7 := m._rlk_wire_is_error(v0, i32(72946))
+		t7 := m._rlk_wire_is_error(v0, i32(73028))
 		mem = m.memory
 		if t7 != 0 {
 			goto l0
 		}
 		v1 = i32(8)
-		t8 := m._rlk_wire_is_error(v0, i32(76943))
+		t8 := m._rlk_wire_is_error(v0, i32(77025))
 		mem = m.memory
 		if t8 != 0 {
 			goto l0
 		}
 		v1 = i32(9)
-		t9 := m._rlk_wire_is_error(v0, i32(75373))
+		t9 := m._rlk_wire_is_error(v0, i32(75455))
 		mem = m.memory
 		if t9 != 0 {
 			goto l0
 		}
 		v1 = i32(10)
-		t10 := m._rlk_wire_is_error(v0, i32(74759))
+		t10 := m._rlk_wire_is_error(v0, i32(74841))
 		mem = m.memory
 		if t10 != 0 {
 			goto l0
 		}
 		v1 = i32(11)
-		t11 := m._rlk_wire_is_error(v0, i32(74473))
+		t11 := m._rlk_wire_is_error(v0, i32(74555))
 		mem = m.memory
 		if t11 != 0 {
 			goto l0
 		}
 		v1 = i32(12)
-		t12 := m._rlk_wire_is_error(v0, i32(78609))
+		t12 := m._rlk_wire_is_error(v0, i32(78691))
 		mem = m.memory
 		if t12 != 0 {
 			goto l0
 		}
 		v1 = i32(13)
-		t13 := m._rlk_wire_is_error(v0, i32(76531))
+		t13 := m._rlk_wire_is_error(v0, i32(76613))
 		mem = m.memory
 		if t13 != 0 {
 			goto l0
 		}
 		v1 = i32(14)
-		t14 := m._rlk_wire_is_error(v0, i32(75151))
+		t14 := m._rlk_wire_is_error(v0, i32(75233))
 		mem = m.memory
 		if t14 != 0 {
 			goto l0
 		}
 		v1 = i32(15)
-		t15 := m._rlk_wire_is_error(v0, i32(75128))
+		t15 := m._rlk_wire_is_error(v0, i32(75210))
 		mem = m.memory
 		if t15 != 0 {
 			goto l0
 		}
 		v1 = i32(16)
-		t16 := m._rlk_wire_is_error(v0, i32(76955))
+		t16 := m._rlk_wire_is_error(v0, i32(77037))
 		mem = m.memory
 		if t16 != 0 {
 			goto l0
 		}
 		v1 = i32(17)
-		t17 := m._rlk_wire_is_error(v0, i32(79012))
+		t17 := m._rlk_wire_is_error(v0, i32(79094))
 		mem = m.memory
 		if t17 != 0 {
 			goto l0
@@ -102024,7 +102024,7 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 		v2 = i32(0)
 	l7:
 		{
-			t18 := int32(load32(mem, uint32(v2<<3+i32(124448))))
+			t18 := int32(load32(mem, uint32(v2<<3+i32(124560))))
 			t19 := m._strstr(v0, t18)
 			mem = m.memory
 			v3 = t19
@@ -102066,7 +102066,7 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 			if uint32(v3) >= uint32(v1) {
 				goto l1
 			}
-			t22 := int32(load32(mem, uint32(v2<<3+i32(124452))))
+			t22 := int32(load32(mem, uint32(v2<<3+i32(124564))))
 			return t22
 		}
 	l1:
@@ -102077,12 +102077,12 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 		return i32(1)
 	}
 l0:
-	t23 := int32(load32(mem, uint32(v1<<3+i32(124308))))
+	t23 := int32(load32(mem, uint32(v1<<3+i32(124420))))
 	return t23
 }
 func (m *Module) _rlk_reply_denied(v0 int32) int32 {
 	var v1, v2, v3, v4, v5 int32
-	t0 := m._strstr(v0, i32(118820))
+	t0 := m._strstr(v0, i32(118932))
 	v1 = t0
 	mem := m.memory
 	{
@@ -102187,7 +102187,7 @@ func (m *Module) _rlk_reply_denied(v0 int32) int32 {
 		}
 	l7:
 		{
-			t9 := m._strstr(v0, i32(118383))
+			t9 := m._strstr(v0, i32(118495))
 			mem = m.memory
 			v2 = t9
 			if v2 == 0 {
@@ -102251,7 +102251,7 @@ func (m *Module) _rlk_reply_denies(v0, v1 int32) int32 {
 	var v2 int32
 	v2 = i32(0)
 	{
-		t0 := m._rlk_wire_is_error(v0, i32(75366))
+		t0 := m._rlk_wire_is_error(v0, i32(75448))
 		if t0 == 0 {
 			goto l0
 		}
@@ -102259,7 +102259,7 @@ func (m *Module) _rlk_reply_denies(v0, v1 int32) int32 {
 		if t1 != i32(1) {
 			goto l0
 		}
-		t2 := m._strstr(v0, i32(118820))
+		t2 := m._strstr(v0, i32(118932))
 		v2 = t2
 		p3 := v0
 		if v2 != 0 {
@@ -102317,7 +102317,7 @@ func (m *Module) _rlk_recheck_begin(v0 int32) {
 			v1 = t5
 		}
 	l3:
-		m._rlk_encode_get(v2, v1, i32(119641))
+		m._rlk_encode_get(v2, v1, i32(119753))
 		mem = m.memory
 		{
 			t6 := int32(load32(mem, uint32(v0)))
@@ -102414,7 +102414,7 @@ func (m *Module) fn1018(v0, v1, v2 int32) {
 			}
 		l4:
 			mem[uint64(uint32(v0))+11073] = byte(i32(1))
-			store32(mem, uint64(uint32(v3))+12, uint32(i32(76965)))
+			store32(mem, uint64(uint32(v3))+12, uint32(i32(77047)))
 			t14 := int32(load32(mem, uint32(v0)))
 			m._rlk_encode_args(t14+i32(48), i32(1), v3+i32(12), i32(0))
 			mem = m.memory
@@ -102587,7 +102587,7 @@ func (m *Module) _on_lives(v0, v1, v2 int32) {
 		}
 	l2:
 		mem[uint64(uint32(v0))+11073] = byte(v5)
-		store32(mem, uint64(uint32(v3))+12, uint32(i32(76965)))
+		store32(mem, uint64(uint32(v3))+12, uint32(i32(77047)))
 		t12 := int32(load32(mem, uint32(v0)))
 		m._rlk_encode_args(t12+i32(48), i32(1), v3+i32(12), i32(0))
 		mem = m.memory
@@ -102771,7 +102771,7 @@ func (m *Module) _write_own_profile(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	t1 := int32(load32(mem, uint32(v0+i32(368))))
 	v4 = t1 + i32(5)
-	t2 := m._strcspn(v4, i32(89164))
+	t2 := m._strcspn(v4, i32(89206))
 	mem = m.memory
 	v5 = t2
 	store32(mem, uint64(uint32(v3))+20, uint32(v4))
@@ -102814,7 +102814,7 @@ l2:
 	v1 = int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24) + i32(1)
 l1:
 	store32(mem, uint32(v3), uint32(v1))
-	t9 := m._sprintf(v4, i32(118782), v3)
+	t9 := m._sprintf(v4, i32(118894), v3)
 	mem = m.memory
 	v1 = v0 + i32(360) + t9 + i32(12)
 	{
@@ -102826,11 +102826,11 @@ l1:
 		if t11 != 0 {
 			goto l3
 		}
-		v4 = i32(119641)
+		v4 = i32(119753)
 		goto l4
 	}
 l3:
-	v4 = i32(88350)
+	v4 = i32(88392)
 l4:
 	t12 := m.___stpcpy(v1, v4)
 	mem = m.memory
@@ -102991,7 +102991,7 @@ l10:
 		if t2 == 0 {
 			goto l1
 		}
-		t3 := m._strcspn(v4, i32(119637))
+		t3 := m._strcspn(v4, i32(119749))
 		mem = m.memory
 		t4 := v1
 		t5 := v4
@@ -103112,7 +103112,7 @@ l10:
 			t29 := int32(load32(mem, uint64(uint32(v0))+40))
 			v12 = t29
 			{
-				t30 := m._strstr(v1, i32(79318))
+				t30 := m._strstr(v1, i32(79400))
 				mem = m.memory
 				v4 = t30
 				if v4 == 0 {
@@ -103126,7 +103126,7 @@ l10:
 				{
 					v4 = v4 + i32(8)
 					{
-						t31 := m._strcspn(v4, i32(119215))
+						t31 := m._strcspn(v4, i32(119327))
 						mem = m.memory
 						t32 := v13
 						v1 = v4 + t31
@@ -103201,7 +103201,7 @@ l10:
 						store32(mem, uint64(uint32(t53))+40, uint32(p55))
 					}
 				l7:
-					t56 := m._strstr(v4, i32(79318))
+					t56 := m._strstr(v4, i32(79400))
 					mem = m.memory
 					v4 = t56
 					if v4 == 0 {
@@ -103429,7 +103429,7 @@ l0:
 				t41 := v3
 				v2 = v2 + i32(1)
 				store32(mem, uint64(uint32(t41))+40, uint32(v2))
-				t42 := m._strcspn(v2, i32(119151))
+				t42 := m._strcspn(v2, i32(119263))
 				mem = m.memory
 				store32(mem, uint64(uint32(v3))+44, uint32(t42))
 				t43 := int64(load64(mem, uint64(uint32(v3))+56))
@@ -103465,7 +103465,7 @@ l0:
 		v4 = i32(1)
 		v2 = i32(1)
 		{
-			t52 := m._strstr(v9, i32(79112))
+			t52 := m._strstr(v9, i32(79194))
 			mem = m.memory
 			if t52 != 0 {
 				goto l15
@@ -103569,12 +103569,12 @@ func (m *Module) _rlk_records_args(v0, v1 int32) int32 {
 	l2:
 		_ = m._write_own_profile(v3, v0, v5)
 		mem = m.memory
-		v4 = i32(119641)
+		v4 = i32(119753)
 		t13 := int32(load32(mem, uint64(uint32(v3))+360))
 		t15 := v1
 		p14 := v3 + i32(372)
 		if t13 == i32(3) {
-			p14 = i32(119641)
+			p14 = i32(119753)
 		}
 		store32(mem, uint32(t15), uint32(p14))
 		t16 := int32(load32(mem, uint32(v3+i32(368))))
@@ -103588,7 +103588,7 @@ func (m *Module) _rlk_records_args(v0, v1 int32) int32 {
 			mem = m.memory
 			p19 := i32(44442)
 			if t18 != 0 {
-				p19 = i32(119641)
+				p19 = i32(119753)
 			}
 			v4 = p19
 		}
@@ -103597,9 +103597,9 @@ func (m *Module) _rlk_records_args(v0, v1 int32) int32 {
 		t20 := m._rlk_server_info_evicts(v0)
 		mem = m.memory
 		t22 := v1
-		p21 := i32(88350)
+		p21 := i32(88392)
 		if t20 != 0 {
-			p21 = i32(83820)
+			p21 = i32(83862)
 		}
 		store32(mem, uint64(uint32(t22))+12, uint32(p21))
 		v4 = i32(4)
@@ -103719,7 +103719,7 @@ l0:
 		if t28 == 0 {
 			goto l1
 		}
-		t29 := m._strcspn(v6, i32(119151))
+		t29 := m._strcspn(v6, i32(119263))
 		mem = m.memory
 		v8 = t29
 		if v8 == 0 {
@@ -103794,7 +103794,7 @@ l1:
 	t46 := v3
 	t47 := v0
 	v8 = t45
-	p48 := i32(119641)
+	p48 := i32(119753)
 	if v8 != 0 {
 		p48 = t47 + v8<<6 + i32(8198)
 	}
@@ -103969,7 +103969,7 @@ func (m *Module) fn1033(v0, v1, v2 int32) {
 			if t3 == i32(6) {
 				goto l1
 			}
-			m._rlk_link_unexpected(v0, i32(76965))
+			m._rlk_link_unexpected(v0, i32(77047))
 			return
 		}
 	l1:
@@ -104051,7 +104051,7 @@ func (m *Module) fn1034(v0, v1, v2 int32) {
 					}
 				l7:
 					store32(mem, uint64(uint32(v3))+32, uint32(v4))
-					m._rlk_node_error_set(v1, i32(69), i32(72198), v3+i32(32))
+					m._rlk_node_error_set(v1, i32(69), i32(72280), v3+i32(32))
 					mem = m.memory
 					t14 := int32(load32(mem, uint64(uint32(v0))+11648))
 					m._rlk_link_fail(v0, t14, v0+i32(11652))
@@ -104088,22 +104088,22 @@ func (m *Module) fn1034(v0, v1, v2 int32) {
 							store32(mem, uint32(v3+i32(16)), uint32(t23))
 							store64(mem, uint64(uint32(v3))+8, uint64(v5))
 							store32(mem, uint32(v3), uint32(v0+i32(10878)))
-							_ = m._snprintf(v3+i32(112), i32(96), i32(71551), v3)
+							_ = m._snprintf(v3+i32(112), i32(96), i32(71592), v3)
 							mem = m.memory
 							{
 								t25 := int32(mem[uint64(uint32(v0))+9936])
 								if t25 == 0 {
-									store32(mem, uint64(uint32(v3))+88, uint32(i32(72980)))
+									store32(mem, uint64(uint32(v3))+88, uint32(i32(73062)))
 									store32(mem, uint64(uint32(v3))+80, uint32(v1))
-									store32(mem, uint64(uint32(v3))+76, uint32(i32(74490)))
+									store32(mem, uint64(uint32(v3))+76, uint32(i32(74572)))
 									store32(mem, uint64(uint32(v3))+84, uint32(v3+i32(112)))
 									m._rlk_link_ask(v0, i32(188), i32(4), v3+i32(76), i32(0))
 									mem = m.memory
 									goto l0
 								}
-								store32(mem, uint64(uint32(v3))+104, uint32(i32(75005)))
+								store32(mem, uint64(uint32(v3))+104, uint32(i32(75087)))
 								store32(mem, uint64(uint32(v3))+96, uint32(v1))
-								store32(mem, uint64(uint32(v3))+92, uint32(i32(74490)))
+								store32(mem, uint64(uint32(v3))+92, uint32(i32(74572)))
 								store32(mem, uint64(uint32(v3))+108, uint32(v0+i32(9944)))
 								store32(mem, uint64(uint32(v3))+100, uint32(v3+i32(112)))
 								m._rlk_link_ask(v0, i32(188), i32(5), v3+i32(92), i32(0))
@@ -104130,7 +104130,7 @@ func (m *Module) fn1034(v0, v1, v2 int32) {
 					}
 				}
 			default:
-				m._rlk_link_unexpected(v0, i32(74490))
+				m._rlk_link_unexpected(v0, i32(74572))
 				mem = m.memory
 				goto l0
 			case 5:
@@ -104228,7 +104228,7 @@ l1:
 		if t12 != 0 {
 			goto l2
 		}
-		m._rlk_node_error_set(v4, i32(68), i32(71012), i32(0))
+		m._rlk_node_error_set(v4, i32(68), i32(71053), i32(0))
 		mem = m.memory
 	}
 l2:
@@ -104481,15 +104481,15 @@ func (m *Module) fn1037(v0, v1, v2 int32) {
 				v6 = t14
 				store64(mem, uint32(v0+i32(9784)), uint64(i64(0)))
 				store64(mem, uint32(v0+i32(9800)), uint64(v6))
-				store32(mem, uint64(uint32(v3))+28, uint32(i32(76965)))
+				store32(mem, uint64(uint32(v3))+28, uint32(i32(77047)))
 				m._rlk_link_ask(v0, i32(189), i32(1), v3+i32(28), i32(0))
 				mem = m.memory
-				store32(mem, uint64(uint32(v3))+20, uint32(i32(74501)))
-				store32(mem, uint64(uint32(v3))+16, uint32(i32(79113)))
-				store32(mem, uint64(uint32(v3))+12, uint32(i32(75005)))
-				store32(mem, uint64(uint32(v3))+8, uint32(i32(79113)))
+				store32(mem, uint64(uint32(v3))+20, uint32(i32(74583)))
+				store32(mem, uint64(uint32(v3))+16, uint32(i32(79195)))
+				store32(mem, uint64(uint32(v3))+12, uint32(i32(75087)))
+				store32(mem, uint64(uint32(v3))+8, uint32(i32(79195)))
 				store32(mem, uint64(uint32(v3))+4, uint32(v4))
-				store32(mem, uint32(v3), uint32(i32(74490)))
+				store32(mem, uint32(v3), uint32(i32(74572)))
 				m._rlk_link_ask(v0, i32(190), i32(6), v3, i32(0))
 				goto l0
 			}
@@ -104523,7 +104523,7 @@ func (m *Module) _rlk_restart_guard_read_history(v0, v1 int32) {
 	t1 := int32(load32(mem, uint32(v1)))
 	v3 = t1
 	store32(mem, uint32(v2), uint32(v2+i32(56)))
-	v4 = i32(119641)
+	v4 = i32(119753)
 	{
 		if v3 != i32(1) {
 			goto l0
@@ -104533,7 +104533,7 @@ func (m *Module) _rlk_restart_guard_read_history(v0, v1 int32) {
 		t3 := m._strlen(v4)
 		mem = m.memory
 		t4 := int32(load32(mem, uint64(uint32(v1))+24))
-		p5 := i32(119641)
+		p5 := i32(119753)
 		if t3 == t4 {
 			p5 = v4
 		}
@@ -104545,7 +104545,7 @@ l0:
 l4:
 	{
 		{
-			t6 := m._strspn(v4, i32(79719))
+			t6 := m._strspn(v4, i32(79801))
 			mem = m.memory
 			v5 = t6
 			if uint32(v5+i32(-17)) < uint32(i32(-16)) {
@@ -104595,9 +104595,9 @@ func (m *Module) _rlk_restart_guard_run_script(v0, v1, v2, v3, v4 int32) {
 	store64(mem, uint32(v5+i32(288)), uint64(i64(0)))
 	store64(mem, uint64(uint32(v5))+280, uint64(i64(0)))
 	store64(mem, uint64(uint32(v5))+272, uint64(i64(0)))
-	store32(mem, uint64(uint32(v5))+120, uint32(i32(83820)))
+	store32(mem, uint64(uint32(v5))+120, uint32(i32(83862)))
 	store32(mem, uint64(uint32(v5))+116, uint32(v2))
-	store32(mem, uint64(uint32(v5))+112, uint32(i32(76526)))
+	store32(mem, uint64(uint32(v5))+112, uint32(i32(76608)))
 	{
 		{
 			t1 := int32(load32(mem, uint64(uint32(v0))+11996))
@@ -104618,17 +104618,17 @@ l1:
 	t4 := m._rlk_server_info_durable(v0)
 	mem = m.memory
 	t6 := v5
-	p5 := i32(88350)
+	p5 := i32(88392)
 	if t4 != 0 {
-		p5 = i32(83820)
+		p5 = i32(83862)
 	}
 	store32(mem, uint64(uint32(t6))+132, uint32(p5))
 	t7 := m._rlk_server_info_loaded_all(v0)
 	mem = m.memory
 	t9 := v5
-	p8 := i32(88350)
+	p8 := i32(88392)
 	if t7 != 0 {
-		p8 = i32(83820)
+		p8 = i32(83862)
 	}
 	store32(mem, uint64(uint32(t9))+136, uint32(p8))
 	store32(mem, uint64(uint32(v5))+160, uint32(v5+i32(192)))
@@ -104668,15 +104668,15 @@ l2:
 	t19 := int32(mem[uint32(v0+i32(10802))])
 	v3 = t19
 	t21 := v5
-	p20 := i32(119641)
+	p20 := i32(119753)
 	if v2 != 0 {
 		p20 = i32(60943)
 	}
 	store32(mem, uint64(uint32(t21))+64, uint32(p20))
 	t23 := v5
-	p22 := i32(119641)
+	p22 := i32(119753)
 	if v3 != 0 {
-		p22 = i32(72333)
+		p22 = i32(72415)
 	}
 	store32(mem, uint64(uint32(t23))+68, uint32(p22))
 	_ = m._snprintf(v5+i32(268), i32(4), i32(50102), v5+i32(64))
@@ -104790,7 +104790,7 @@ func (m *Module) _rlk_restart_guard_by_script(v0 int32) {
 		mem = m.memory
 	}
 l0:
-	t4 := int32(load32(mem, uint64(uint32(i32(128928)))+48))
+	t4 := int32(load32(mem, uint64(uint32(i32(129056)))+48))
 	m._rlk_restart_guard_run_script(v0, i32(191), t4, v1, v2)
 	m.___stack_pointer = v1 + i32(16)
 }
@@ -104880,15 +104880,15 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 					v6 = t19
 					store64(mem, uint32(v0+i32(9784)), uint64(i64(0)))
 					store64(mem, uint32(v0+i32(9800)), uint64(v6))
-					store32(mem, uint64(uint32(v3))+4, uint32(i32(76965)))
+					store32(mem, uint64(uint32(v3))+4, uint32(i32(77047)))
 					m._rlk_link_ask(v0, i32(189), i32(1), v3+i32(4), i32(0))
 					mem = m.memory
-					store32(mem, uint64(uint32(v3))+28, uint32(i32(74501)))
-					store32(mem, uint64(uint32(v3))+24, uint32(i32(79113)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(75005)))
-					store32(mem, uint64(uint32(v3))+16, uint32(i32(79113)))
+					store32(mem, uint64(uint32(v3))+28, uint32(i32(74583)))
+					store32(mem, uint64(uint32(v3))+24, uint32(i32(79195)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(75087)))
+					store32(mem, uint64(uint32(v3))+16, uint32(i32(79195)))
 					store32(mem, uint64(uint32(v3))+12, uint32(v4))
-					store32(mem, uint64(uint32(v3))+8, uint32(i32(74490)))
+					store32(mem, uint64(uint32(v3))+8, uint32(i32(74572)))
 					m._rlk_link_ask(v0, i32(190), i32(6), v3+i32(8), i32(0))
 					mem = m.memory
 					goto l0
@@ -105186,7 +105186,7 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 			if t96 != 0 {
 				goto l26
 			}
-			m._rlk_node_error_set(v0+i32(9580), i32(68), i32(71012), i32(0))
+			m._rlk_node_error_set(v0+i32(9580), i32(68), i32(71053), i32(0))
 			mem = m.memory
 		}
 	l26:
@@ -105226,7 +105226,7 @@ func (m *Module) _quote(v0, v1, v2, v3, v4, v5 int32) {
 	v6 = i32(0)
 	mem := m.memory
 	{
-		p0 := i32(129344)
+		p0 := i32(129472)
 		if v3 != 0 {
 			p0 = v2
 		}
@@ -105237,7 +105237,7 @@ func (m *Module) _quote(v0, v1, v2, v3, v4, v5 int32) {
 			p1 = v3
 		}
 		v2 = p1
-		t3 := m._memmem(t2, v2, i32(129408), i32(26))
+		t3 := m._memmem(t2, v2, i32(129536), i32(26))
 		mem = m.memory
 		v8 = t3
 		p4 := v2
@@ -105248,7 +105248,7 @@ func (m *Module) _quote(v0, v1, v2, v3, v4, v5 int32) {
 		if v9 == 0 {
 			goto l0
 		}
-		p5 := i32(129376)
+		p5 := i32(129504)
 		if v3 != 0 {
 			p5 = v4
 		}
@@ -105454,9 +105454,9 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 	default:
 		goto l3
 	case 2:
-		t2 := int64(load64(mem, uint64(uint32(i32(0)))+90327))
+		t2 := int64(load64(mem, uint64(uint32(i32(0)))+90369))
 		store64(mem, uint32(v0+i32(8)), uint64(t2))
-		t3 := int64(load64(mem, uint64(uint32(i32(0)))+90319))
+		t3 := int64(load64(mem, uint64(uint32(i32(0)))+90361))
 		store64(mem, uint32(v0), uint64(t3))
 		goto l3
 	case 1:
@@ -105464,7 +105464,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		goto l3
 	case 0:
 		{
-			t4 := m._strstr(v1, i32(129435))
+			t4 := m._strstr(v1, i32(129563))
 			mem = m.memory
 			v4 = t4
 			if v4 == 0 {
@@ -105590,7 +105590,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		}
 		{
 			{
-				t24 := m._strstr(v1, i32(129445))
+				t24 := m._strstr(v1, i32(129573))
 				mem = m.memory
 				v1 = t24
 				if v1 != 0 {
@@ -105606,7 +105606,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		}
 	l11:
 		t26 := v1
-		v4 = i32(128928) + v2<<4
+		v4 = i32(129056) + v2<<4
 		t27 := int32(load32(mem, uint64(uint32(v4))+12))
 		if uint32(t26) >= uint32(t27) {
 			goto l3
@@ -105652,7 +105652,7 @@ func (m *Module) _rlk_rights_note(v0, v1 int32) {
 		l3:
 			{
 				{
-					t5 := m._strcspn(v4, i32(119151))
+					t5 := m._strcspn(v4, i32(119263))
 					mem = m.memory
 					v6 = t5
 					if v6 != v5 {
@@ -105687,9 +105687,9 @@ func (m *Module) _rlk_rights_note(v0, v1 int32) {
 		}
 		store32(mem, uint64(uint32(v2))+4, uint32(v1))
 		t14 := v2
-		p13 := i32(119641)
+		p13 := i32(119753)
 		if v3 != 0 {
-			p13 = i32(119151)
+			p13 = i32(119263)
 		}
 		store32(mem, uint32(t14), uint32(p13))
 		_ = m._snprintf(v0+v3, i32(128)-v3, i32(50102), v2)
@@ -105723,7 +105723,7 @@ func (m *Module) _rlk_rights_forbid_scripts(v0 int32) int32 {
 		if t1 == 0 {
 			goto l0
 		}
-		t2 := m._rlk_reply_denies(v0, i32(117854))
+		t2 := m._rlk_reply_denies(v0, i32(117966))
 		v1 = t2
 	}
 l0:
@@ -105785,7 +105785,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 	mem[uint32(v1)] = byte(i32(0))
 	mem[uint64(uint32(v4))+32] = byte(i32(0))
 	{
-		t1 := m._strncmp(v2, i32(118885), i32(6))
+		t1 := m._strncmp(v2, i32(118997), i32(6))
 		mem = m.memory
 		if t1 != 0 {
 			goto l0
@@ -105796,7 +105796,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 			goto l0
 		}
 		v2 = v2 + i32(6)
-		t3 := m._strspn(v2, i32(79719))
+		t3 := m._strspn(v2, i32(79801))
 		mem = m.memory
 		v2 = v2 + t3
 		t4 := m._strrchr(v2, i32(58))
@@ -105810,7 +105810,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 			goto l0
 		}
 		v2 = v2 + i32(1)
-		t6 := m._strspn(v2, i32(79577))
+		t6 := m._strspn(v2, i32(79659))
 		mem = m.memory
 		t7 := int32(mem[uint32(v2+t6)])
 		if t7 != 0 {
@@ -105820,7 +105820,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 		if t8 == 0 {
 			goto l0
 		}
-		t9 := m._strspn(v5+i32(1), i32(79719))
+		t9 := m._strspn(v5+i32(1), i32(79801))
 		mem = m.memory
 		t10 := int32(mem[uint32(t9+v5+i32(1))])
 		if t10 != 0 {
@@ -105855,15 +105855,15 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 		store32(mem, uint64(uint32(v4))+8, uint32(v2))
 		store32(mem, uint64(uint32(v4))+4, uint32(v6))
 		t16 := v4
-		p15 := i32(119641)
+		p15 := i32(119753)
 		if v0 != 0 {
-			p15 = i32(72871)
+			p15 = i32(72953)
 		}
 		store32(mem, uint64(uint32(t16))+12, uint32(p15))
 		t18 := v4
-		p17 := i32(119641)
+		p17 := i32(119753)
 		if v0 != 0 {
-			p17 = i32(72882)
+			p17 = i32(72964)
 		}
 		store32(mem, uint32(t18), uint32(p17))
 		t19 := m._snprintf(v4+i32(32), i32(192), i32(49942), v4)
@@ -105935,7 +105935,7 @@ func (m *Module) fn1053(v0, v1, v2, v3, v4 int32) {
 	mem := m.memory
 	t1 := int32(load32(mem, uint64(uint32(v2))+28))
 	v6 = t1
-	p2 := i32(119641)
+	p2 := i32(119753)
 	if v6 != 0 {
 		p2 = v6
 	}
@@ -105950,7 +105950,7 @@ func (m *Module) fn1053(v0, v1, v2, v3, v4 int32) {
 	t5 := int32(load32(mem, uint64(uint32(v2))+28))
 	t6 := v5 + i32(144)
 	v10 = t5
-	p7 := i32(119641)
+	p7 := i32(119753)
 	if v10 != 0 {
 		p7 = v10
 	}
@@ -105984,7 +105984,7 @@ func (m *Module) fn1053(v0, v1, v2, v3, v4 int32) {
 	l2:
 		t13 := m._strlen(v10)
 		mem = m.memory
-		m._quote(v5+i32(144)|i32(1), i32(127), v10, t13, i32(129376), i32(0))
+		m._quote(v5+i32(144)|i32(1), i32(127), v10, t13, i32(129504), i32(0))
 		mem = m.memory
 	}
 l0:
@@ -105999,7 +105999,7 @@ l0:
 		}
 	l3:
 		store32(mem, uint64(uint32(v5))+128, uint32(v5+i32(144)))
-		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(119052), v5+i32(128))
+		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(119164), v5+i32(128))
 		mem = m.memory
 		t16 := m._strlen(v8)
 		mem = m.memory
@@ -106028,7 +106028,7 @@ l4:
 		}
 		{
 			{
-				t21 := m._strstr(v7, i32(129445))
+				t21 := m._strstr(v7, i32(129573))
 				mem = m.memory
 				v6 = t21
 				if v6 != 0 {
@@ -106045,7 +106045,7 @@ l4:
 	l7:
 		{
 			t23 := v6
-			v3 = i32(128928) + v3<<4
+			v3 = i32(129056) + v3<<4
 			t24 := int32(load32(mem, uint64(uint32(v3))+12))
 			if uint32(t23) >= uint32(t24) {
 				goto l8
@@ -106123,7 +106123,7 @@ l4:
 	l11:
 		mem[uint32(v12)] = byte(i32(0))
 		store32(mem, uint64(uint32(v5))+96, uint32(v5+i32(144)))
-		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(119041), v5+i32(96))
+		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(119153), v5+i32(96))
 		mem = m.memory
 		t34 := m._strlen(v8)
 		mem = m.memory
@@ -106138,7 +106138,7 @@ l5:
 		}
 		t36 := int32(load32(mem, uint32(v0+i32(376))))
 		store32(mem, uint64(uint32(v5))+80, uint32(t36))
-		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(118895), v5+i32(80))
+		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(119007), v5+i32(80))
 		mem = m.memory
 		t38 := m._strlen(v8)
 		mem = m.memory
@@ -106152,22 +106152,22 @@ l15:
 			goto l16
 		}
 		{
-			t40 := m._rlk_wire_is_error(v7, i32(78609))
+			t40 := m._rlk_wire_is_error(v7, i32(78691))
 			mem = m.memory
 			if t40 != 0 {
 				goto l17
 			}
-			t41 := m._rlk_wire_is_error(v7, i32(76531))
+			t41 := m._rlk_wire_is_error(v7, i32(76613))
 			mem = m.memory
 			if t41 != 0 {
 				goto l17
 			}
-			t42 := m._rlk_wire_is_error(v7, i32(75151))
+			t42 := m._rlk_wire_is_error(v7, i32(75233))
 			mem = m.memory
 			if t42 != 0 {
 				goto l17
 			}
-			t43 := m._rlk_wire_is_error(v7, i32(75128))
+			t43 := m._rlk_wire_is_error(v7, i32(75210))
 			mem = m.memory
 			if t43 != 0 {
 				goto l17
@@ -106179,7 +106179,7 @@ l15:
 			}
 		}
 	l17:
-		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(119104), i32(0))
+		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(119216), i32(0))
 		mem = m.memory
 		t46 := m._strlen(v8)
 		mem = m.memory
@@ -106234,12 +106234,12 @@ l22:
 	{
 		{
 			{
-				t59 := m._strncmp(v7, i32(118885), i32(6))
+				t59 := m._strncmp(v7, i32(118997), i32(6))
 				mem = m.memory
 				if t59 != 0 {
 					goto l23
 				}
-				v10 = i32(78609)
+				v10 = i32(78691)
 				goto l24
 			}
 		l23:
@@ -106249,7 +106249,7 @@ l22:
 			if t60 != 0 {
 				goto l24
 			}
-			v10 = i32(74473)
+			v10 = i32(74555)
 			t61 := m._rlk_reply_says(v7, i32(41134))
 			mem = m.memory
 			if t61 == 0 {
@@ -106298,7 +106298,7 @@ l22:
 			if uint32(v11) > uint32(i32(64)) {
 				goto l25
 			}
-			m._quote(v5+i32(656), i32(65), v12, v11, i32(129472), i32(0))
+			m._quote(v5+i32(656), i32(65), v12, v11, i32(129600), i32(0))
 			mem = m.memory
 			store32(mem, uint64(uint32(v5))+48, uint32(v10))
 			store32(mem, uint64(uint32(v5))+56, uint32(v5+i32(736)))
@@ -106328,12 +106328,12 @@ l29:
 	{
 		{
 			{
-				t71 := m._strncmp(v7, i32(118885), i32(6))
+				t71 := m._strncmp(v7, i32(118997), i32(6))
 				mem = m.memory
 				if t71 != 0 {
 					goto l30
 				}
-				v10 = i32(78609)
+				v10 = i32(78691)
 				goto l31
 			}
 		l30:
@@ -106343,7 +106343,7 @@ l29:
 			if t72 != 0 {
 				goto l31
 			}
-			v10 = i32(74473)
+			v10 = i32(74555)
 			t73 := m._rlk_reply_says(v7, i32(41134))
 			mem = m.memory
 			if t73 == 0 {
@@ -106414,7 +106414,7 @@ func (m *Module) _rlk_server_error_about(v0, v1, v2, v3, v4, v5 int32) {
 	m.___stack_pointer = v6
 	mem := m.memory
 	store32(mem, uint32(v6), uint32(v2))
-	m._rlk_node_error_set(v1, v3, i32(119073), v6)
+	m._rlk_node_error_set(v1, v3, i32(119185), v6)
 	mem = m.memory
 	t1 := v6
 	v3 = v0 + i32(892)
@@ -106555,7 +106555,7 @@ func (m *Module) _rlk_server_error_note_right(v0, v1, v2 int32) {
 	t1 := int32(load32(m.memory, uint64(uint32(v1))+28))
 	t2 := v3
 	v1 = t1
-	p3 := i32(119641)
+	p3 := i32(119753)
 	if v1 != 0 {
 		p3 = v1
 	}
@@ -106567,19 +106567,19 @@ func (m *Module) _rlk_server_error_is_temporary(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m._rlk_wire_is_error(v0, i32(72946))
+		t0 := m._rlk_wire_is_error(v0, i32(73028))
 		if t0 != 0 {
 			goto l0
 		}
-		t1 := m._rlk_wire_is_error(v0, i32(76915))
+		t1 := m._rlk_wire_is_error(v0, i32(76997))
 		if t1 != 0 {
 			goto l0
 		}
-		t2 := m._rlk_wire_is_error(v0, i32(75140))
+		t2 := m._rlk_wire_is_error(v0, i32(75222))
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := m._rlk_wire_is_error(v0, i32(72968))
+		t3 := m._rlk_wire_is_error(v0, i32(73050))
 		v1 = t3
 	}
 l0:
@@ -106658,7 +106658,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			if t8 == 0 {
 				goto l2
 			}
-			m._rlk_node_error_set(v0+i32(9580), i32(34), i32(71667), i32(0))
+			m._rlk_node_error_set(v0+i32(9580), i32(34), i32(71708), i32(0))
 		}
 	l2:
 		{
@@ -106678,7 +106678,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 				goto l4
 			}
 			m.memory[uint32(v0+i32(10803))] = byte(i32(1))
-			t14 := m._memcmp(v2, i32(81197), i32(3))
+			t14 := m._memcmp(v2, i32(81239), i32(3))
 			t15 := v0 + i32(10804)
 			var p16 int32
 			if t14 != i32(0) {
@@ -106708,7 +106708,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			{
 				t24 := int32(load32(m.memory, uint64(uint32(v1))+28))
 				v4 = t24
-				t25 := m._info_field(v4, i32(71710), v2+i32(192))
+				t25 := m._info_field(v4, i32(71751), v2+i32(192))
 				if t25 != 0 {
 					goto l6
 				}
@@ -106717,7 +106717,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			}
 		l6:
 			v5 = i32(0)
-			t26 := m._memcmp(v2+i32(192), i32(81197), i32(3))
+			t26 := m._memcmp(v2+i32(192), i32(81239), i32(3))
 			if t26 != 0 {
 				goto l7
 			}
@@ -106763,11 +106763,11 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		t36 := int32(m.memory[uint32(v6)])
 		m.memory[uint32(v6)] = byte(t36 | v5)
 		v5 = v0 + i32(10807)
-		t37 := m._info_field(v4, i32(75356), v2+i32(64))
+		t37 := m._info_field(v4, i32(75438), v2+i32(64))
 		t38 := int32(m.memory[uint32(v5)])
 		m.memory[uint32(v5)] = byte(t37 | t38)
 		v5 = v0 + i32(10808)
-		t39 := m._info_field(v4, i32(78706), v2+i32(64))
+		t39 := m._info_field(v4, i32(78788), v2+i32(64))
 		t40 := int32(m.memory[uint32(v5)])
 		m.memory[uint32(v5)] = byte(t39 | t40)
 		{
@@ -106779,7 +106779,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 				v7 = i32(0)
 				v5 = i32(0)
 				{
-					t42 := m._strstr(v4, i32(79492))
+					t42 := m._strstr(v4, i32(79574))
 					v6 = t42
 					if v6 == 0 {
 						goto l10
@@ -106788,7 +106788,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 				l11:
 					{
 						v5 = v5 + i32(1)
-						t43 := m._strstr(v6+i32(1), i32(79492))
+						t43 := m._strstr(v6+i32(1), i32(79574))
 						v6 = t43
 						if v6 != 0 {
 							goto l11
@@ -106817,7 +106817,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			v7 = i32(0)
 			v5 = i32(0)
 			{
-				t48 := m._strstr(v4, i32(79492))
+				t48 := m._strstr(v4, i32(79574))
 				v6 = t48
 				if v6 == 0 {
 					goto l13
@@ -106826,7 +106826,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			l14:
 				{
 					v5 = v5 + i32(1)
-					t49 := m._strstr(v6+i32(1), i32(79492))
+					t49 := m._strstr(v6+i32(1), i32(79574))
 					v6 = t49
 					if v6 != 0 {
 						goto l14
@@ -106842,7 +106842,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			if t51 == 0 {
 				goto l12
 			}
-			t52 := m._memcmp(v2+i32(192), i32(72276), i32(3))
+			t52 := m._memcmp(v2+i32(192), i32(72358), i32(3))
 			if t52 != 0 {
 				goto l12
 			}
@@ -106955,7 +106955,7 @@ l2:
 			}
 			v4 = i32(1)
 			v0 = v6 + i32(1)
-			t4 := m._strcspn(v0, i32(119636))
+			t4 := m._strcspn(v0, i32(119748))
 			v6 = t4
 			store32(m.memory, uint64(uint32(v3))+4, uint32(v0))
 			store32(m.memory, uint32(v3), uint32(v6))
@@ -107008,7 +107008,7 @@ l1:
 		store32(m.memory, uint32(v4), uint32(t5))
 		goto l0
 	case 2:
-		t6 := m._memcmp(i32(72279), v1, v2)
+		t6 := m._memcmp(i32(72361), v1, v2)
 		if t6 != 0 {
 			goto l5
 		}
@@ -107022,7 +107022,7 @@ l1:
 l5:
 	m._rlk_server_text(v0, v4, i32(64), v1, v2)
 	store32(m.memory, uint32(v3), uint32(v4))
-	m._rlk_node_error_set(v0+i32(9580), i32(32), i32(117765), v3)
+	m._rlk_node_error_set(v0+i32(9580), i32(32), i32(117877), v3)
 	goto l0
 l6:
 	store64(m.memory, uint64(uint32(v0))+10652, uint64(i64(27412377182954866)))
@@ -107156,7 +107156,7 @@ func (m *Module) _rlk_server_info_has_stayed_master(v0, v1 int32) int32 {
 		if t9 == 0 {
 			goto l0
 		}
-		t10 := m._memcmp(v2, i32(81197), i32(3))
+		t10 := m._memcmp(v2, i32(81239), i32(3))
 		var p11 int32
 		if t10 == 0 {
 			p11 = 1
@@ -107214,14 +107214,14 @@ func (m *Module) _rlk_server_info_syncs(v0 int32) int32 {
 		if uint32(v4) < uint32(v2) {
 			goto l3
 		}
-		v3 = i32(119641)
+		v3 = i32(119753)
 	l2:
 		t10 := m._strcmp(v3, i32(46851))
 		mem = m.memory
 		if t10 != 0 {
 			goto l0
 		}
-		v7 = i32(119641)
+		v7 = i32(119753)
 		{
 			if uint32(v2) < uint32(i32(2)) {
 				goto l4
@@ -107244,7 +107244,7 @@ func (m *Module) _rlk_server_info_syncs(v0 int32) int32 {
 					goto l5
 				}
 				t16 := int32(load32(mem, uint64(uint32(v5))+28))
-				t17 := m._strcmp(t16, i32(71655))
+				t17 := m._strcmp(t16, i32(71696))
 				mem = m.memory
 				if t17 != 0 {
 					goto l5
@@ -107331,7 +107331,7 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 	t3 := m._rlk_server_info_syncs(v1)
 	mem = m.memory
 	mem[uint32(v0+i32(10801))] = byte(t3)
-	v3 = i32(119641)
+	v3 = i32(119753)
 	{
 		if v2 != i32(2) {
 			goto l0
@@ -107486,7 +107486,7 @@ func (m *Module) _rlk_server_info_hello(v0, v1 int32) {
 				if t23 != 0 {
 					goto l1
 				}
-				m._rlk_node_error_set(v6, i32(34), i32(71667), i32(0))
+				m._rlk_node_error_set(v6, i32(34), i32(71708), i32(0))
 				mem = m.memory
 			}
 		l1:
@@ -107735,12 +107735,12 @@ func (m *Module) _rlk_server_info_unseen(v0 int32) int32 {
 		if t0 != 0 {
 			goto l0
 		}
-		v1 = i32(75068)
+		v1 = i32(75150)
 		t1 := int32(m.memory[uint32(v0+i32(10876))])
 		if t1 != 0 {
 			goto l0
 		}
-		v1 = i32(75113)
+		v1 = i32(75195)
 		t2 := int32(m.memory[uint64(uint32(v0))+11520])
 		if t2 == 0 {
 			goto l0
@@ -107757,10 +107757,10 @@ func (m *Module) _rlk_server_info_unseen(v0 int32) int32 {
 				if t4 != 0 {
 					goto l1
 				}
-				return i32(75090)
+				return i32(75172)
 			}
 		l1:
-			t5 := m._strcspn(v0, i32(119151))
+			t5 := m._strcspn(v0, i32(119263))
 			v0 = v0 + t5
 			t6 := int32(m.memory[uint32(v0)])
 			t7 := v0
@@ -107803,7 +107803,7 @@ func (m *Module) _rlk_server_info_unseen_code(v0, v1 int32) int32 {
 				return i32(27)
 			}
 		l1:
-			t4 := m._strcspn(v0, i32(119151))
+			t4 := m._strcspn(v0, i32(119263))
 			v0 = v0 + t4
 			t5 := int32(m.memory[uint32(v0)])
 			t6 := v0
@@ -107844,18 +107844,18 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 	{
 		t1 := int32(load32(mem, uint32(v0+i32(9292))))
 		if t1 == 0 {
-			m.___assert_fail(i32(88266), i32(71979), i32(280), i32(57869))
+			m.___assert_fail(i32(88308), i32(72020), i32(280), i32(57869))
 			panic("unreachable")
 		}
 		v2 = v0 + i32(7464)
 		t2 := int32(load32(mem, uint32(v2)))
 		if t2 != 0 {
-			m.___assert_fail(i32(76423), i32(71979), i32(281), i32(57869))
+			m.___assert_fail(i32(76505), i32(72020), i32(281), i32(57869))
 			panic("unreachable")
 		}
 		t3 := int32(mem[uint32(v0+i32(7795))])
 		if t3 != 0 {
-			m.___assert_fail(i32(70548), i32(71979), i32(282), i32(57869))
+			m.___assert_fail(i32(70548), i32(72020), i32(282), i32(57869))
 			panic("unreachable")
 		}
 		t4 := int32(load32(mem, uint32(v0)))
@@ -107886,7 +107886,7 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		m._rlk_timer_set_timeout(t8, t14, t12, t15, p16)
 		mem = m.memory
 		{
-			t17 := m._rlk_io_open(v2, i32(129496), v2, v0+i32(7468), v0+i32(7800))
+			t17 := m._rlk_io_open(v2, i32(129624), v2, v0+i32(7468), v0+i32(7800))
 			mem = m.memory
 			if t17 != 0 {
 				goto l3
@@ -108028,7 +108028,7 @@ func (m *Module) fn1083(v0 int32) {
 			mem = m.memory
 		}
 	l5:
-		store32(mem, uint64(uint32(v1))+48, uint32(i32(78266)))
+		store32(mem, uint64(uint32(v1))+48, uint32(i32(78348)))
 		store32(mem, uint64(uint32(v1))+52, uint32(v0+i32(304)))
 		t26 := int32(mem[uint64(uint32(v0))+331])
 		if t26 != 0 {
@@ -108121,9 +108121,9 @@ func (m *Module) _on_greeted(v0, v1, v2 int32) {
 					goto l3
 				}
 				t10 := v0 + i32(340)
-				p9 := i32(75021)
+				p9 := i32(75103)
 				if v1 != 0 {
-					p9 = i32(76553)
+					p9 = i32(76635)
 				}
 				v1 = p9
 				if t10 == v1 {
@@ -108167,7 +108167,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 						{
 							t3 := int32(load32(mem, uint64(uint32(v1))+28))
 							v4 = t3
-							t4 := m._strncmp(v4, i32(75366), i32(6))
+							t4 := m._strncmp(v4, i32(75448), i32(6))
 							mem = m.memory
 							if t4 != 0 {
 								goto l4
@@ -108252,10 +108252,10 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 				}
 			}
 		l2:
-			if v0+i32(340) == i32(78246) {
+			if v0+i32(340) == i32(78328) {
 				goto l7
 			}
-			store32(mem, uint32(v3), uint32(i32(78246)))
+			store32(mem, uint32(v3), uint32(i32(78328)))
 			m._rlk_node_error_set(v0+i32(336), i32(10), i32(51651), v3)
 			mem = m.memory
 		l7:
@@ -108466,65 +108466,65 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 		}
 	l7:
 		t33 := int32(int8(mem[uint64(uint32(v1))+1]))
-		t34 := m._memchr(i32(129520), t33, i32(16))
+		t34 := m._memchr(i32(129648), t33, i32(16))
 		mem = m.memory
 		v6 = t34
 		if v6 == 0 {
 			goto l0
 		}
 		t35 := int32(int8(mem[uint64(uint32(v1))+2]))
-		t36 := m._memchr(i32(129520), t35, i32(16))
+		t36 := m._memchr(i32(129648), t35, i32(16))
 		mem = m.memory
 		v8 = t36
 		if v8 == 0 {
 			goto l0
 		}
 		t37 := int32(int8(mem[uint64(uint32(v1))+3]))
-		t38 := m._memchr(i32(129520), t37, i32(16))
+		t38 := m._memchr(i32(129648), t37, i32(16))
 		mem = m.memory
 		v9 = t38
 		if v9 == 0 {
 			goto l0
 		}
 		t39 := int32(int8(mem[uint64(uint32(v1))+4]))
-		t40 := m._memchr(i32(129520), t39, i32(16))
+		t40 := m._memchr(i32(129648), t39, i32(16))
 		mem = m.memory
 		v10 = t40
 		if v10 == 0 {
 			goto l0
 		}
 		t41 := int32(int8(mem[uint64(uint32(v1))+5]))
-		t42 := m._memchr(i32(129520), t41, i32(16))
+		t42 := m._memchr(i32(129648), t41, i32(16))
 		mem = m.memory
 		v11 = t42
 		if v11 == 0 {
 			goto l0
 		}
 		t43 := int32(int8(mem[uint64(uint32(v1))+6]))
-		t44 := m._memchr(i32(129520), t43, i32(16))
+		t44 := m._memchr(i32(129648), t43, i32(16))
 		mem = m.memory
 		v12 = t44
 		if v12 == 0 {
 			goto l0
 		}
 		t45 := int32(int8(mem[uint64(uint32(v1))+7]))
-		t46 := m._memchr(i32(129520), t45, i32(16))
+		t46 := m._memchr(i32(129648), t45, i32(16))
 		mem = m.memory
 		v13 = t46
 		if v13 == 0 {
 			goto l0
 		}
 		t47 := int32(int8(mem[uint64(uint32(v1))+8]))
-		t48 := m._memchr(i32(129520), t47, i32(16))
+		t48 := m._memchr(i32(129648), t47, i32(16))
 		mem = m.memory
 		v14 = t48
 		if v14 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v3))+20, uint32((v13-i32(129520)+(v12-i32(129520)+(v11-i32(129520)+(v10-i32(129520)+(v9-i32(129520)+(v8-i32(129520)+(v6-i32(129520))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(129520)+v14))
+		store32(mem, uint64(uint32(v3))+20, uint32((v13-i32(129648)+(v12-i32(129648)+(v11-i32(129648)+(v10-i32(129648)+(v9-i32(129648)+(v8-i32(129648)+(v6-i32(129648))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(129648)+v14))
 		v6 = v1 + v7
 		t49 := int32(int8(mem[uint32(v6+i32(9))]))
-		t50 := m._memchr(i32(129520), t49, i32(16))
+		t50 := m._memchr(i32(129648), t49, i32(16))
 		mem = m.memory
 		v8 = t50
 		if v8 == 0 {
@@ -108538,7 +108538,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 	l9:
 		{
 			t51 := v3
-			v7 = v7<<4 + (v8 - i32(129520))
+			v7 = v7<<4 + (v8 - i32(129648))
 			store32(mem, uint64(uint32(t51))+24, uint32(v7))
 			if v9 == v6 {
 				goto l8
@@ -108547,7 +108547,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 			v11 = v6 + i32(1)
 			v6 = v11
 			t52 := int32(int8(mem[uint32(v8)]))
-			t53 := m._memchr(i32(129520), t52, i32(16))
+			t53 := m._memchr(i32(129648), t52, i32(16))
 			mem = m.memory
 			v8 = t53
 			if v8 != 0 {
@@ -108572,7 +108572,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				goto l0
 			}
 			t54 := int32(int8(mem[uint64(uint32(v1))+17]))
-			t55 := m._memchr(i32(129520), t54, i32(10))
+			t55 := m._memchr(i32(129648), t54, i32(10))
 			mem = m.memory
 			v5 = t55
 			if v5 == 0 {
@@ -108585,7 +108585,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 		l12:
 			{
 				t56 := v3
-				v4 = v4*i32(10) + (v5 - i32(129520))
+				v4 = v4*i32(10) + (v5 - i32(129648))
 				store32(mem, uint64(uint32(t56))+28, uint32(v4))
 				if v6 == v1 {
 					goto l11
@@ -108594,7 +108594,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				v8 = v1 + i32(1)
 				v1 = v8
 				t57 := int32(int8(mem[uint32(v5)]))
-				t58 := m._memchr(i32(129520), t57, i32(10))
+				t58 := m._memchr(i32(129648), t57, i32(10))
 				mem = m.memory
 				v5 = t58
 				if v5 != 0 {
@@ -108698,7 +108698,7 @@ l0:
 		}
 		mem[uint64(uint32(v0))+200] = byte(i32(1))
 		v2 = i32(3)
-		v1 = i32(90281)
+		v1 = i32(90323)
 	l2:
 		if v3 != 0 {
 			goto l3
@@ -108802,9 +108802,9 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 				v1 = t3
 				store32(mem, uint64(uint32(v2))+36, uint32(v4))
 				t5 := v2
-				p4 := i32(74546)
+				p4 := i32(74628)
 				if v1 != 0 {
-					p4 = i32(75010)
+					p4 = i32(75092)
 				}
 				store32(mem, uint64(uint32(t5))+32, uint32(p4))
 				m._rlk_node_error_set(v0, i32(14), i32(50346), v2+i32(32))
@@ -108813,7 +108813,7 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 			}
 		case 1:
 			store32(mem, uint64(uint32(v2))+64, uint32(v3))
-			m._rlk_node_error_set(v0, i32(15), i32(92951), v2+i32(64))
+			m._rlk_node_error_set(v0, i32(15), i32(92993), v2+i32(64))
 			mem = m.memory
 			goto l5
 		case 5:
@@ -108915,7 +108915,7 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 			goto l13
 		l11:
 			v1 = i32(1)
-			v5 = i32(75941)
+			v5 = i32(76023)
 			goto l13
 		l8:
 			v1 = i32(1)
@@ -108994,7 +108994,7 @@ l5:
 			if t4 == 0 {
 				goto l2
 			}
-			t5 := m._strcspn(v1, i32(118465))
+			t5 := m._strcspn(v1, i32(118577))
 			mem = m.memory
 			mem[uint32(v1+t5)] = byte(i32(0))
 		}
@@ -109063,7 +109063,7 @@ l0:
 			goto l1
 		default:
 			{
-				t4 := m._strncasecmp(v1, i32(88908), i32(8))
+				t4 := m._strncasecmp(v1, i32(88950), i32(8))
 				if t4 != 0 {
 					goto l3
 				}
@@ -109075,7 +109075,7 @@ l0:
 		l3:
 			v3 = i32(0)
 			{
-				t5 := m._strncasecmp(v1, i32(88435), i32(9))
+				t5 := m._strncasecmp(v1, i32(88477), i32(9))
 				if t5 != 0 {
 					goto l5
 				}
@@ -109086,7 +109086,7 @@ l0:
 		l5:
 			v4 = i32(1)
 			{
-				t6 := m._strncasecmp(v1, i32(88375), i32(9))
+				t6 := m._strncasecmp(v1, i32(88417), i32(9))
 				if t6 != 0 {
 					goto l6
 				}
@@ -109095,7 +109095,7 @@ l0:
 			}
 		l6:
 			{
-				t7 := m._strncasecmp(v1, i32(88393), i32(10))
+				t7 := m._strncasecmp(v1, i32(88435), i32(10))
 				if t7 != 0 {
 					goto l7
 				}
@@ -109104,7 +109104,7 @@ l0:
 			}
 		l7:
 			{
-				t8 := m._strncasecmp(v1, i32(88385), i32(7))
+				t8 := m._strncasecmp(v1, i32(88427), i32(7))
 				if t8 != 0 {
 					goto l8
 				}
@@ -109117,7 +109117,7 @@ l0:
 			v4 = i32(0)
 			{
 				{
-					t9 := m._strncasecmp(v1, i32(89148), i32(17))
+					t9 := m._strncasecmp(v1, i32(89190), i32(17))
 					if t9 != 0 {
 						goto l9
 					}
@@ -109126,7 +109126,7 @@ l0:
 				}
 			l9:
 				{
-					t10 := m._strncasecmp(v1, i32(89129), i32(18))
+					t10 := m._strncasecmp(v1, i32(89171), i32(18))
 					if t10 != 0 {
 						goto l11
 					}
@@ -109135,7 +109135,7 @@ l0:
 				}
 			l11:
 				{
-					t11 := m._strncasecmp(v1, i32(89073), i32(16))
+					t11 := m._strncasecmp(v1, i32(89115), i32(16))
 					if t11 != 0 {
 						goto l12
 					}
@@ -109144,7 +109144,7 @@ l0:
 				}
 			l12:
 				{
-					t12 := m._strncasecmp(v1, i32(88954), i32(17))
+					t12 := m._strncasecmp(v1, i32(88996), i32(17))
 					if t12 != 0 {
 						goto l13
 					}
@@ -109153,7 +109153,7 @@ l0:
 				}
 			l13:
 				{
-					t13 := m._strncasecmp(v1, i32(89090), i32(18))
+					t13 := m._strncasecmp(v1, i32(89132), i32(18))
 					if t13 != 0 {
 						goto l14
 					}
@@ -109162,7 +109162,7 @@ l0:
 				}
 			l14:
 				{
-					t14 := m._strncasecmp(v1, i32(89109), i32(19))
+					t14 := m._strncasecmp(v1, i32(89151), i32(19))
 					if t14 != 0 {
 						goto l15
 					}
@@ -109171,7 +109171,7 @@ l0:
 				}
 			l15:
 				{
-					t15 := m._strncasecmp(v1, i32(88917), i32(17))
+					t15 := m._strncasecmp(v1, i32(88959), i32(17))
 					if t15 != 0 {
 						goto l16
 					}
@@ -109179,8 +109179,8 @@ l0:
 					goto l10
 				}
 			l16:
-				v3 = i32(88972)
-				t16 := m._strncasecmp(v1, i32(88935), i32(18))
+				v3 = i32(89014)
+				t16 := m._strncasecmp(v1, i32(88977), i32(18))
 				if t16 != 0 {
 					goto l1
 				}
@@ -109191,11 +109191,11 @@ l0:
 		l4:
 			t17 := v0
 			v5 = v5 * i32(12)
-			t18 := int32(load32(m.memory, uint32(v5+i32(129560))))
+			t18 := int32(load32(m.memory, uint32(v5+i32(129688))))
 			store32(m.memory, uint64(uint32(t17))+1668, uint32(t18))
-			t19 := int32(load32(m.memory, uint32(v5+i32(129556))))
+			t19 := int32(load32(m.memory, uint32(v5+i32(129684))))
 			store32(m.memory, uint32(v0), uint32(t19))
-			t20 := int32(load32(m.memory, uint32(v5+i32(129552))))
+			t20 := int32(load32(m.memory, uint32(v5+i32(129680))))
 			t21 := m._strlen(t20)
 			t22 := v2
 			v5 = v1 + t21
@@ -109210,7 +109210,7 @@ l0:
 					goto l18
 				}
 			l17:
-				t24 := m._strcspn(v5, i32(118479))
+				t24 := m._strcspn(v5, i32(118591))
 				v4 = t24
 				{
 					{
@@ -109312,9 +109312,9 @@ l22:
 				goto l28
 			}
 			v3 = v0 + i32(264)
-			t40 := m._strspn(v3, i32(89164))
+			t40 := m._strspn(v3, i32(89206))
 			v1 = v3 + t40
-			t41 := m._strcspn(v1, i32(89164))
+			t41 := m._strcspn(v1, i32(89206))
 			v6 = t41
 			t42 := m._strchr(v1, i32(58))
 			v5 = t42
@@ -109363,7 +109363,7 @@ l22:
 					if t48 == i32(47) {
 						goto l31
 					}
-					t49 := m._strcspn(v1, i32(118777))
+					t49 := m._strcspn(v1, i32(118889))
 					if uint32(v1+t49) >= uint32(v5) {
 						goto l30
 					}
@@ -109402,12 +109402,12 @@ l22:
 			}
 		l32:
 			v7 = v1 - v3
-			v4 = i32(90342)
+			v4 = i32(90384)
 			if v5 != 0 {
 				goto l35
 			}
 		l34:
-			v4 = i32(119641)
+			v4 = i32(119753)
 			v5 = i32(0)
 		l35:
 			store32(m.memory, uint64(uint32(v2))+8, uint32(v4))
@@ -109423,7 +109423,7 @@ l22:
 		l38:
 			{
 				v3 = v0 + v1
-				t55 := m._strncasecmp(v3+i32(1396), i32(129708), i32(9))
+				t55 := m._strncasecmp(v3+i32(1396), i32(129836), i32(9))
 				if t55 != 0 {
 					v1 = v1 + i32(1)
 					v5 = i32(0)
@@ -109434,7 +109434,7 @@ l22:
 					goto l27
 				}
 				v5 = i32(0)
-				_ = m._snprintf(v3+i32(1405), i32(263)-v1, i32(90342), i32(0))
+				_ = m._snprintf(v3+i32(1405), i32(263)-v1, i32(90384), i32(0))
 				goto l27
 			}
 		}
@@ -109461,8 +109461,8 @@ l27:
 func (m *Module) _is_list(v0 int32) int32 {
 	var v1 int32
 	{
-		t0 := m._strcspn(v0, i32(79642))
-		t1 := m._strpbrk(v0+t0, i32(119349))
+		t0 := m._strcspn(v0, i32(79724))
+		t1 := m._strpbrk(v0+t0, i32(119461))
 		v0 = t1
 		if v0 == 0 {
 			goto l0
@@ -109471,59 +109471,59 @@ func (m *Module) _is_list(v0 int32) int32 {
 		{
 			v1 = i32(1)
 			v0 = v0 + i32(1)
-			t2 := m._strncasecmp(v0, i32(88908), i32(8))
+			t2 := m._strncasecmp(v0, i32(88950), i32(8))
 			if t2 == 0 {
 				goto l1
 			}
-			t3 := m._strncasecmp(v0, i32(88435), i32(9))
+			t3 := m._strncasecmp(v0, i32(88477), i32(9))
 			if t3 == 0 {
 				goto l1
 			}
-			t4 := m._strncasecmp(v0, i32(88375), i32(9))
+			t4 := m._strncasecmp(v0, i32(88417), i32(9))
 			if t4 == 0 {
 				goto l1
 			}
-			t5 := m._strncasecmp(v0, i32(88393), i32(10))
+			t5 := m._strncasecmp(v0, i32(88435), i32(10))
 			if t5 == 0 {
 				goto l1
 			}
-			t6 := m._strncasecmp(v0, i32(88385), i32(7))
+			t6 := m._strncasecmp(v0, i32(88427), i32(7))
 			if t6 == 0 {
 				goto l1
 			}
-			t7 := m._strncasecmp(v0, i32(89148), i32(17))
+			t7 := m._strncasecmp(v0, i32(89190), i32(17))
 			if t7 == 0 {
 				goto l1
 			}
-			t8 := m._strncasecmp(v0, i32(89129), i32(18))
+			t8 := m._strncasecmp(v0, i32(89171), i32(18))
 			if t8 == 0 {
 				goto l1
 			}
-			t9 := m._strncasecmp(v0, i32(89073), i32(16))
+			t9 := m._strncasecmp(v0, i32(89115), i32(16))
 			if t9 == 0 {
 				goto l1
 			}
-			t10 := m._strncasecmp(v0, i32(88954), i32(17))
+			t10 := m._strncasecmp(v0, i32(88996), i32(17))
 			if t10 == 0 {
 				goto l1
 			}
-			t11 := m._strncasecmp(v0, i32(89090), i32(18))
+			t11 := m._strncasecmp(v0, i32(89132), i32(18))
 			if t11 == 0 {
 				goto l1
 			}
-			t12 := m._strncasecmp(v0, i32(89109), i32(19))
+			t12 := m._strncasecmp(v0, i32(89151), i32(19))
 			if t12 == 0 {
 				goto l1
 			}
-			t13 := m._strncasecmp(v0, i32(88917), i32(17))
+			t13 := m._strncasecmp(v0, i32(88959), i32(17))
 			if t13 == 0 {
 				goto l1
 			}
-			t14 := m._strncasecmp(v0, i32(88935), i32(18))
+			t14 := m._strncasecmp(v0, i32(88977), i32(18))
 			if t14 == 0 {
 				goto l1
 			}
-			t15 := m._strpbrk(v0, i32(119349))
+			t15 := m._strpbrk(v0, i32(119461))
 			v0 = t15
 			if v0 != 0 {
 				goto l2
@@ -109591,7 +109591,7 @@ l1:
 			goto l2
 		}
 		v5 = i32(55653)
-		t9 := m._strncmp(v3, i32(79391), i32(4))
+		t9 := m._strncmp(v3, i32(79473), i32(4))
 		mem = m.memory
 		if t9 != 0 {
 			goto l2
@@ -109617,30 +109617,30 @@ func (m *Module) _parse_tcp(v0, v1 int32) int32 {
 	v2 = t0 - i32(32)
 	m.___stack_pointer = v2
 	store32(m.memory, uint64(uint32(v2))+16, uint32(v1))
-	t1 := m._strcspn(v1, i32(118479))
+	t1 := m._strcspn(v1, i32(118591))
 	store32(m.memory, uint64(uint32(v2))+20, uint32(t1))
 	t2 := int64(load64(m.memory, uint64(uint32(v2))+16))
 	store64(m.memory, uint64(uint32(v2))+8, uint64(t2))
 	t3 := m._rlk_url_parse_authority(v0, v2+i32(8))
 	v3 = t3
-	t4 := m._strpbrk(v1, i32(118480))
+	t4 := m._strpbrk(v1, i32(118592))
 	v4 = t4
 	{
 		{
-			t5 := m._strcspn(v1, i32(79409))
+			t5 := m._strcspn(v1, i32(79491))
 			t6 := int32(load32(m.memory, uint64(uint32(v2))+20))
 			v5 = t6
 			if uint32(t5) >= uint32(v5) {
 				goto l0
 			}
-			t7 := m._strcspn(v1, i32(79405))
+			t7 := m._strcspn(v1, i32(79487))
 			if uint32(t7) < uint32(v5) {
 				goto l0
 			}
 			t8 := int32(load32(m.memory, uint32(v0)))
-			p9 := i32(88908)
+			p9 := i32(88950)
 			if t8 == i32(1) {
-				p9 = i32(88435)
+				p9 = i32(88477)
 			}
 			t10 := m._rlk_advice_for_hosts(p9)
 			v3 = t10
@@ -109654,38 +109654,38 @@ func (m *Module) _parse_tcp(v0, v1 int32) int32 {
 			if v4 == 0 {
 				goto l2
 			}
-			v3 = i32(78125)
+			v3 = i32(78207)
 			t11 := int32(m.memory[uint32(v4)])
 			if t11 == i32(35) {
 				goto l1
 			}
 			v3 = i32(70605)
-			t12 := m._strstr(v4, i32(79115))
+			t12 := m._strstr(v4, i32(79197))
 			if t12 != 0 {
 				goto l1
 			}
-			t13 := m._strstr(v4, i32(79124))
+			t13 := m._strstr(v4, i32(79206))
 			if t13 != 0 {
 				goto l1
 			}
-			v3 = i32(74893)
-			t14 := m._strstr(v4, i32(79391))
+			v3 = i32(74975)
+			t14 := m._strstr(v4, i32(79473))
 			if t14 != 0 {
 				goto l1
 			}
-			t15 := m._strstr(v4, i32(79396))
+			t15 := m._strstr(v4, i32(79478))
 			if t15 != 0 {
 				goto l1
 			}
-			v3 = i32(73022)
-			t16 := m._strstr(v4, i32(79346))
+			v3 = i32(73104)
+			t16 := m._strstr(v4, i32(79428))
 			if t16 != 0 {
 				goto l1
 			}
-			t17 := m._strstr(v4, i32(79357))
+			t17 := m._strstr(v4, i32(79439))
 			p18 := i32(41586)
 			if t17 != 0 {
-				p18 = i32(73022)
+				p18 = i32(73104)
 			}
 			v3 = p18
 			goto l1
@@ -109807,7 +109807,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 			goto l0
 		}
 		{
-			t2 := m._strncmp(v0, i32(90232), i32(4))
+			t2 := m._strncmp(v0, i32(90274), i32(4))
 			if t2 == 0 {
 				goto l1
 			}
@@ -109815,7 +109815,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 		}
 	l1:
 		{
-			t3 := m._strspn(v0, i32(79719))
+			t3 := m._strspn(v0, i32(79801))
 			v2 = t3
 			if uint32(v2+i32(-4)) >= uint32(i32(-3)) {
 				goto l2
@@ -109856,7 +109856,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 	l5:
 		{
 			v2 = v0 + i32(1)
-			t7 := m._strspn(v2, i32(79719))
+			t7 := m._strspn(v2, i32(79801))
 			v0 = t7
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l6
@@ -109897,7 +109897,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 	l9:
 		{
 			v2 = v0 + i32(1)
-			t11 := m._strspn(v2, i32(79719))
+			t11 := m._strspn(v2, i32(79801))
 			v0 = t11
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l10
@@ -109938,7 +109938,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 	l13:
 		{
 			v2 = v0 + i32(1)
-			t15 := m._strspn(v2, i32(79719))
+			t15 := m._strspn(v2, i32(79801))
 			v0 = t15
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l14
@@ -110248,7 +110248,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 						v8 = v6 + i32(1)
 						goto l3
 					}
-					v7 = i32(118189)
+					v7 = i32(118301)
 					goto l2
 				}
 			}
@@ -110282,13 +110282,13 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		if t12 == 0 {
 			goto l2
 		}
-		v7 = i32(73191)
-		t13 := m._strpbrk(v9, i32(79401))
+		v7 = i32(73273)
+		t13 := m._strpbrk(v9, i32(79483))
 		mem = m.memory
 		if t13 != 0 {
 			goto l2
 		}
-		t14 := m._strspn(v9, i32(90207))
+		t14 := m._strspn(v9, i32(90249))
 		mem = m.memory
 		t15 := int32(mem[uint32(v0+t14+i32(4))])
 		v6 = t15
@@ -110367,7 +110367,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		v7 = i32(0)
 		goto l2
 	l12:
-		v7 = i32(118211)
+		v7 = i32(118323)
 		t25 := int32(mem[uint32(v8)])
 		if t25 != i32(58) {
 			goto l2
@@ -110380,7 +110380,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		t27 := v1
 		v5 = v8 + i32(1)
 		store32(mem, uint32(t27), uint32(v5))
-		v7 = i32(92793)
+		v7 = i32(92835)
 		if v6 == 0 {
 			goto l2
 		}
@@ -110403,7 +110403,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 				goto l13
 			}
 		}
-		p30 := i32(92793)
+		p30 := i32(92835)
 		if v4 != 0 {
 			p30 = i32(0)
 		}
@@ -110421,7 +110421,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 	mem := m.memory
 	t1 := int32(load32(mem, uint32(v1)))
 	v3 = t1
-	t2 := m._strcspn(v3, i32(118479))
+	t2 := m._strcspn(v3, i32(118591))
 	mem = m.memory
 	v4 = t2
 	{
@@ -110448,7 +110448,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 		v4 = t4
 		store32(mem, uint64(uint32(v2))+28, uint32(v6))
 		store32(mem, uint64(uint32(v2))+24, uint32(v3))
-		t5 := int64(load64(mem, uint64(uint32(i32(0)))+129720))
+		t5 := int64(load64(mem, uint64(uint32(i32(0)))+129848))
 		store64(mem, uint64(uint32(v2))+16, uint64(t5))
 		if v4 == 0 {
 			goto l3
@@ -110459,7 +110459,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 	l3:
 		t6 := int64(load64(mem, uint64(uint32(v2))+24))
 		store64(mem, uint64(uint32(v2))+8, uint64(t6))
-		v4 = i32(94808)
+		v4 = i32(94850)
 		{
 			t7 := v2 + i32(8)
 			v3 = v0 + i32(372)
@@ -110470,7 +110470,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 			}
 			t9 := int64(load64(mem, uint64(uint32(v2))+16))
 			store64(mem, uint32(v2), uint64(t9))
-			v4 = i32(94859)
+			v4 = i32(94901)
 			t10 := v2
 			v1 = v0 + i32(884)
 			t11 := m._rlk_url_decode(t10, v1, i32(512))
@@ -110483,7 +110483,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 				if t12 != 0 {
 					goto l5
 				}
-				v4 = i32(92735)
+				v4 = i32(92777)
 				if v6 != 0 {
 					goto l4
 				}
@@ -110498,7 +110498,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 		}
 	l4:
 		t15 := v4
-		p14 := i32(118275)
+		p14 := i32(118387)
 		if v5 != 0 {
 			p14 = v4
 		}
@@ -110613,7 +110613,7 @@ func (m *Module) _rlk_warn(v0, v1 int32, v2 int64, v3, v4, v5 int32) {
 			if uint32(v11) > uint32(i32(9)) {
 				goto l3
 			}
-			t4 := int32(load32(mem, uint32(v11<<2+i32(129728))))
+			t4 := int32(load32(mem, uint32(v11<<2+i32(129856))))
 			v10 = t4
 		}
 	l3:
@@ -110623,9 +110623,9 @@ func (m *Module) _rlk_warn(v0, v1 int32, v2 int64, v3, v4, v5 int32) {
 		mem[uint32(v8)] = byte(v9 + i32(1))
 		store64(mem, uint32(v0+v1<<9+v9<<3+i32(9304)), uint64(v2))
 		store32(mem, uint64(uint32(v6))+12, uint32(v5))
-		t5 := int64(load64(mem, uint64(uint32(i32(0)))+119078))
+		t5 := int64(load64(mem, uint64(uint32(i32(0)))+119190))
 		store64(mem, uint64(uint32(v6))+16, uint64(t5))
-		t6 := int32(load16(mem, uint64(uint32(i32(0)))+119086))
+		t6 := int32(load16(mem, uint64(uint32(i32(0)))+119198))
 		store16(mem, uint64(uint32(v6))+24, uint16(t6))
 		v8 = v6 + i32(16) | i32(9)
 		_ = m._vsnprintf(v8, i32(1025), v4, v5)
@@ -110641,13 +110641,13 @@ func (m *Module) _rlk_warn(v0, v1 int32, v2 int64, v3, v4, v5 int32) {
 			v11 = t9
 			store32(mem, uint64(uint32(v6))+8, uint32(v8))
 			t11 := v6
-			p10 := i32(119641)
+			p10 := i32(119753)
 			if v11 != 0 {
-				p10 = i32(118892)
+				p10 = i32(119004)
 			}
 			store32(mem, uint64(uint32(t11))+4, uint32(p10))
 			t13 := v6
-			p12 := i32(119641)
+			p12 := i32(119753)
 			if v11 != 0 {
 				p12 = v10 + i32(4)
 			}
@@ -110864,15 +110864,15 @@ func (m *Module) _rlk_warn_of_type(v0, v1, v2, v3 int32) {
 			goto l0
 		}
 		v6 = i32(60418)
-		v7 = i32(93098)
+		v7 = i32(93140)
 		goto l1
 	l0:
 		t6 := m._strlen(v3)
 		mem = m.memory
 		m._rlk_server_text(v0, v4+i32(16), i32(64), v3, t6)
 		mem = m.memory
-		v6 = i32(118834)
-		v7 = i32(119641)
+		v6 = i32(118946)
+		v7 = i32(119753)
 	}
 l1:
 	t7 := int32(load32(mem, uint32(v0)))
@@ -111174,7 +111174,7 @@ l1:
 	t9 := int64(load32(mem, uint32(v0+i32(9280))))
 	v8 = t9
 	store32(mem, uint32(v2), uint32(v1))
-	m._rlk_warn(v0, i32(5), v8+(int64(uint64(v4)>>32)^v4|i64(1)), i32(119641), i32(51480), v2)
+	m._rlk_warn(v0, i32(5), v8+(int64(uint64(v4)>>32)^v4|i64(1)), i32(119753), i32(51480), v2)
 	m.___stack_pointer = v2 + i32(16)
 }
 func (m *Module) _rlk_append(v0, v1, v2, v3 int32) int32 {
@@ -111472,13 +111472,13 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 						if t25&p26 != 0 {
 							goto l20
 						}
-						return i32(129776)
+						return i32(129904)
 					}
 					v3 = i32(-176)
 				l18:
 					v12 = i32(0)
 					{
-						t17 := int32(load32(mem, uint32(v3+i32(130048))))
+						t17 := int32(load32(mem, uint32(v3+i32(130176))))
 						v9 = t17
 						t18 := m._strlen(v9)
 						mem = m.memory
@@ -111508,7 +111508,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 						t21 := m._memcmp(v9, v18, v4)
 						mem = m.memory
 						if t21 == 0 {
-							t22 := int64(load64(mem, uint32(v3+i32(130056))))
+							t22 := int64(load64(mem, uint32(v3+i32(130184))))
 							t23 := v16
 							v13 = t22
 							var p24 int32
@@ -111518,7 +111518,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 							if t23&p24 != 0 {
 								goto l19
 							}
-							return i32(129776)
+							return i32(129904)
 						}
 					}
 				l16:
@@ -111526,7 +111526,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 					if v3 != 0 {
 						goto l18
 					}
-					return i32(129776)
+					return i32(129904)
 				}
 			l19:
 				v12 = v18 + v14
@@ -111535,7 +111535,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 					goto l21
 				}
 			l20:
-				v3 = i32(129776)
+				v3 = i32(129904)
 				if v7 != v0 {
 					goto l0
 				}
@@ -111572,7 +111572,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 				goto l23
 			}
 		}
-		v3 = i32(129840)
+		v3 = i32(129968)
 		if v8 == 0 {
 			goto l0
 		}
@@ -111796,11 +111796,11 @@ func (m *Module) _find_url_colon(v0 int32) int32 {
 		}
 	l1:
 		{
-			t6 := m._strstr(v2, i32(88362))
+			t6 := m._strstr(v2, i32(88404))
 			if t6 != 0 {
 				goto l3
 			}
-			t7 := m._strstr(v2, i32(72879))
+			t7 := m._strstr(v2, i32(72961))
 			if t7 != 0 {
 				goto l3
 			}
@@ -111834,13 +111834,13 @@ func (m *Module) _rlk_path_shown(v0, v1 int32) int32 {
 l1:
 	t2 := m._escape(v0, i32(488), v1, v3)
 	t4 := v0
-	p3 := i32(119641)
+	p3 := i32(119753)
 	if uint32(t2) < uint32(v3) {
-		p3 = i32(90281)
+		p3 = i32(90323)
 	}
 	p5 := p3
 	if v2 != 0 {
-		p5 = i32(130048)
+		p5 = i32(130176)
 	}
 	t6 := m._strcat(t4, p5)
 	return t6
@@ -111871,7 +111871,7 @@ l0:
 			if v4 == 0 {
 				goto l1
 			}
-			t4 := int32(load32(m.memory, uint32(v5+i32(139064))))
+			t4 := int32(load32(m.memory, uint32(v5+i32(139192))))
 			if t4 == i32(27) {
 				goto l0
 			}
@@ -111899,7 +111899,7 @@ func (m *Module) _rlk_file_text(v0, v1, v2 int32) int32 {
 		v3 = p1
 	}
 l0:
-	v4 = i32(79853)
+	v4 = i32(79935)
 	mem := m.memory
 	{
 		t2 := m._memchr(v1, i32(0), v2)
@@ -112068,7 +112068,7 @@ func (m *Module) _rlk_line_is_utf8(v0, v1 int32) int32 {
 				if uint32(v2) > uint32(i32(1114111)) {
 					goto l9
 				}
-				t6 := int32(load32(mem, uint32(v4<<3+i32(130084))))
+				t6 := int32(load32(mem, uint32(v4<<3+i32(130212))))
 				if uint32(v2) < uint32(t6) {
 					goto l9
 				}
@@ -112090,7 +112090,7 @@ func (m *Module) _rlk_group_scheme(v0 int32) int32 {
 	var v1, v2, v3 int32
 	{
 		{
-			t0 := m._strspn(v0, i32(72884))
+			t0 := m._strspn(v0, i32(72966))
 			if t0 != 0 {
 				goto l0
 			}
@@ -112098,13 +112098,13 @@ func (m *Module) _rlk_group_scheme(v0 int32) int32 {
 			goto l1
 		}
 	l0:
-		t1 := m._strspn(v0, i32(72621))
+		t1 := m._strspn(v0, i32(72703))
 		v1 = t1
 	}
 l1:
 	{
 		v2 = v0 + v1
-		t2 := m._strncmp(v2, i32(89162), i32(3))
+		t2 := m._strncmp(v2, i32(89204), i32(3))
 		if t2 == 0 {
 			if v1 != 0 {
 				goto l4
@@ -112112,7 +112112,7 @@ l1:
 			return i32(0)
 		}
 		v3 = i32(0)
-		t3 := m._strncmp(v2, i32(88356), i32(5))
+		t3 := m._strncmp(v2, i32(88398), i32(5))
 		if t3 != 0 {
 			goto l3
 		}
@@ -112169,9 +112169,9 @@ func (m *Module) _rlk_group_url_is_open(v0 int32) int32 {
 		t0 := m._rlk_group_scheme(v0)
 		v1 = t0
 		if v1 != 0 {
-			t1 := m._strpbrk(v0+v1+i32(3), i32(79109))
+			t1 := m._strpbrk(v0+v1+i32(3), i32(79191))
 			if t1 != 0 {
-				t2 := m._strstr(v0, i32(72339))
+				t2 := m._strstr(v0, i32(72421))
 				var p3 int32
 				if t2 != i32(0) {
 					p3 = 1
@@ -112194,7 +112194,7 @@ func (m *Module) _rlk_password_parameter(v0 int32) int32 {
 		}
 	l2:
 		{
-			t1 := m._strncasecmp(v0, i32(130112), i32(9))
+			t1 := m._strncasecmp(v0, i32(130240), i32(9))
 			if t1 == 0 {
 				goto l1
 			}
@@ -112231,9 +112231,9 @@ func (m *Module) _rlk_advice_for_scheme(v0 int32) int32 {
 						goto l2
 					}
 					t3 := m._wants_tls(v0)
-					p4 := i32(77846)
+					p4 := i32(77928)
 					if t3 != 0 {
-						p4 = i32(77309)
+						p4 = i32(77391)
 					}
 					return p4
 				}
@@ -112246,9 +112246,9 @@ func (m *Module) _rlk_advice_for_scheme(v0 int32) int32 {
 			}
 		l2:
 			t5 := m._wants_tls(v0)
-			p6 := i32(73824)
+			p6 := i32(73906)
 			if t5 != 0 {
-				p6 = i32(73568)
+				p6 = i32(73650)
 			}
 			return p6
 		}
@@ -112258,13 +112258,13 @@ func (m *Module) _rlk_advice_for_scheme(v0 int32) int32 {
 func (m *Module) _wants_tls(v0 int32) int32 {
 	var v1, v2, v3 int32
 	{
-		t0 := m._strstr(v0, i32(89162))
+		t0 := m._strstr(v0, i32(89204))
 		v1 = t0
 		if v1 == 0 {
 			goto l0
 		}
 		{
-			t1 := m._strcspn(v0, i32(79642))
+			t1 := m._strcspn(v0, i32(79724))
 			v2 = t1
 			if v2 == 0 {
 				goto l1
@@ -112295,7 +112295,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 		}
 	l1:
 		{
-			t3 := m._strcspn(v0, i32(79642))
+			t3 := m._strcspn(v0, i32(79724))
 			v2 = t3
 			if v2 == 0 {
 				goto l6
@@ -112326,7 +112326,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 		}
 	l6:
 		{
-			t5 := m._strcspn(v0, i32(79642))
+			t5 := m._strcspn(v0, i32(79724))
 			v2 = t5
 			if v2 == 0 {
 				goto l10
@@ -112334,7 +112334,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			v3 = v0
 		l12:
 			{
-				t6 := m._strncasecmp(v3, i32(79461), i32(10))
+				t6 := m._strncasecmp(v3, i32(79543), i32(10))
 				if t6 == 0 {
 					goto l11
 				}
@@ -112357,7 +112357,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 		}
 	l10:
 		{
-			t7 := m._strcspn(v0, i32(79642))
+			t7 := m._strcspn(v0, i32(79724))
 			v2 = t7
 			if v2 == 0 {
 				goto l14
@@ -112387,7 +112387,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			}
 		}
 	l14:
-		t9 := m._strcspn(v0, i32(79642))
+		t9 := m._strcspn(v0, i32(79724))
 		v2 = t9
 		if v2 == 0 {
 			goto l0
@@ -112414,7 +112414,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 	}
 l0:
 	{
-		t11 := m._strpbrk(v0, i32(79407))
+		t11 := m._strpbrk(v0, i32(79489))
 		v3 = t11
 		if v3 == 0 {
 			goto l20
@@ -112431,7 +112431,7 @@ l0:
 			if t13 == 0 {
 				goto l5
 			}
-			t14 := m._strpbrk(v3, i32(79407))
+			t14 := m._strpbrk(v3, i32(79489))
 			v3 = t14
 			if v3 != 0 {
 				goto l21
@@ -112447,7 +112447,7 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 	var v1, v2, v3 int32
 	v1 = i32(0)
 	{
-		t0 := m._strpbrk(v0, i32(79407))
+		t0 := m._strpbrk(v0, i32(79489))
 		v2 = t0
 		if v2 == 0 {
 			goto l0
@@ -112456,51 +112456,51 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 	l2:
 		{
 			v3 = v3 + i32(1)
-			t1 := m._strncasecmp(v3, i32(79184), i32(7))
+			t1 := m._strncasecmp(v3, i32(79266), i32(7))
 			if t1 == 0 {
 				goto l1
 			}
-			t2 := m._strncasecmp(v3, i32(79239), i32(12))
+			t2 := m._strncasecmp(v3, i32(79321), i32(12))
 			if t2 == 0 {
 				goto l1
 			}
-			t3 := m._strncasecmp(v3, i32(79266), i32(11))
+			t3 := m._strncasecmp(v3, i32(79348), i32(11))
 			if t3 == 0 {
 				goto l1
 			}
-			t4 := m._strncasecmp(v3, i32(79139), i32(11))
+			t4 := m._strncasecmp(v3, i32(79221), i32(11))
 			if t4 == 0 {
 				goto l1
 			}
-			t5 := m._strncasecmp(v3, i32(79373), i32(17))
+			t5 := m._strncasecmp(v3, i32(79455), i32(17))
 			if t5 == 0 {
 				goto l1
 			}
-			t6 := m._strncasecmp(v3, i32(79291), i32(20))
+			t6 := m._strncasecmp(v3, i32(79373), i32(20))
 			if t6 == 0 {
 				goto l1
 			}
-			t7 := m._strncasecmp(v3, i32(79278), i32(12))
+			t7 := m._strncasecmp(v3, i32(79360), i32(12))
 			if t7 == 0 {
 				goto l1
 			}
-			t8 := m._strncasecmp(v3, i32(79252), i32(13))
+			t8 := m._strncasecmp(v3, i32(79334), i32(13))
 			if t8 == 0 {
 				goto l1
 			}
-			t9 := m._strncasecmp(v3, i32(79204), i32(15))
+			t9 := m._strncasecmp(v3, i32(79286), i32(15))
 			if t9 == 0 {
 				goto l1
 			}
-			t10 := m._strncasecmp(v3, i32(79220), i32(18))
+			t10 := m._strncasecmp(v3, i32(79302), i32(18))
 			if t10 == 0 {
 				goto l1
 			}
-			t11 := m._strncasecmp(v3, i32(79327), i32(18))
+			t11 := m._strncasecmp(v3, i32(79409), i32(18))
 			if t11 == 0 {
 				goto l1
 			}
-			t12 := m._strpbrk(v3, i32(79407))
+			t12 := m._strpbrk(v3, i32(79489))
 			v3 = t12
 			if v3 != 0 {
 				goto l2
@@ -112509,27 +112509,27 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 	l4:
 		{
 			v3 = v2 + i32(1)
-			t13 := m._strncasecmp(v3, i32(79198), i32(5))
+			t13 := m._strncasecmp(v3, i32(79280), i32(5))
 			if t13 == 0 {
 				goto l3
 			}
-			t14 := m._strncasecmp(v3, i32(79312), i32(5))
+			t14 := m._strncasecmp(v3, i32(79394), i32(5))
 			if t14 == 0 {
 				goto l3
 			}
-			t15 := m._strncasecmp(v3, i32(79175), i32(8))
+			t15 := m._strncasecmp(v3, i32(79257), i32(8))
 			if t15 == 0 {
 				goto l3
 			}
-			t16 := m._strncasecmp(v3, i32(79169), i32(14))
+			t16 := m._strncasecmp(v3, i32(79251), i32(14))
 			if t16 == 0 {
 				goto l3
 			}
-			t17 := m._strncasecmp(v3, i32(79151), i32(7))
+			t17 := m._strncasecmp(v3, i32(79233), i32(7))
 			if t17 == 0 {
 				goto l3
 			}
-			t18 := m._strpbrk(v3, i32(79407))
+			t18 := m._strpbrk(v3, i32(79489))
 			v2 = t18
 			if v2 != 0 {
 				goto l4
@@ -112538,9 +112538,9 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 		}
 	l3:
 		t19 := m._wants_tls(v0)
-		p20 := i32(73770)
+		p20 := i32(73852)
 		if t19 != 0 {
-			p20 = i32(73513)
+			p20 = i32(73595)
 		}
 		v1 = p20
 	}
@@ -112548,17 +112548,17 @@ l0:
 	return v1
 l1:
 	t21 := m._wants_tls(v0)
-	p22 := i32(77782)
+	p22 := i32(77864)
 	if t21 != 0 {
-		p22 = i32(77244)
+		p22 = i32(77326)
 	}
 	return p22
 }
 func (m *Module) _rlk_advice_for_hosts(v0 int32) int32 {
 	t0 := m._wants_tls(v0)
-	p1 := i32(73624)
+	p1 := i32(73706)
 	if t0 != 0 {
-		p1 = i32(73364)
+		p1 = i32(73446)
 	}
 	return p1
 }
@@ -112569,7 +112569,7 @@ func (m *Module) _rlk_next_step(v0 int32) int32 {
 		if uint32(v0) > uint32(i32(69)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(130128))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(130256))))
 		v1 = t0
 	}
 l0:
@@ -112587,9 +112587,9 @@ func (m *Module) _rlk_next_step_for_missing(v0, v1, v2, v3, v4 int32) {
 			goto l0
 		}
 		t2 := v5
-		p1 := i32(119641)
+		p1 := i32(119753)
 		if v3 != 0 {
-			p1 = i32(118892)
+			p1 = i32(119004)
 		}
 		store32(mem, uint64(uint32(t2))+36, uint32(p1))
 		store32(mem, uint64(uint32(v5))+32, uint32(v2-v3))
@@ -112607,11 +112607,11 @@ l0:
 		t5 := v5
 		p4 := v4
 		if v1 != 0 {
-			p4 = i32(119641)
+			p4 = i32(119753)
 		}
 		store32(mem, uint64(uint32(t5))+28, uint32(p4))
 		t7 := v5
-		p6 := i32(118983)
+		p6 := i32(119095)
 		if v1 != 0 {
 			p6 = i32(65614)
 		}
@@ -112646,15 +112646,15 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 			}
 			store32(m.memory, uint64(uint32(v3))+36, uint32(v2))
 			store32(m.memory, uint64(uint32(v3))+32, uint32(v4))
-			_ = m._snprintf(v0, v1, i32(90335), v3+i32(32))
+			_ = m._snprintf(v0, v1, i32(90377), v3+i32(32))
 			v2 = i32(1)
 			goto l1
 		}
 	l0:
-		t3 := m._strspn(v2, i32(72884))
+		t3 := m._strspn(v2, i32(72966))
 		t4 := v2
 		v4 = t3
-		t5 := m._strncmp(v2+v4, i32(89162), i32(3))
+		t5 := m._strncmp(v2+v4, i32(89204), i32(3))
 		p6 := v4 + i32(3)
 		if t5 != 0 {
 			p6 = i32(0)
@@ -112668,14 +112668,14 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 			p8 = v6 + i32(1)
 		}
 		v4 = p8
-		t9 := m._strspn(v4, i32(72423))
+		t9 := m._strspn(v4, i32(72505))
 		v7 = t9
 		{
 			t10 := int32(m.memory[uint32(v4)])
 			if t10 != i32(91) {
 				goto l2
 			}
-			t11 := m._strspn(v4+i32(1), i32(79705))
+			t11 := m._strspn(v4+i32(1), i32(79787))
 			v7 = t11 + i32(1)
 			t12 := int32(m.memory[uint32(v4+v7)])
 			t13 := v7
@@ -112693,7 +112693,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 				goto l3
 			}
 			v8 = v8 + i32(1)
-			t16 := m._strspn(v8, i32(79719))
+			t16 := m._strspn(v8, i32(79801))
 			v9 = t16
 			if uint32(v9+i32(-1)) > uint32(i32(4)) {
 				goto l3
@@ -112729,7 +112729,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 			{
 				{
 					{
-						t20 := m._strcspn(v2, i32(90297))
+						t20 := m._strcspn(v2, i32(90339))
 						t21 := m._strchr(v2+t20, i32(61))
 						v8 = t21
 						if v8 == 0 {
@@ -112745,7 +112745,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 					v9 = i32(0)
 					v10 = i32(0)
 					v8 = v4 + v7
-					t22 := m._strstr(v8, i32(83981))
+					t22 := m._strstr(v8, i32(84023))
 					if t22 != 0 {
 						goto l7
 					}
@@ -112774,7 +112774,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 						goto l7
 					}
 				l10:
-					t25 := m._strcmp(v8, i32(79642))
+					t25 := m._strcmp(v8, i32(79724))
 					if t25 == 0 {
 						goto l11
 					}
@@ -112783,36 +112783,36 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 					}
 					v9 = i32(1)
 					if v11 == i32(47) {
-						p27 := i32(119641)
+						p27 := i32(119753)
 						if v6 != 0 {
-							p27 = i32(79070)
+							p27 = i32(79152)
 						}
 						v6 = p27
 						v9 = i32(1)
-						t28 := m._strspn(v8+i32(1), i32(79719))
+						t28 := m._strspn(v8+i32(1), i32(79801))
 						t29 := int32(m.memory[uint32(t28+v8+i32(1))])
 						if t29 == 0 {
 							goto l14
 						}
 						v10 = v7
-						v8 = i32(90342)
+						v8 = i32(90384)
 						goto l13
 					}
 					v10 = v7
 				}
 			l7:
-				p26 := i32(119641)
+				p26 := i32(119753)
 				if v6 != 0 {
-					p26 = i32(79070)
+					p26 = i32(79152)
 				}
 				v6 = p26
-				v8 = i32(90342)
+				v8 = i32(90384)
 				goto l13
 			}
 		l11:
-			p30 := i32(119641)
+			p30 := i32(119753)
 			if v6 != 0 {
-				p30 = i32(79070)
+				p30 = i32(79152)
 			}
 			v6 = p30
 		}
@@ -112910,12 +112910,12 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 			v9 = p6
 		l13:
 			{
-				t7 := m._strsep(v4+i32(8), i32(119637))
+				t7 := m._strsep(v4+i32(8), i32(119749))
 				v2 = t7
 				t8 := m._rlk_skip_blanks(v2)
 				t9 := m._rlk_skip_export(t8)
 				v1 = t9
-				t10 := m._strspn(v1, i32(72359))
+				t10 := m._strspn(v1, i32(72441))
 				t11 := v1
 				v5 = t10
 				t12 := m._rlk_skip_blanks(t11 + v5)
@@ -112926,11 +112926,11 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 							if v3 == 0 {
 								goto l3
 							}
-							t13 := m._rlk_line_is_utf8(v2, i32(118484))
+							t13 := m._rlk_line_is_utf8(v2, i32(118596))
 							if t13 != 0 {
 								goto l3
 							}
-							t14 := m._fail(v4+i32(16), i32(79853), i32(0))
+							t14 := m._fail(v4+i32(16), i32(79935), i32(0))
 							v1 = t14
 							goto l4
 						}
@@ -112960,13 +112960,13 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 								if v5 != i32(13) {
 									goto l8
 								}
-								t18 := m._strncmp(v1, i32(130408), i32(13))
+								t18 := m._strncmp(v1, i32(130536), i32(13))
 								if t18 == 0 {
 									goto l9
 								}
 							}
 						l8:
-							store32(m.memory, uint32(v4), uint32(i32(130408)))
+							store32(m.memory, uint32(v4), uint32(i32(130536)))
 							t19 := m._fail(v4+i32(16), i32(47884), v4)
 							v1 = t19
 							goto l4
@@ -113077,7 +113077,7 @@ func (m *Module) _fail(v0, v1, v2 int32) int32 {
 		}
 	l0:
 		store32(mem, uint32(v3), uint32(v0))
-		t3 := m._snprintf(v5, i32(256), i32(118947), v3)
+		t3 := m._snprintf(v5, i32(256), i32(119059), v3)
 		mem = m.memory
 		v0 = t3
 	}
@@ -113126,7 +113126,7 @@ l39:
 					t5 := int32(load32(mem, uint64(uint32(v6))+264))
 					v7 = t5
 					if v7 == 0 {
-						t74 := m._fail(v0, i32(117457), i32(0))
+						t74 := m._fail(v0, i32(117569), i32(0))
 						mem = m.memory
 						v1 = t74
 						goto l1
@@ -113142,7 +113142,7 @@ l39:
 							if uint32(v5) >= uint32(v7) {
 								goto l8
 							}
-							t9 := m._fail(v0, i32(74709), i32(0))
+							t9 := m._fail(v0, i32(74791), i32(0))
 							mem = m.memory
 							v1 = t9
 							goto l1
@@ -113264,7 +113264,7 @@ l39:
 											goto l20
 										}
 										mem[uint32(v5)] = byte(i32(0))
-										t30 := m._strspn(v6, i32(72489))
+										t30 := m._strspn(v6, i32(72571))
 										mem = m.memory
 										v1 = t30
 										t31 := int32(load32(mem, uint32(v0)))
@@ -113285,7 +113285,7 @@ l39:
 										if t35 != 0 {
 											goto l21
 										}
-										t36 := m._fail(v0, i32(88758), i32(0))
+										t36 := m._fail(v0, i32(88800), i32(0))
 										mem = m.memory
 										v1 = t36
 										goto l22
@@ -113309,7 +113309,7 @@ l39:
 										goto l25
 									}
 									v1 = v6 + v1
-									t39 := m._strncmp(v1, i32(89162), i32(3))
+									t39 := m._strncmp(v1, i32(89204), i32(3))
 									mem = m.memory
 									if t39 == 0 {
 										goto l26
@@ -113324,7 +113324,7 @@ l39:
 										t42 := int32(mem[uint32(v6)])
 										if t42 != i32(123) {
 											{
-												t44 := m._strstr(v6, i32(89162))
+												t44 := m._strstr(v6, i32(89204))
 												mem = m.memory
 												if t44 != 0 {
 													goto l29
@@ -113335,7 +113335,7 @@ l39:
 													goto l29
 												}
 												store32(mem, uint64(uint32(v2))+32, uint32(v2+i32(80)))
-												t46 := m._fail(v0, i32(73318), v2+i32(32))
+												t46 := m._fail(v0, i32(73400), v2+i32(32))
 												mem = m.memory
 												v1 = t46
 												goto l22
@@ -113359,7 +113359,7 @@ l39:
 								}
 							l26:
 								{
-									t48 := m._strstr(v1+i32(3), i32(89162))
+									t48 := m._strstr(v1+i32(3), i32(89204))
 									mem = m.memory
 									if t48 != 0 {
 										goto l30
@@ -113367,7 +113367,7 @@ l39:
 									t49 := m._strlen(v6)
 									mem = m.memory
 									t50 := int32(int8(mem[uint32(t49+v6+i32(-1))]))
-									t51 := m._memchr(i32(72876), t50, i32(3))
+									t51 := m._memchr(i32(72958), t50, i32(3))
 									mem = m.memory
 									if t51 == 0 {
 										goto l31
@@ -113375,7 +113375,7 @@ l39:
 								}
 							l30:
 								{
-									t52 := m._strncmp(v6, i32(79502), i32(9))
+									t52 := m._strncmp(v6, i32(79584), i32(9))
 									mem = m.memory
 									if t52 != 0 {
 										t55 := m._fail(v0, i32(48104), i32(0))
@@ -113409,7 +113409,7 @@ l39:
 								if t59 != 0 {
 									goto l34
 								}
-								t60 := m._strstr(v6, i32(89162))
+								t60 := m._strstr(v6, i32(89204))
 								mem = m.memory
 								v1 = t60 + i32(3)
 								t61 := m._strrchr(v1, i32(64))
@@ -113421,7 +113421,7 @@ l39:
 								}
 								v1 = p62
 								{
-									t63 := m._strcspn(v1, i32(88352))
+									t63 := m._strcspn(v1, i32(88394))
 									mem = m.memory
 									t64 := int32(mem[uint32(v1+t63)])
 									v1 = t64
@@ -113460,7 +113460,7 @@ l39:
 							store32(mem, uint32(v5+i32(132)), uint32(t70))
 							v5 = i32(0)
 							{
-								t71 := m._strspn(v4+v3, i32(119639))
+								t71 := m._strspn(v4+v3, i32(119751))
 								mem = m.memory
 								t72 := int32(mem[uint32(v4+(t71+v3))])
 								if t72 != i32(44) {
@@ -113592,7 +113592,7 @@ func (m *Module) _rlk_node_list_end(v0 int32) int32 {
 			if t5 == 0 {
 				goto l4
 			}
-			t6 := m._fail(v1, i32(88758), i32(0))
+			t6 := m._fail(v1, i32(88800), i32(0))
 			mem = m.memory
 			v3 = t6
 			goto l2
@@ -113604,7 +113604,7 @@ func (m *Module) _rlk_node_list_end(v0 int32) int32 {
 		if t8 != 0 {
 			goto l2
 		}
-		t9 := m._fail(v1, i32(117457), i32(0))
+		t9 := m._fail(v1, i32(117569), i32(0))
 		v3 = t9
 	}
 l2:
@@ -113701,11 +113701,11 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 				goto l5
 			}
 			store32(mem, uint64(uint32(v4))+48, uint32(v7))
-			_ = m._snprintf(v4+i32(80), i32(32), i32(118947), v4+i32(48))
+			_ = m._snprintf(v4+i32(80), i32(32), i32(119059), v4+i32(48))
 			mem = m.memory
 		}
 	l5:
-		p16 := i32(119641)
+		p16 := i32(119753)
 		if v6 != 0 {
 			p16 = v6
 		}
@@ -113740,9 +113740,9 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 		store32(mem, uint64(uint32(v4))+28, uint32(t23))
 		store32(mem, uint32(v4+i32(32)), uint32(v4+i32(112)))
 		t25 := v4
-		p24 := i32(119641)
+		p24 := i32(119753)
 		if v8 != 0 {
-			p24 = i32(119147)
+			p24 = i32(119259)
 		}
 		store32(mem, uint64(uint32(t25))+20, uint32(p24))
 		store32(mem, uint64(uint32(v4))+24, uint32(v4+i32(80)))
@@ -113920,7 +113920,7 @@ l0:
 func (m *Module) _rlk_starts_url(v0 int32) int32 {
 	var v1, v2 int32
 	v1 = i32(1)
-	t0 := m._strspn(v0, i32(72884))
+	t0 := m._strspn(v0, i32(72966))
 	v2 = t0
 	{
 		t1 := m._rlk_group_scheme(v0)
@@ -113933,11 +113933,11 @@ func (m *Module) _rlk_starts_url(v0 int32) int32 {
 		return i32(0)
 	l1:
 		v0 = v0 + v2
-		t2 := m._strncmp(v0, i32(89162), i32(3))
+		t2 := m._strncmp(v0, i32(89204), i32(3))
 		if t2 == 0 {
 			goto l0
 		}
-		t3 := m._strncmp(v0, i32(88356), i32(5))
+		t3 := m._strncmp(v0, i32(88398), i32(5))
 		var p4 int32
 		if t3 == 0 {
 			p4 = 1
@@ -114028,7 +114028,7 @@ l1:
 						if t10&p11 != 0 {
 							goto l10
 						}
-						t12 := m._strspn(v3, i32(118357))
+						t12 := m._strspn(v3, i32(118469))
 						mem = m.memory
 						v2 = t12
 						if v2 < i32(1) {
@@ -114044,7 +114044,7 @@ l1:
 						if t14 != 0 {
 							goto l9
 						}
-						t15 := m._strspn(v0, i32(72884))
+						t15 := m._strspn(v0, i32(72966))
 						mem = m.memory
 						v2 = t15
 						t16 := m._rlk_group_scheme(v0)
@@ -114056,12 +114056,12 @@ l1:
 							goto l11
 						}
 						v2 = v0 + v2
-						t17 := m._strncmp(v2, i32(89162), i32(3))
+						t17 := m._strncmp(v2, i32(89204), i32(3))
 						mem = m.memory
 						if t17 == 0 {
 							goto l9
 						}
-						t18 := m._strncmp(v2, i32(88356), i32(5))
+						t18 := m._strncmp(v2, i32(88398), i32(5))
 						mem = m.memory
 						if t18 != 0 {
 							goto l11
@@ -114119,11 +114119,11 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 	store64(mem, uint32(v5), uint64(i64(0)))
 	t1 := v1
 	v6 = v0 * i32(60)
-	t2 := int32(load32(mem, uint32(v6+i32(130444))))
+	t2 := int32(load32(mem, uint32(v6+i32(130572))))
 	v7 = t1 + t2
 	{
 		{
-			t3 := int32(load32(mem, uint32(v6+i32(130440))))
+			t3 := int32(load32(mem, uint32(v6+i32(130568))))
 			v1 = t3
 			if uint32(v1+i32(-5)) > uint32(i32(2)) {
 				goto l0
@@ -114142,7 +114142,7 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 						if t9 != 0 {
 							goto l11
 						}
-						v1 = i32(132240)
+						v1 = i32(132368)
 						v8 = i64(0)
 						goto l12
 					}
@@ -114154,7 +114154,7 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 						if t10 != 0 {
 							goto l13
 						}
-						v1 = i32(132244)
+						v1 = i32(132372)
 						goto l12
 					}
 				l13:
@@ -114164,7 +114164,7 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 						if t11 != 0 {
 							goto l14
 						}
-						v1 = i32(132248)
+						v1 = i32(132376)
 						v8 = i64(0)
 						goto l12
 					}
@@ -114175,7 +114175,7 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 						if t12 != 0 {
 							goto l15
 						}
-						v1 = i32(132252)
+						v1 = i32(132380)
 						goto l12
 					}
 				l15:
@@ -114185,7 +114185,7 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 						if t13 != 0 {
 							goto l16
 						}
-						v1 = i32(132256)
+						v1 = i32(132384)
 						v8 = i64(0)
 						goto l12
 					}
@@ -114196,23 +114196,23 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 						if t14 != 0 {
 							goto l17
 						}
-						v1 = i32(132260)
+						v1 = i32(132388)
 						goto l12
 					}
 				l17:
 					{
-						t15 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(88350), v2)
+						t15 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(88392), v2)
 						mem = m.memory
 						if t15 != 0 {
 							goto l18
 						}
-						v1 = i32(132264)
+						v1 = i32(132392)
 						v8 = i64(0)
 						goto l12
 					}
 				l18:
 					{
-						t16 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(83820), v2)
+						t16 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(83862), v2)
 						mem = m.memory
 						if t16 == 0 {
 							goto l19
@@ -114222,7 +114222,7 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 						goto l20
 					}
 				l19:
-					v1 = i32(132268)
+					v1 = i32(132396)
 				l12:
 					t17 := int32(load32(mem, uint32(v1)))
 					v6 = t17
@@ -114285,17 +114285,17 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 				if !(t27 == 0) {
 					goto l7
 				}
-				v1 = i32(88093)
+				v1 = i32(88135)
 				goto l22
 			}
 		}
 		{
 			v1 = v0 * i32(60)
-			t4 := int32(load32(mem, uint32(v1+i32(130468))))
+			t4 := int32(load32(mem, uint32(v1+i32(130596))))
 			t5 := m.t0[uint(v4)].(func(int32, int32) int32)(t4, v2)
 			mem = m.memory
 			if t5 != 0 {
-				v1 = v1 + i32(130472)
+				v1 = v1 + i32(130600)
 				v8 = i64(0)
 			l6:
 				{
@@ -114303,7 +114303,7 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 					v6 = t6
 					if v6 == 0 {
 						store64(mem, uint32(v5), uint64(i64(-1)))
-						t8 := int32(load32(mem, uint32(v0*i32(60)+i32(130484))))
+						t8 := int32(load32(mem, uint32(v0*i32(60)+i32(130612))))
 						v1 = t8
 						goto l7
 					}
@@ -114364,7 +114364,7 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 		if i32_shr_u(i32(16032671), v0)&i32(1) != 0 {
 			goto l0
 		}
-		p1 := i32(119641)
+		p1 := i32(119753)
 		if v0&i32(-2) == i32(6) {
 			p1 = i32(46442)
 		}
@@ -114374,9 +114374,9 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 		}
 		v6 = p2
 		v7 = v0 * i32(60)
-		v8 = v7 + i32(130452)
+		v8 = v7 + i32(130580)
 		v5 = i32(1)
-		t3 := int32(load32(mem, uint32(v7+i32(130444))))
+		t3 := int32(load32(mem, uint32(v7+i32(130572))))
 		t4 := int32(load32(mem, uint32(v1+t3)))
 		v7 = t4
 		{
@@ -114386,11 +114386,11 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 				}
 				t5 := v1
 				v9 = v0 * i32(60)
-				t6 := int32(load32(mem, uint32(v9+i32(130464))))
+				t6 := int32(load32(mem, uint32(v9+i32(130592))))
 				t7 := int32(load32(mem, uint32(t5+t6)))
 				v0 = t7
 				{
-					t8 := int32(load32(mem, uint32(v9+i32(130456))))
+					t8 := int32(load32(mem, uint32(v9+i32(130584))))
 					if uint32(v7) < uint32(t8) {
 						goto l2
 					}
@@ -114413,11 +114413,11 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 			{
 				t11 := v7
 				v0 = v0 * i32(60)
-				t12 := int32(load32(mem, uint32(v0+i32(130456))))
+				t12 := int32(load32(mem, uint32(v0+i32(130584))))
 				if uint32(t11) < uint32(t12) {
 					goto l4
 				}
-				t13 := int32(load32(mem, uint32(v0+i32(130460))))
+				t13 := int32(load32(mem, uint32(v0+i32(130588))))
 				if uint32(v7) <= uint32(t13) {
 					goto l0
 				}
@@ -114454,11 +114454,11 @@ func (m *Module) _rlk_option_text(v0, v1 int32) int32 {
 	mem := m.memory
 	{
 		v0 = v0 * i32(60)
-		t0 := int32(load32(mem, uint32(v0+i32(130440))))
+		t0 := int32(load32(mem, uint32(v0+i32(130568))))
 		if uint32(t0+i32(-5)) > uint32(i32(2)) {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint32(v0+i32(130444))))
+		t1 := int32(load32(mem, uint32(v0+i32(130572))))
 		t2 := int32(load32(mem, uint32(v1+t1)))
 		v2 = t2
 	}
@@ -114470,9 +114470,9 @@ func (m *Module) _rlk_option_equals(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		v3 = v0 * i32(60)
-		t0 := int32(load32(mem, uint32(v3+i32(130440))))
+		t0 := int32(load32(mem, uint32(v3+i32(130568))))
 		if uint32(t0+i32(-5)) < uint32(i32(3)) {
-			t2 := int32(load32(mem, uint32(v3+i32(130444))))
+			t2 := int32(load32(mem, uint32(v3+i32(130572))))
 			t3 := v1
 			v3 = t2
 			t4 := int32(load32(mem, uint32(t3+v3)))
@@ -114493,12 +114493,12 @@ func (m *Module) _rlk_option_equals(v0, v1, v2 int32) int32 {
 			}
 			return p7
 		}
-		t1 := int32(load32(mem, uint32(v3+i32(130444))))
+		t1 := int32(load32(mem, uint32(v3+i32(130572))))
 		v3 = t1
 		goto l1
 	}
 l1:
-	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(130448))))
+	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(130576))))
 	t9 := m._memcmp(v1+v3, v2+v3, t8)
 	var p10 int32
 	if t9 == 0 {
@@ -114509,7 +114509,7 @@ l1:
 func (m *Module) _rlk_options_unset(v0 int32) {
 	var v1, v2, v3 int32
 	v1 = i32(0)
-	v2 = i32(130444)
+	v2 = i32(130572)
 	mem := m.memory
 l2:
 	{
@@ -114524,7 +114524,7 @@ l2:
 		t1 := v0
 		v3 = t0
 		t2 := int32(load32(mem, uint32(v2+i32(4))))
-		memory_copy(mem, uint32(t1+v3), uint32(v3+i32(132088)), uint32(t2))
+		memory_copy(mem, uint32(t1+v3), uint32(v3+i32(132216)), uint32(t2))
 	}
 l1:
 	v2 = v2 + i32(60)
@@ -114548,9 +114548,9 @@ func (m *Module) _rlk_option_is_set(v0, v1 int32) int32 {
 		{
 			{
 				v2 = v0 * i32(60)
-				t0 := int32(load32(mem, uint32(v2+i32(130440))))
+				t0 := int32(load32(mem, uint32(v2+i32(130568))))
 				if uint32(t0+i32(-5)) < uint32(i32(3)) {
-					t2 := int32(load32(mem, uint32(v2+i32(130444))))
+					t2 := int32(load32(mem, uint32(v2+i32(130572))))
 					t3 := v1
 					v2 = t2
 					t4 := int32(load32(mem, uint32(t3+v2)))
@@ -114558,7 +114558,7 @@ func (m *Module) _rlk_option_is_set(v0, v1 int32) int32 {
 					if v3 == 0 {
 						goto l3
 					}
-					t5 := int32(load32(mem, uint32(v2+i32(132088))))
+					t5 := int32(load32(mem, uint32(v2+i32(132216))))
 					v4 = t5
 					if v4 == 0 {
 						goto l3
@@ -114568,13 +114568,13 @@ func (m *Module) _rlk_option_is_set(v0, v1 int32) int32 {
 					v0 = t6
 					goto l4
 				}
-				t1 := int32(load32(mem, uint32(v2+i32(130444))))
+				t1 := int32(load32(mem, uint32(v2+i32(130572))))
 				v2 = t1
 				goto l3
 			}
 		l3:
-			t7 := int32(load32(mem, uint32(v0*i32(60)+i32(130448))))
-			t8 := m._memcmp(v1+v2, v2+i32(132088), t7)
+			t7 := int32(load32(mem, uint32(v0*i32(60)+i32(130576))))
+			t8 := m._memcmp(v1+v2, v2+i32(132216), t7)
 			v0 = t8
 		}
 	l4:
@@ -114599,7 +114599,7 @@ func (m *Module) _rlk_options_fill(v0, v1 int32) {
 	}
 	v3 = p1
 	v4 = i32(0)
-	v5 = i32(130440)
+	v5 = i32(130568)
 l4:
 	{
 		if v4 == i32(23) {
@@ -114622,7 +114622,7 @@ l4:
 				if v7 == 0 {
 					goto l2
 				}
-				t5 := int32(load32(mem, uint32(v6+i32(132088))))
+				t5 := int32(load32(mem, uint32(v6+i32(132216))))
 				v8 = t5
 				if v8 == 0 {
 					goto l2
@@ -114634,7 +114634,7 @@ l4:
 			}
 		l2:
 			t7 := int32(load32(mem, uint32(v5+i32(8))))
-			t8 := m._memcmp(v0+v6, v6+i32(132088), t7)
+			t8 := m._memcmp(v0+v6, v6+i32(132216), t7)
 			mem = m.memory
 			v7 = t8
 		}
@@ -114677,7 +114677,7 @@ func (m *Module) _rlk_reason_about(v0, v1 int32) int32 {
 			goto l0
 		}
 		v1 = v0 + v3
-		t4 := m._strncmp(v1, i32(119147), i32(2))
+		t4 := m._strncmp(v1, i32(119259), i32(2))
 		p5 := v1 + i32(2)
 		if t4 != 0 {
 			p5 = i32(0)
@@ -114689,7 +114689,7 @@ l0:
 }
 func (m *Module) _rlk_option_of_message(v0, v1 int32) int32 {
 	var v2, v3, v4, v5 int32
-	v2 = i32(130432)
+	v2 = i32(130560)
 	v3 = i32(0)
 l1:
 	{
@@ -114705,7 +114705,7 @@ l1:
 				goto l0
 			}
 			v4 = v0 + v5
-			t5 := m._strncmp(v4, i32(119147), i32(2))
+			t5 := m._strncmp(v4, i32(119259), i32(2))
 			if t5 != 0 {
 				goto l0
 			}
@@ -114760,7 +114760,7 @@ func (m *Module) _rlk_percent_write(v0, v1, v2, v3 int32) int32 {
 				goto l3
 			l2:
 				store32(mem, uint32(v4), uint32(v5&i32(255)))
-				t3 := m._sprintf(v0, i32(72983), v4)
+				t3 := m._sprintf(v0, i32(73065), v4)
 				mem = m.memory
 				v0 = v0 + t3
 			}
@@ -114813,13 +114813,13 @@ l3:
 		if v6 == 0 {
 			goto l1
 		}
-		t2 := m._memchr(i32(132288), v6, i32(17))
+		t2 := m._memchr(i32(132416), v6, i32(17))
 		mem = m.memory
 		v7 = t2
 		if v7 == 0 {
 			goto l1
 		}
-		if v7-i32(132288) < i32(0) {
+		if v7-i32(132416) < i32(0) {
 			goto l1
 		}
 		t3 := int32(int8(mem[uint64(uint32(v0))+2]))
@@ -114827,23 +114827,23 @@ l3:
 		if v7 == 0 {
 			goto l1
 		}
-		t4 := m._memchr(i32(132288), v7, i32(17))
+		t4 := m._memchr(i32(132416), v7, i32(17))
 		mem = m.memory
 		v7 = t4
 		if v7 == 0 {
 			goto l1
 		}
-		v7 = v7 - i32(132288)
+		v7 = v7 - i32(132416)
 		if v7 < i32(0) {
 			goto l1
 		}
-		t5 := m._memchr(i32(132288), v6, i32(17))
+		t5 := m._memchr(i32(132416), v6, i32(17))
 		mem = m.memory
 		t6 := v2 + v5
 		v4 = t5
 		p7 := i32(240)
 		if v4 != 0 {
-			p7 = (v4 - i32(132288)) << 4
+			p7 = (v4 - i32(132416)) << 4
 		}
 		mem[uint32(t6)] = byte(p7 + v7)
 		v0 = v0 + i32(3)
@@ -114873,7 +114873,7 @@ func (m *Module) _redlock_strerror(v0 int32) int32 {
 		if uint32(v0) > uint32(i32(17)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(132424))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(132552))))
 		v1 = t0
 	}
 l0:
@@ -114887,7 +114887,7 @@ func (m *Module) _redlock_status_name(v0 int32) int32 {
 		if uint32(v0) > uint32(i32(17)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(132352))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(132480))))
 		v1 = t0
 	}
 l0:
@@ -114900,7 +114900,7 @@ func (m *Module) _redlock_vote_name(v0 int32) int32 {
 		if uint32(v0) > uint32(i32(7)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(132320))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(132448))))
 		v1 = t0
 	}
 l0:
@@ -114935,7 +114935,7 @@ func (m *Module) _rlk_error_of_status(v0, v1 int32) int32 {
 		if uint32(v4) > uint32(i32(17)) {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint32(v4<<2+i32(132424))))
+		t1 := int32(load32(mem, uint32(v4<<2+i32(132552))))
 		v3 = t1
 	}
 l0:
@@ -114953,14 +114953,14 @@ func (m *Module) Xrelease(v0 int32) {
 	m._free(v0)
 }
 func (m *Module) XerrorText() int32 {
-	return i32(136200)
+	return i32(136328)
 }
 func (m *Module) XstatusName(v0 int32) int32 {
 	t0 := m._redlock_status_name(v0)
 	return t0
 }
 func (m *Module) XerrorStatus() int32 {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+136196))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+136324))
 	return t0
 }
 func (m *Module) Xopen(v0, v1 int32) int32 {
@@ -114969,24 +114969,24 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 	v2 = t0 - i32(272)
 	m.___stack_pointer = v2
 	mem := m.memory
-	t1 := int32(mem[uint64(uint32(i32(138288)))+153])
+	t1 := int32(mem[uint64(uint32(i32(138416)))+153])
 	p2 := i32(0)
 	if t1 != 0 {
 		p2 = i32(200)
 	}
-	store32(mem, uint64(uint32(i32(138288)))+64, uint32(p2))
-	t3 := int32(mem[uint64(uint32(i32(138288)))+154])
+	store32(mem, uint64(uint32(i32(138416)))+64, uint32(p2))
+	t3 := int32(mem[uint64(uint32(i32(138416)))+154])
 	p4 := i32(0)
 	if t3 != 0 {
 		p4 = i32(201)
 	}
-	store32(mem, uint64(uint32(i32(138288)))+116, uint32(p4))
-	t5 := int32(mem[uint64(uint32(i32(138288)))+152])
+	store32(mem, uint64(uint32(i32(138416)))+116, uint32(p4))
+	t5 := int32(mem[uint64(uint32(i32(138416)))+152])
 	p6 := i32(0)
 	if t5 != 0 {
 		p6 = i32(202)
 	}
-	store32(mem, uint64(uint32(i32(138288)))+96, uint32(p6))
+	store32(mem, uint64(uint32(i32(138416)))+96, uint32(p6))
 	memory_zero(mem, uint32(v2), uint32(i32(264)))
 	{
 		{
@@ -114995,15 +114995,15 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			t7 := _rlk_loop()
 			mem = m.memory
-			t8 := int32(mem[uint64(uint32(i32(138288)))+155])
-			t9 := m._rlk_client_new(i32(137224), t7, i32(0), i32(0), i32(138288), t8, i32(136196))
+			t8 := int32(mem[uint64(uint32(i32(138416)))+155])
+			t9 := m._rlk_client_new(i32(0x21888), t7, i32(0), i32(0), i32(138416), t8, i32(136324))
 			mem = m.memory
 			v0 = t9
 			if v0 != 0 {
 				goto l1
 			}
 			v0 = i32(0)
-			t10 := int32(load32(mem, uint64(uint32(i32(0)))+137224))
+			t10 := int32(load32(mem, uint64(uint32(i32(0)))+0x21888))
 			v1 = t10
 			mem[uint32(v1+i32(86464))] = byte(i32(1))
 			store32(mem, uint32(v1+i32(79768)), uint32(i32(203)))
@@ -115036,22 +115036,22 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			t13 := _rlk_loop()
 			mem = m.memory
-			t14 := int32(mem[uint64(uint32(i32(138288)))+155])
-			t15 := m._rlk_client_new(i32(137224), t13, v2, v3+i32(1), i32(138288), t14, i32(136196))
+			t14 := int32(mem[uint64(uint32(i32(138416)))+155])
+			t15 := m._rlk_client_new(i32(0x21888), t13, v2, v3+i32(1), i32(138416), t14, i32(136324))
 			mem = m.memory
 			v0 = t15
 			if v0 != 0 {
 				goto l1
 			}
 			v0 = i32(0)
-			t16 := int32(load32(mem, uint64(uint32(i32(0)))+137224))
+			t16 := int32(load32(mem, uint64(uint32(i32(0)))+0x21888))
 			v1 = t16
 			mem[uint32(v1+i32(86464))] = byte(i32(1))
 			store32(mem, uint32(v1+i32(79768)), uint32(i32(203)))
 			goto l1
 		}
 	l2:
-		t17 := m._redlock_nodes_parse(v2+i32(268), v0, i32(136196))
+		t17 := m._redlock_nodes_parse(v2+i32(268), v0, i32(136324))
 		mem = m.memory
 		v0 = t17
 		if v0 != 0 {
@@ -115066,14 +115066,14 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 		{
 			t21 := _rlk_loop()
 			mem = m.memory
-			t22 := int32(mem[uint64(uint32(i32(138288)))+155])
-			t23 := m._rlk_client_new(i32(137224), t21, v0, v1, i32(138288), t22, i32(136196))
+			t22 := int32(mem[uint64(uint32(i32(138416)))+155])
+			t23 := m._rlk_client_new(i32(0x21888), t21, v0, v1, i32(138416), t22, i32(136324))
 			mem = m.memory
 			v0 = t23
 			if v0 != 0 {
 				goto l4
 			}
-			t24 := int32(load32(mem, uint64(uint32(i32(0)))+137224))
+			t24 := int32(load32(mem, uint64(uint32(i32(0)))+0x21888))
 			v1 = t24
 			mem[uint32(v1+i32(86464))] = byte(i32(1))
 			store32(mem, uint32(v1+i32(79768)), uint32(i32(203)))
@@ -115126,26 +115126,26 @@ func (m *Module) _on_warning(v0, v1 int32) {
 }
 func (m *Module) Xwarning() int32 {
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+137224))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+0x21888))
 	t1 := int32(mem[uint32(t0+i32(79780))])
 	p2 := i32(0)
 	if t1 != 0 {
-		p2 = i32(136200)
+		p2 = i32(136328)
 	}
 	return p2
 }
 func (m *Module) Xclose() {
 	m._rlk_leases_revoke_adoptions()
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+137224))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+0x21888))
 	_ = m._redlock_client_close(t0, i32(204), i32(0))
 }
 func (m *Module) fn1181(v0, v1, v2, v3 int32) {
 	m._host_notify(i32(0), i32(6), v1, i32(0), i32(0))
 }
 func (m *Module) Xdrain(v0 int32) int32 {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+137224))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+0x21888))
 	t1 := m._redlock_client_drain(t0, i32(205), v0)
-	t2 := m._rlk_error_of_status(i32(136196), t1)
+	t2 := m._rlk_error_of_status(i32(136324), t1)
 	return t2
 }
 func (m *Module) fn1183(v0, v1, v2, v3 int32) {
@@ -115164,8 +115164,8 @@ func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
 			if v0 != 0 {
 				goto l0
 			}
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+137224))
-			t2 := m._redlock_client_set_nodes(t1, i32(0), i32(0), i32(206), v2, i32(136196))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+0x21888))
+			t2 := m._redlock_client_set_nodes(t1, i32(0), i32(0), i32(206), v2, i32(136324))
 			mem = m.memory
 			v0 = t2
 			goto l1
@@ -115195,25 +115195,25 @@ func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
 					goto l3
 				}
 			}
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+137224))
-			t6 := m._redlock_client_set_nodes(t5, v3, v4+i32(1), i32(206), v2, i32(136196))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+0x21888))
+			t6 := m._redlock_client_set_nodes(t5, v3, v4+i32(1), i32(206), v2, i32(136324))
 			mem = m.memory
 			v0 = t6
 			goto l1
 		}
 	l2:
-		t7 := m._redlock_nodes_parse(v3+i32(268), v0, i32(136196))
+		t7 := m._redlock_nodes_parse(v3+i32(268), v0, i32(136324))
 		mem = m.memory
 		v0 = t7
 		if v0 != 0 {
 			goto l1
 		}
-		t8 := int32(load32(mem, uint64(uint32(i32(0)))+137224))
+		t8 := int32(load32(mem, uint64(uint32(i32(0)))+0x21888))
 		t9 := int32(load32(mem, uint64(uint32(v3))+268))
 		v0 = t9
 		t10 := int32(load32(mem, uint64(uint32(v0))+4))
 		t11 := int32(load32(mem, uint32(v0)))
-		t12 := m._redlock_client_set_nodes(t8, t10, t11, i32(206), v2, i32(136196))
+		t12 := m._redlock_client_set_nodes(t8, t10, t11, i32(206), v2, i32(136324))
 		mem = m.memory
 		v0 = t12
 		t13 := int32(load32(mem, uint64(uint32(v3))+268))
@@ -115238,7 +115238,7 @@ func (m *Module) XleaveNodes(v0 int32) {
 	v1 = t0 - i32(1040)
 	m.___stack_pointer = v1
 	{
-		t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+137224))
+		t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+0x21888))
 		t2 := m._rlk_set_nodes_leave(t1, v0, v1+i32(8))
 		if t2 == 0 {
 			goto l0
@@ -115252,7 +115252,7 @@ l0:
 func (m *Module) Xmetrics(v0 int32) int32 {
 	var v1, v2 int32
 	{
-		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+137224))
+		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+0x21888))
 		t1 := m._redlock_client_stats_text(t0, v0, i32(0), i32(0))
 		v1 = t1 + i32(1)
 		t2 := m._malloc(v1)
@@ -115260,7 +115260,7 @@ func (m *Module) Xmetrics(v0 int32) int32 {
 		if v2 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(m.memory, uint64(uint32(i32(0)))+137224))
+		t3 := int32(load32(m.memory, uint64(uint32(i32(0)))+0x21888))
 		_ = m._redlock_client_stats_text(t3, v0, v2, v1)
 	}
 l0:
@@ -115274,7 +115274,7 @@ func (m *Module) Xpeek(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+137224))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+0x21888))
 			t2 := m._redlock_peek_ex(t1, v0, v1, i32(207), v2)
 			mem = m.memory
 			v0 = t2
@@ -115283,12 +115283,12 @@ func (m *Module) Xpeek(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(v3))+4, uint32(v1))
 			store32(mem, uint32(v3), uint32(i32(65536)))
-			t3 := m._rlk_error(i32(136196), i32(-1), i32(40011), v3)
+			t3 := m._rlk_error(i32(136324), i32(-1), i32(40011), v3)
 			v1 = t3
 			goto l1
 		}
 	l0:
-		t4 := m._rlk_error_of_status(i32(136196), v0)
+		t4 := m._rlk_error_of_status(i32(136324), v0)
 		v1 = t4
 	}
 l1:
@@ -115364,7 +115364,7 @@ func (m *Module) Xending(v0 int32) int32 {
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+137224))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+0x21888))
 		_ = m._rlk_cluster_deliver(t3 + i32(304))
 		mem = m.memory
 		t5 := int32(load32(mem, uint64(uint32(v0))+44))
@@ -115467,7 +115467,7 @@ func (m *Module) _rlk_notify(v0, v1, v2, v3 int32) {
 			}
 		}
 	l2:
-		t15 := int32(load32(mem, uint64(uint32(i32(0)))+137224))
+		t15 := int32(load32(mem, uint64(uint32(i32(0)))+0x21888))
 		_ = m._rlk_explain(v4+i32(1032), t15, i32(0), i32(0), v2, v3)
 		mem = m.memory
 		if v2 != i32(-9) {
@@ -115493,7 +115493,7 @@ func (m *Module) _rlk_leases_revoke_adoptions() {
 	m.___stack_pointer = v0
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+137228))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+137356))
 		v1 = t1
 		if v1 == 0 {
 			goto l0
@@ -115528,7 +115528,7 @@ func (m *Module) _rlk_leases_revoke_adoptions() {
 					if t6 != 0 {
 						goto l3
 					}
-					t7 := int32(load32(mem, uint64(uint32(i32(0)))+137224))
+					t7 := int32(load32(mem, uint64(uint32(i32(0)))+0x21888))
 					_ = m._rlk_explain(v0+i32(8), t7, i32(0), i32(0), i32(-10), i32(0))
 					mem = m.memory
 					t9 := m._strdup(v2)
@@ -115538,7 +115538,7 @@ func (m *Module) _rlk_leases_revoke_adoptions() {
 			l3:
 				t10 := int32(load32(mem, uint64(uint32(v1))+4))
 				v3 = t10
-				t11 := int32(load32(mem, uint64(uint32(i32(0)))+137224))
+				t11 := int32(load32(mem, uint64(uint32(i32(0)))+0x21888))
 				_ = m._rlk_explain(v0+i32(8), t11, i32(0), i32(0), i32(-10), i32(0))
 				mem = m.memory
 				m._host_notify(v3, i32(4), i32(-10), v2, i32(0))
@@ -115568,7 +115568,7 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 				mem = m.memory
 				v5 = t1
 				if v5 == 0 {
-					_ = m._rlk_error_of_status(i32(136196), i32(-2))
+					_ = m._rlk_error_of_status(i32(136324), i32(-2))
 					mem = m.memory
 					v5 = i32(0)
 					goto l4
@@ -115630,37 +115630,37 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 	l1:
 		store32(mem, uint64(uint32(v5))+44, uint32(i32(-7)))
 		store32(mem, uint64(uint32(v5))+4, uint32(v0))
-		t11 := int64(load64(mem, uint32(i32(138288)+i32(256))))
+		t11 := int64(load64(mem, uint32(i32(138416)+i32(256))))
 		store64(mem, uint64(uint32(v5))+8, uint64(t11))
 		{
 			{
-				t12 := int32(mem[uint32(i32(138288)+i32(220))])
+				t12 := int32(mem[uint32(i32(138416)+i32(220))])
 				if t12 == 0 {
 					goto l6
 				}
-				t13 := int32(load32(mem, uint32(i32(138288)+i32(200))))
+				t13 := int32(load32(mem, uint32(i32(138416)+i32(200))))
 				if t13 == 0 {
 					goto l6
 				}
-				t14 := m._rlk_error(i32(136196), i32(-1), i32(94541), i32(0))
+				t14 := m._rlk_error(i32(136324), i32(-1), i32(94583), i32(0))
 				mem = m.memory
 				v6 = t14
 				goto l7
 			}
 		l6:
-			store32(mem, uint32(i32(138288)+i32(212)), uint32(i32(208)))
-			store32(mem, uint32(i32(138288)+i32(208)), uint32(i32(209)))
-			store32(mem, uint32(i32(138288)+i32(228)), uint32(i32(136196)))
-			store32(mem, uint32(i32(138288)+i32(216)), uint32(v5))
-			t15 := int32(mem[uint32(i32(138288)+i32(264))])
-			t17 := i32(138288) + i32(224)
+			store32(mem, uint32(i32(138416)+i32(212)), uint32(i32(208)))
+			store32(mem, uint32(i32(138416)+i32(208)), uint32(i32(209)))
+			store32(mem, uint32(i32(138416)+i32(228)), uint32(i32(136324)))
+			store32(mem, uint32(i32(138416)+i32(216)), uint32(v5))
+			t15 := int32(mem[uint32(i32(138416)+i32(264))])
+			t17 := i32(138416) + i32(224)
 			p16 := i32(0)
 			if t15 != 0 {
 				p16 = i32(210)
 			}
 			store32(mem, uint32(t17), uint32(p16))
-			t18 := int32(load32(mem, uint64(uint32(i32(0)))+137224))
-			t19 := m._redlock_lock_new_all(v5, t18, v4, v3, i32(138288)+i32(160))
+			t18 := int32(load32(mem, uint64(uint32(i32(0)))+0x21888))
+			t19 := m._redlock_lock_new_all(v5, t18, v4, v3, i32(138416)+i32(160))
 			mem = m.memory
 			v6 = t19
 		}
@@ -115678,7 +115678,7 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 		store32(mem, uint32(v5+i32(36)), uint32(v0))
 		t20 := int32(load32(mem, uint32(v5)))
 		store32(mem, uint32(v5+i32(32)), uint32(t20))
-		t21 := int32(mem[uint32(i32(138288)+i32(264))])
+		t21 := int32(mem[uint32(i32(138416)+i32(264))])
 		mem[uint64(uint32(v5))+22] = byte(t21)
 	}
 l4:
@@ -115712,7 +115712,7 @@ func (m *Module) fn1196(v0, v1, v2, v3 int32) {
 			if t3 != 0 {
 				goto l2
 			}
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+137224))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+0x21888))
 			_ = m._rlk_explain(v4+i32(8), t4, i32(0), i32(0), v1, v2)
 			mem = m.memory
 			t6 := m._strdup(v4 + i32(8) | i32(4))
@@ -115813,7 +115813,7 @@ l0:
 						if t6 != 0 {
 							goto l1
 						}
-						t7 := int32(load32(mem, uint64(uint32(i32(0)))+137224))
+						t7 := int32(load32(mem, uint64(uint32(i32(0)))+0x21888))
 						_ = m._rlk_cluster_deliver(t7 + i32(304))
 						mem = m.memory
 						t9 := int32(load32(mem, uint64(uint32(v0))+44))
@@ -115913,7 +115913,7 @@ l0:
 				mem = m.memory
 			}
 		l11:
-			t27 := int32(load32(mem, uint64(uint32(i32(0)))+137224))
+			t27 := int32(load32(mem, uint64(uint32(i32(0)))+0x21888))
 			_ = m._rlk_cluster_deliver(t27 + i32(304))
 			mem = m.memory
 			v4 = i32(-7)
@@ -115932,14 +115932,14 @@ l0:
 				}
 			}
 		l12:
-			t31 := int32(load32(mem, uint64(uint32(i32(0)))+137224))
+			t31 := int32(load32(mem, uint64(uint32(i32(0)))+0x21888))
 			t32 := m._rlk_drain_strerror(t31, v4)
 			mem = m.memory
 			v0 = t32
 		}
 	l13:
 		store32(mem, uint32(v2), uint32(v0))
-		t33 := m._rlk_error(i32(136196), v4, i32(51651), v2)
+		t33 := m._rlk_error(i32(136324), v4, i32(51651), v2)
 		v4 = t33
 	}
 l10:
@@ -116038,8 +116038,8 @@ func (m *Module) fn1202(v0, v1, v2, v3 int32) {
 				goto l2
 			}
 			mem[uint64(uint32(v3))+20] = byte(i32(1))
-			store32(mem, uint64(uint32(v3))+56, uint32(i32(137228)))
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+137228))
+			store32(mem, uint64(uint32(v3))+56, uint32(i32(137356)))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+137356))
 			t5 := v3
 			v4 = t4
 			store32(mem, uint64(uint32(t5))+52, uint32(v4))
@@ -116048,7 +116048,7 @@ func (m *Module) fn1202(v0, v1, v2, v3 int32) {
 			}
 			store32(mem, uint64(uint32(v4))+56, uint32(v3+i32(52)))
 		l3:
-			store32(mem, uint64(uint32(i32(0)))+137228, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+137356, uint32(v3))
 		}
 	l2:
 		t6 := int32(load32(mem, uint64(uint32(v3))+4))
@@ -116214,7 +116214,7 @@ func (m *Module) Xtoken(v0 int32) int32 {
 	return t1
 }
 func _rlk_loop() int32 {
-	return i32(137232)
+	return i32(137360)
 }
 func (m *Module) _uv_prepare_init(v0, v1 int32) int32 {
 	store32(m.memory, uint64(uint32(v1))+4, uint32(v0))
@@ -116284,7 +116284,7 @@ func (m *Module) _uv_poll_init_socket(v0, v1, v2 int32) int32 {
 	v3 = i32(0)
 	store32(mem, uint64(uint32(v1))+24, uint32(i32(0)))
 	store32(mem, uint64(uint32(v1))+20, uint32(v2))
-	store32(mem, uint32(v2<<2+i32(137264)), uint32(v1))
+	store32(mem, uint32(v2<<2+i32(137392)), uint32(v1))
 l0:
 	return v3
 }
@@ -116343,7 +116343,7 @@ l1:
 	v3 = i32(-1024)
 l8:
 	{
-		v4 = v3 + i32(138288)
+		v4 = v3 + i32(138416)
 		t5 := int32(load32(mem, uint32(v4)))
 		if t5 != v0 {
 			goto l4
@@ -116352,7 +116352,7 @@ l8:
 	}
 l4:
 	{
-		v4 = v3 + i32(138292)
+		v4 = v3 + i32(138420)
 		t6 := int32(load32(mem, uint32(v4)))
 		if t6 != v0 {
 			goto l5
@@ -116361,7 +116361,7 @@ l4:
 	}
 l5:
 	{
-		v4 = v3 + i32(138296)
+		v4 = v3 + i32(138424)
 		t7 := int32(load32(mem, uint32(v4)))
 		if t7 != v0 {
 			goto l6
@@ -116370,7 +116370,7 @@ l5:
 	}
 l6:
 	{
-		v4 = v3 + i32(138300)
+		v4 = v3 + i32(138428)
 		t8 := int32(load32(mem, uint32(v4)))
 		if t8 != v0 {
 			goto l7
@@ -116399,7 +116399,7 @@ func (m *Module) Xready(v0, v1 int32) int32 {
 			goto l0
 		}
 		{
-			t0 := int32(load32(mem, uint32(v0<<2+i32(137264))))
+			t0 := int32(load32(mem, uint32(v0<<2+i32(137392))))
 			v3 = t0
 			if v3 != 0 {
 				goto l1
@@ -116429,7 +116429,7 @@ func (m *Module) Xflush() float64 {
 	var v0, v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+137232))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+137360))
 		v0 = t0
 		if v0 == 0 {
 			goto l0
@@ -116440,14 +116440,14 @@ func (m *Module) Xflush() float64 {
 	}
 l0:
 	{
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+137248))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+137376))
 		v0 = t2
 		if v0 == 0 {
 			goto l1
 		}
 	l4:
 		{
-			store32(mem, uint64(uint32(i32(0)))+137248, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+137376, uint32(i32(0)))
 		l3:
 			{
 				t3 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -116467,7 +116467,7 @@ l0:
 					goto l3
 				}
 			}
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+137248))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+137376))
 			v0 = t5
 			if v0 != 0 {
 				goto l4
@@ -116476,9 +116476,9 @@ l0:
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+137244))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+137372))
 		if t6 == 0 {
-			t8 := int32(load32(mem, uint64(uint32(i32(0)))+137240))
+			t8 := int32(load32(mem, uint64(uint32(i32(0)))+137368))
 			v0 = t8
 			if v0 != 0 {
 				t9 := math.Float64frombits(load64(mem, uint64(uint32(v0))+24))
@@ -116497,7 +116497,7 @@ func (m *Module) Xturn() float64 {
 	var v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+137240))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+137368))
 		v0 = t0
 		if v0 == 0 {
 			goto l0
@@ -116519,7 +116519,7 @@ func (m *Module) Xturn() float64 {
 	}
 l0:
 	{
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+137236))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+137364))
 		v0 = t4
 		if v0 == 0 {
 			goto l1
@@ -116530,7 +116530,7 @@ l0:
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+137232))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+137360))
 		v0 = t6
 		if v0 == 0 {
 			goto l2
@@ -116541,14 +116541,14 @@ l1:
 	}
 l2:
 	{
-		t8 := int32(load32(mem, uint64(uint32(i32(0)))+137248))
+		t8 := int32(load32(mem, uint64(uint32(i32(0)))+137376))
 		v0 = t8
 		if v0 == 0 {
 			goto l3
 		}
 	l6:
 		{
-			store32(mem, uint64(uint32(i32(0)))+137248, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+137376, uint32(i32(0)))
 		l5:
 			{
 				t9 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -116568,7 +116568,7 @@ l2:
 					goto l5
 				}
 			}
-			t11 := int32(load32(mem, uint64(uint32(i32(0)))+137248))
+			t11 := int32(load32(mem, uint64(uint32(i32(0)))+137376))
 			v0 = t11
 			if v0 != 0 {
 				goto l6
@@ -116577,9 +116577,9 @@ l2:
 	}
 l3:
 	{
-		t12 := int32(load32(mem, uint64(uint32(i32(0)))+137244))
+		t12 := int32(load32(mem, uint64(uint32(i32(0)))+137372))
 		if t12 == 0 {
-			t14 := int32(load32(mem, uint64(uint32(i32(0)))+137240))
+			t14 := int32(load32(mem, uint64(uint32(i32(0)))+137368))
 			v0 = t14
 			if v0 != 0 {
 				t15 := math.Float64frombits(load64(mem, uint64(uint32(v0))+24))
@@ -116597,7 +116597,7 @@ func (m *Module) XawaitsReply(v0 int32) int32 {
 	v1 = i32(0)
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+137236))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+137364))
 		if t0 == 0 {
 			goto l0
 		}
@@ -116605,12 +116605,12 @@ func (m *Module) XawaitsReply(v0 int32) int32 {
 		if v0 > i32(255) {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+137224))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+0x21888))
 		t2 := int32(load32(mem, uint32(t1+i32(70828))))
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint32(v0<<2+i32(137264))))
+		t3 := int32(load32(mem, uint32(v0<<2+i32(137392))))
 		v0 = t3
 		if v0 == 0 {
 			goto l0
@@ -116626,7 +116626,7 @@ func (m *Module) Xrenew() float64 {
 	var v0, v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+137232))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+137360))
 		v0 = t0
 		if v0 == 0 {
 			goto l0
@@ -116637,14 +116637,14 @@ func (m *Module) Xrenew() float64 {
 	}
 l0:
 	{
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+137248))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+137376))
 		v0 = t2
 		if v0 == 0 {
 			goto l1
 		}
 	l4:
 		{
-			store32(mem, uint64(uint32(i32(0)))+137248, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+137376, uint32(i32(0)))
 		l3:
 			{
 				t3 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -116664,7 +116664,7 @@ l0:
 					goto l3
 				}
 			}
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+137248))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+137376))
 			v0 = t5
 			if v0 != 0 {
 				goto l4
@@ -116673,7 +116673,7 @@ l0:
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+137244))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+137372))
 		if t6 == 0 {
 			goto l5
 		}
@@ -116682,11 +116682,11 @@ l1:
 	}
 l5:
 	{
-		t8 := int32(load32(mem, uint64(uint32(i32(0)))+137236))
+		t8 := int32(load32(mem, uint64(uint32(i32(0)))+137364))
 		if t8 == 0 {
 			goto l6
 		}
-		t9 := int32(load32(mem, uint64(uint32(i32(0)))+137224))
+		t9 := int32(load32(mem, uint64(uint32(i32(0)))+0x21888))
 		v0 = t9
 		t10 := int32(load32(mem, uint32(v0+i32(70828))))
 		if t10 != 0 {
@@ -116697,7 +116697,7 @@ l5:
 	}
 l6:
 	{
-		t11 := int32(load32(mem, uint64(uint32(i32(0)))+137232))
+		t11 := int32(load32(mem, uint64(uint32(i32(0)))+137360))
 		v0 = t11
 		if v0 == 0 {
 			goto l7
@@ -116708,14 +116708,14 @@ l6:
 	}
 l7:
 	{
-		t13 := int32(load32(mem, uint64(uint32(i32(0)))+137248))
+		t13 := int32(load32(mem, uint64(uint32(i32(0)))+137376))
 		v0 = t13
 		if v0 == 0 {
 			goto l8
 		}
 	l11:
 		{
-			store32(mem, uint64(uint32(i32(0)))+137248, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+137376, uint32(i32(0)))
 		l10:
 			{
 				t14 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -116735,7 +116735,7 @@ l7:
 					goto l10
 				}
 			}
-			t16 := int32(load32(mem, uint64(uint32(i32(0)))+137248))
+			t16 := int32(load32(mem, uint64(uint32(i32(0)))+137376))
 			v0 = t16
 			if v0 != 0 {
 				goto l11
@@ -116744,9 +116744,9 @@ l7:
 	}
 l8:
 	{
-		t17 := int32(load32(mem, uint64(uint32(i32(0)))+137244))
+		t17 := int32(load32(mem, uint64(uint32(i32(0)))+137372))
 		if t17 == 0 {
-			t19 := int32(load32(mem, uint64(uint32(i32(0)))+137240))
+			t19 := int32(load32(mem, uint64(uint32(i32(0)))+137368))
 			v0 = t19
 			if v0 != 0 {
 				t20 := math.Float64frombits(load64(mem, uint64(uint32(v0))+24))
@@ -116779,7 +116779,7 @@ func (m *Module) _rlk_socket_send(v0, v1, v2 int32) int32 {
 			goto l0
 		}
 		t1 := m._host_fault(v0, i32(0), i32(0))
-		t2 := m.___tls_base + i32(139064)
+		t2 := m.___tls_base + i32(139192)
 		v2 = t1
 		p3 := i32(64)
 		if v2 != 0 {
@@ -116835,7 +116835,7 @@ l5:
 		t8 := int32(load32(mem, uint64(uint32(v0))+136))
 		t9 := m._host_fault(t8, v0+i32(8), i32(128))
 		mem = m.memory
-		t10 := m.___tls_base + i32(139064)
+		t10 := m.___tls_base + i32(139192)
 		v0 = t9
 		p11 := i32(64)
 		if v0 != 0 {
@@ -116879,7 +116879,7 @@ func (m *Module) _redisNetRead(v0, v1, v2 int32) int32 {
 			t6 := int32(load32(mem, uint64(uint32(v0))+136))
 			t7 := m._host_fault(t6, v0+i32(8), i32(128))
 			mem = m.memory
-			t8 := m.___tls_base + i32(139064)
+			t8 := m.___tls_base + i32(139192)
 			v0 = t7
 			p9 := i32(64)
 			if v0 != 0 {
@@ -116928,7 +116928,7 @@ func (m *Module) _redisCheckSocketError(v0 int32) int32 {
 		t2 := int32(load32(mem, uint64(uint32(v0))+136))
 		t3 := m._host_fault(t2, v0+i32(8), i32(128))
 		mem = m.memory
-		t4 := m.___tls_base + i32(139064)
+		t4 := m.___tls_base + i32(139192)
 		v0 = t3
 		p5 := i32(64)
 		if v0 != 0 {
@@ -116985,12 +116985,12 @@ func _redisSetTcpNoDelay(v0 int32) int32 {
 }
 func (m *Module) XoptionName(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(119641)
+	v1 = i32(119753)
 	{
 		if uint32(v0) > uint32(i32(41)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<4+i32(132496))))
+		t0 := int32(load32(m.memory, uint32(v0<<4+i32(132624))))
 		v1 = t0
 	}
 l0:
@@ -117004,22 +117004,22 @@ func (m *Module) XoptionOfLock(v0 int32) int32 {
 	return p0
 }
 func (m *Module) Xbegin() {
-	memory_zero(m.memory, uint32(i32(138288)), uint32(i32(272)))
-	m._redlock_options_init_sized(i32(138288), i32(152))
-	m._redlock_lock_options_init_sized(i32(138448), i32(96))
-	store64(m.memory, uint64(uint32(i32(0)))+138544, uint64(i64(-1)))
+	memory_zero(m.memory, uint32(i32(138416)), uint32(i32(272)))
+	m._redlock_options_init_sized(i32(138416), i32(152))
+	m._redlock_lock_options_init_sized(i32(138576), i32(96))
+	store64(m.memory, uint64(uint32(i32(0)))+138672, uint64(i64(-1)))
 }
 func (m *Module) Xexpected(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(65334)
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint32(v0<<4+i32(132500))))
+		t0 := int32(load32(mem, uint32(v0<<4+i32(132628))))
 		switch t0 {
 		case 1:
-			return i32(88113)
+			return i32(88155)
 		case 4:
-			t1 := int32(load32(mem, uint64(uint32(i32(130432)+v0*i32(60)))+56))
+			t1 := int32(load32(mem, uint64(uint32(i32(130560)+v0*i32(60)))+56))
 			return t1
 		case 2:
 			return i32(61712)
@@ -117039,7 +117039,7 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 	switch v0 + i32(-19) {
 	case 0, 5:
 		v3 = i32(0)
-		t0 := m._rlk_option_parse(v0, i32(138288), v1, i32(0), i32(214))
+		t0 := m._rlk_option_parse(v0, i32(138416), v1, i32(0), i32(214))
 		mem = m.memory
 		if t0 == 0 {
 			goto l2
@@ -117051,14 +117051,14 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 		}
 		v3 = i32(65334)
 		{
-			t1 := int32(load32(mem, uint32(v0<<4+i32(132500))))
+			t1 := int32(load32(mem, uint32(v0<<4+i32(132628))))
 			switch t1 {
 			case 0:
 				goto l2
 			case 1:
-				return i32(88113)
+				return i32(88155)
 			case 4:
-				t2 := int32(load32(mem, uint64(uint32(i32(130432)+v0*i32(60)))+56))
+				t2 := int32(load32(mem, uint64(uint32(i32(130560)+v0*i32(60)))+56))
 				return t2
 			case 2:
 				return i32(61712)
@@ -117073,7 +117073,7 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 			if v0 != i32(35) {
 				goto l9
 			}
-			store32(mem, uint64(uint32(i32(0)))+138492, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+138620, uint32(v2))
 			goto l10
 		l9:
 			v3 = i32(55826)
@@ -117084,8 +117084,8 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 			}
 		}
 	l10:
-		t4 := int32(load32(mem, uint32(v0<<4+i32(132504))))
-		store32(mem, uint32(t4+i32(138288)), uint32(v1))
+		t4 := int32(load32(mem, uint32(v0<<4+i32(132632))))
+		store32(mem, uint32(t4+i32(138416)), uint32(v1))
 		v3 = i32(0)
 	}
 l2:
@@ -117128,15 +117128,15 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 		}
 		v6 = i32(65334)
 		{
-			t6 := int32(load32(mem, uint32(v0<<4+i32(132500))))
+			t6 := int32(load32(mem, uint32(v0<<4+i32(132628))))
 			switch t6 {
 			case 0:
 				goto l1
 			case 1:
-				v6 = i32(88113)
+				v6 = i32(88155)
 				goto l1
 			case 4:
-				t7 := int32(load32(mem, uint64(uint32(i32(130432)+v0*i32(60)))+56))
+				t7 := int32(load32(mem, uint64(uint32(i32(130560)+v0*i32(60)))+56))
 				v6 = t7
 				goto l1
 			case 2:
@@ -117156,7 +117156,7 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 		}
 		v6 = i32(0)
 		{
-			t8 := int32(load32(mem, uint32(v0<<4+i32(132504))))
+			t8 := int32(load32(mem, uint32(v0<<4+i32(132632))))
 			v7 = t8
 			switch v7 + i32(-240) {
 			case 0, 16:
@@ -117186,15 +117186,15 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 		}
 		v6 = i32(65334)
 		{
-			t9 := int32(load32(mem, uint32(v0<<4+i32(132500))))
+			t9 := int32(load32(mem, uint32(v0<<4+i32(132628))))
 			switch t9 {
 			case 0:
 				goto l1
 			case 1:
-				v6 = i32(88113)
+				v6 = i32(88155)
 				goto l1
 			case 4:
-				t10 := int32(load32(mem, uint64(uint32(i32(130432)+v0*i32(60)))+56))
+				t10 := int32(load32(mem, uint64(uint32(i32(130560)+v0*i32(60)))+56))
 				v6 = t10
 				goto l1
 			case 2:
@@ -117209,14 +117209,14 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 			}
 		}
 	l10:
-		t11 := int32(load32(mem, uint32(v0<<4+i32(132504))))
-		t12 := int32(load32(mem, uint32(v0<<4+i32(132508))))
-		memory_copy(mem, uint32(t11+i32(138288)), uint32(v2+i32(8)), uint32(t12))
+		t11 := int32(load32(mem, uint32(v0<<4+i32(132632))))
+		t12 := int32(load32(mem, uint32(v0<<4+i32(132636))))
+		memory_copy(mem, uint32(t11+i32(138416)), uint32(v2+i32(8)), uint32(t12))
 		v6 = i32(0)
 		if uint32(v0) > uint32(i32(24)) {
 			goto l1
 		}
-		t13 := m._rlk_option_is_set(v0, i32(138288))
+		t13 := m._rlk_option_is_set(v0, i32(138416))
 		p14 := i32(56317)
 		if t13 != 0 {
 			p14 = i32(0)
@@ -117235,12 +117235,12 @@ func (m *Module) XsetFlag(v0, v1 int32) int32 {
 	mem := m.memory
 	{
 		v4 = v0 << 4
-		t1 := int32(load32(mem, uint32(v4+i32(132500))))
+		t1 := int32(load32(mem, uint32(v4+i32(132628))))
 		switch t1 {
 		case 1:
-			return i32(88113)
+			return i32(88155)
 		case 4:
-			t2 := int32(load32(mem, uint64(uint32(i32(130432)+v0*i32(60)))+56))
+			t2 := int32(load32(mem, uint64(uint32(i32(130560)+v0*i32(60)))+56))
 			return t2
 		case 5:
 			return i32(57306)
@@ -117254,9 +117254,9 @@ func (m *Module) XsetFlag(v0, v1 int32) int32 {
 				p4 = 1
 			}
 			store32(mem, uint64(uint32(t3))+12, uint32(p4))
-			t5 := int32(load32(mem, uint32(v4+i32(132504))))
-			t6 := int32(load32(mem, uint32(v4+i32(132508))))
-			memory_copy(mem, uint32(t5+i32(138288)), uint32(v2+i32(12)), uint32(t6))
+			t5 := int32(load32(mem, uint32(v4+i32(132632))))
+			t6 := int32(load32(mem, uint32(v4+i32(132636))))
+			memory_copy(mem, uint32(t5+i32(138416)), uint32(v2+i32(12)), uint32(t6))
 			fallthrough
 		case 0:
 			return v3
@@ -117271,12 +117271,12 @@ func (m *Module) XsetFunction(v0 int32) int32 {
 	mem := m.memory
 	{
 		v3 = v0 << 4
-		t1 := int32(load32(mem, uint32(v3+i32(132500))))
+		t1 := int32(load32(mem, uint32(v3+i32(132628))))
 		switch t1 {
 		case 1:
-			return i32(88113)
+			return i32(88155)
 		case 4:
-			t2 := int32(load32(mem, uint64(uint32(i32(130432)+v0*i32(60)))+56))
+			t2 := int32(load32(mem, uint64(uint32(i32(130560)+v0*i32(60)))+56))
 			return t2
 		case 2:
 			return i32(61712)
@@ -117284,9 +117284,9 @@ func (m *Module) XsetFunction(v0 int32) int32 {
 			return i32(60425)
 		case 5:
 			store32(mem, uint64(uint32(v1))+12, uint32(i32(1)))
-			t3 := int32(load32(mem, uint32(v3+i32(132504))))
-			t4 := int32(load32(mem, uint32(v3+i32(132508))))
-			memory_copy(mem, uint32(t3+i32(138288)), uint32(v1+i32(12)), uint32(t4))
+			t3 := int32(load32(mem, uint32(v3+i32(132632))))
+			t4 := int32(load32(mem, uint32(v3+i32(132636))))
+			memory_copy(mem, uint32(t3+i32(138416)), uint32(v1+i32(12)), uint32(t4))
 			v2 = i32(0)
 			fallthrough
 		case 0:
@@ -117498,7 +117498,7 @@ func (m *Module) _clock_gettime(v0, v1 int32) int32 {
 	var v3 int64
 	{
 		{
-			if v0 != i32(133172) {
+			if v0 != i32(133300) {
 				goto l0
 			}
 			t0 := m._host_wall()
@@ -117561,7 +117561,7 @@ func (m *Module) _rlk_environment_forget() {
 	m._free(v0)
 }
 func (m *Module) _rlk_process_note(v0 int32) {
-	store32(m.memory, uint32(v0), uint32(i32(133168)))
+	store32(m.memory, uint32(v0), uint32(i32(133296)))
 	t0 := m._host_process()
 	store32(m.memory, uint64(uint32(v0))+4, uint32(t0))
 }
@@ -117593,7 +117593,7 @@ func (m *Module) ___assert_fail(v0, v1, v2, v3 int32) {
 	store32(mem, uint64(uint32(v4))+4, uint32(v1))
 	store32(mem, uint64(uint32(v4))+8, uint32(v2))
 	store32(mem, uint64(uint32(v4))+12, uint32(v3))
-	_ = m._snprintf(v4+i32(16), i32(256), i32(114788), v4)
+	_ = m._snprintf(v4+i32(16), i32(256), i32(114830), v4)
 	m._host_fail(v4 + i32(16))
 	panic("unreachable")
 }
@@ -117734,27 +117734,27 @@ func (m *Module) _rlk_tls_waits(v0 int32) int32 {
 func (m *Module) _rlk_waiter_add(v0 int32) {
 	var v1 int32
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+138560))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+138688))
 	store32(mem, uint64(uint32(v0))+16, uint32(t0))
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+138564))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+138692))
 		v1 = t1
 		if v1 != 0 {
 			goto l0
 		}
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+137224))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+0x21888))
 		t3 := m._rlk_clock_us()
 		mem = m.memory
-		m._rlk_timer_set(t2+i32(400), i32(136016), t3+i64(1000000))
+		m._rlk_timer_set(t2+i32(400), i32(136144), t3+i64(1000000))
 		mem = m.memory
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+138564))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+138692))
 		v1 = t4
 	}
 l0:
 	store32(mem, uint32(v0), uint32(v1))
-	store32(mem, uint64(uint32(v0))+4, uint32(i32(138564)))
+	store32(mem, uint64(uint32(v0))+4, uint32(i32(138692)))
 	{
-		t5 := int32(load32(mem, uint64(uint32(i32(0)))+138564))
+		t5 := int32(load32(mem, uint64(uint32(i32(0)))+138692))
 		v1 = t5
 		if v1 == 0 {
 			goto l1
@@ -117762,7 +117762,7 @@ l0:
 		store32(mem, uint64(uint32(v1))+4, uint32(v0))
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+138564, uint32(v0))
+	store32(mem, uint64(uint32(i32(0)))+138692, uint32(v0))
 }
 func (m *Module) _rlk_waiter_remove(v0 int32) {
 	var v1 int32
@@ -117786,12 +117786,12 @@ func (m *Module) _rlk_waiter_remove(v0 int32) {
 		}
 	l1:
 		store32(mem, uint64(uint32(v0))+4, uint32(i32(0)))
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+138564))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+138692))
 		if t4 != 0 {
 			return
 		}
-		t5 := int32(load32(mem, uint64(uint32(i32(0)))+137224))
-		m._rlk_timer_stop(t5+i32(400), i32(136016))
+		t5 := int32(load32(mem, uint64(uint32(i32(0)))+0x21888))
+		m._rlk_timer_stop(t5+i32(400), i32(136144))
 	}
 }
 func (m *Module) fn1297(v0 int32, v1 int64) {
@@ -117800,18 +117800,18 @@ func (m *Module) fn1297(v0 int32, v1 int64) {
 	v2 = t0 - i32(112)
 	m.___stack_pointer = v2
 	mem := m.memory
-	t1 := int32(load32(mem, uint64(uint32(i32(0)))+138560))
-	store32(mem, uint64(uint32(i32(0)))+138560, uint32(t1+i32(1)))
-	t2 := int32(load32(mem, uint64(uint32(i32(0)))+137224))
+	t1 := int32(load32(mem, uint64(uint32(i32(0)))+138688))
+	store32(mem, uint64(uint32(i32(0)))+138688, uint32(t1+i32(1)))
+	t2 := int32(load32(mem, uint64(uint32(i32(0)))+0x21888))
 	m._rlk_timer_set(t2+i32(400), v0, v1+i64(1000000))
 	mem = m.memory
 	{
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+138564))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+138692))
 		v0 = t3
 		if v0 == 0 {
 			goto l0
 		}
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+138560))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+138688))
 		v3 = t4
 		v4 = i32(0)
 		{
@@ -117827,7 +117827,7 @@ func (m *Module) fn1297(v0 int32, v1 int64) {
 					t7 := m._rlk_lock_why(t6, v2)
 					mem = m.memory
 					v6 = t7
-					t8 := int32(load32(mem, uint64(uint32(i32(0)))+138560))
+					t8 := int32(load32(mem, uint64(uint32(i32(0)))+138688))
 					v3 = t8
 					if v6 == i32(-1) {
 						goto l1
@@ -117891,7 +117891,7 @@ func (m *Module) fn1297(v0 int32, v1 int64) {
 			if v5 == 0 {
 				goto l0
 			}
-			t14 := int32(load32(mem, uint64(uint32(i32(0)))+138560))
+			t14 := int32(load32(mem, uint64(uint32(i32(0)))+138688))
 			t15 := int32(load32(mem, uint64(uint32(v5))+16))
 			v0 = t14 - t15
 			if uint32(v0) < uint32(i32(2)) {
@@ -117971,74 +117971,74 @@ func (m *Module) _dlmalloc(v0 int32) int32 {
 	m.___stack_pointer = v1
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+138592))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+138720))
 		if t1 != 0 {
 			goto l0
 		}
 		t2 := m._sbrk(i32(0))
 		mem = m.memory
-		v2 = t2 - i32(401296)
+		v2 = t2 - i32(401424)
 		if uint32(v2) < uint32(i32(89)) {
 			goto l0
 		}
 		v3 = i32(0)
 		{
-			t3 := int32(load32(mem, uint64(uint32(i32(0)))+139040))
+			t3 := int32(load32(mem, uint64(uint32(i32(0)))+139168))
 			v4 = t3
 			if v4 != 0 {
 				goto l1
 			}
-			store64(mem, uint64(uint32(i32(0)))+139052, uint64(i64(-1)))
-			store64(mem, uint64(uint32(i32(0)))+139044, uint64(i64(0x1000000010000)))
+			store64(mem, uint64(uint32(i32(0)))+139180, uint64(i64(-1)))
+			store64(mem, uint64(uint32(i32(0)))+139172, uint64(i64(0x1000000010000)))
 			v4 = (v1+i32(8))&i32(-16) ^ i32(0x55555558)
-			store32(mem, uint64(uint32(i32(0)))+139040, uint32(v4))
-			store32(mem, uint64(uint32(i32(0)))+139060, uint32(i32(0)))
-			store32(mem, uint64(uint32(i32(0)))+139012, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+139168, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+139188, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+139140, uint32(i32(0)))
 		}
 	l1:
-		store32(mem, uint64(uint32(i32(0)))+139020, uint32(v2))
-		store32(mem, uint64(uint32(i32(0)))+139016, uint32(i32(401296)))
-		store32(mem, uint64(uint32(i32(0)))+138584, uint32(i32(401296)))
-		store32(mem, uint64(uint32(i32(0)))+138604, uint32(v4))
-		store32(mem, uint64(uint32(i32(0)))+138600, uint32(i32(-1)))
+		store32(mem, uint64(uint32(i32(0)))+139148, uint32(v2))
+		store32(mem, uint64(uint32(i32(0)))+139144, uint32(i32(401424)))
+		store32(mem, uint64(uint32(i32(0)))+138712, uint32(i32(401424)))
+		store32(mem, uint64(uint32(i32(0)))+138732, uint32(v4))
+		store32(mem, uint64(uint32(i32(0)))+138728, uint32(i32(-1)))
 	l2:
 		{
-			t4 := v3 + i32(138628)
-			v4 = v3 + i32(138616)
+			t4 := v3 + i32(138756)
+			v4 = v3 + i32(138744)
 			store32(mem, uint32(t4), uint32(v4))
 			t5 := v4
-			v5 = v3 + i32(138608)
+			v5 = v3 + i32(138736)
 			store32(mem, uint32(t5), uint32(v5))
-			store32(mem, uint32(v3+i32(138620)), uint32(v5))
-			t6 := v3 + i32(138636)
-			v5 = v3 + i32(138624)
+			store32(mem, uint32(v3+i32(138748)), uint32(v5))
+			t6 := v3 + i32(138764)
+			v5 = v3 + i32(138752)
 			store32(mem, uint32(t6), uint32(v5))
 			store32(mem, uint32(v5), uint32(v4))
-			t7 := v3 + i32(138644)
-			v4 = v3 + i32(138632)
+			t7 := v3 + i32(138772)
+			v4 = v3 + i32(138760)
 			store32(mem, uint32(t7), uint32(v4))
 			store32(mem, uint32(v4), uint32(v5))
-			store32(mem, uint32(v3+i32(138640)), uint32(v4))
+			store32(mem, uint32(v3+i32(138768)), uint32(v4))
 			v3 = v3 + i32(32)
 			if v3 != i32(256) {
 				goto l2
 			}
 		}
 		p8 := i32(0)
-		if (i32(401296)+i32(8))&i32(15) != 0 {
-			p8 = (i32(-8) - i32(401296)) & i32(15)
+		if (i32(401424)+i32(8))&i32(15) != 0 {
+			p8 = (i32(-8) - i32(401424)) & i32(15)
 		}
 		v3 = p8
-		v4 = i32(401296) + v3
+		v4 = i32(401424) + v3
 		t9 := v4 + i32(4)
 		v5 = v2 + i32(-56)
 		v3 = v5 - v3
 		store32(mem, uint32(t9), uint32(v3|i32(1)))
-		t10 := int32(load32(mem, uint64(uint32(i32(0)))+139056))
-		store32(mem, uint64(uint32(i32(0)))+138596, uint32(t10))
-		store32(mem, uint64(uint32(i32(0)))+138580, uint32(v3))
-		store32(mem, uint64(uint32(i32(0)))+138592, uint32(v4))
-		store32(mem, uint64(uint32(i32(401296)+v5))+4, uint32(i32(56)))
+		t10 := int32(load32(mem, uint64(uint32(i32(0)))+139184))
+		store32(mem, uint64(uint32(i32(0)))+138724, uint32(t10))
+		store32(mem, uint64(uint32(i32(0)))+138708, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+138720, uint32(v4))
+		store32(mem, uint64(uint32(i32(401424)+v5))+4, uint32(i32(56)))
 	}
 l0:
 	{
@@ -118051,7 +118051,7 @@ l0:
 					}
 					v3 = v0 + i32(19)
 					v2 = v3 & i32(-16)
-					t58 := int32(load32(mem, uint64(uint32(i32(0)))+138572))
+					t58 := int32(load32(mem, uint64(uint32(i32(0)))+138700))
 					v7 = t58
 					if v7 == 0 {
 						goto l8
@@ -118081,7 +118081,7 @@ l0:
 					v4 = i32(0) - v2
 					{
 						{
-							t62 := int32(load32(mem, uint32(v11<<2+i32(138872))))
+							t62 := int32(load32(mem, uint32(v11<<2+i32(139000))))
 							v5 = t62
 							if v5 != 0 {
 								goto l24
@@ -118165,7 +118165,7 @@ l0:
 						t76 := t75 | v5
 						v3 = i32_shr_u(v3, v5)
 						v5 = int32(uint32(v3)>>1) & i32(1)
-						t77 := int32(load32(mem, uint32((t76|v5+i32_shr_u(v3, v5))<<2+i32(138872))))
+						t77 := int32(load32(mem, uint32((t76|v5+i32_shr_u(v3, v5))<<2+i32(139000))))
 						v3 = t77
 					}
 				l29:
@@ -118210,7 +118210,7 @@ l0:
 					if v8 == 0 {
 						goto l8
 					}
-					t84 := int32(load32(mem, uint64(uint32(i32(0)))+138576))
+					t84 := int32(load32(mem, uint64(uint32(i32(0)))+138704))
 					if uint32(v4) >= uint32(t84-v2) {
 						goto l8
 					}
@@ -118255,7 +118255,7 @@ l0:
 							store32(mem, uint32(v6), uint32(i32(0)))
 							goto l34
 						}
-						t87 := int32(load32(mem, uint64(uint32(i32(0)))+138584))
+						t87 := int32(load32(mem, uint64(uint32(i32(0)))+138712))
 						t88 := int32(load32(mem, uint64(uint32(v8))+8))
 						v3 = t88
 						var p89 int32
@@ -118269,7 +118269,7 @@ l0:
 					}
 				}
 				{
-					t11 := int32(load32(mem, uint64(uint32(i32(0)))+138568))
+					t11 := int32(load32(mem, uint64(uint32(i32(0)))+138696))
 					v6 = t11
 					t13 := v6
 					p12 := (v0 + i32(19)) & i32(-16)
@@ -118280,7 +118280,7 @@ l0:
 					v4 = int32(uint32(v2) >> 3)
 					v3 = i32_shr_u(t13, v4)
 					if v3&i32(3) == 0 {
-						t19 := int32(load32(mem, uint64(uint32(i32(0)))+138576))
+						t19 := int32(load32(mem, uint64(uint32(i32(0)))+138704))
 						t20 := v2
 						v7 = t19
 						if uint32(t20) <= uint32(v7) {
@@ -118288,7 +118288,7 @@ l0:
 						}
 						{
 							if v3 == 0 {
-								t34 := int32(load32(mem, uint64(uint32(i32(0)))+138572))
+								t34 := int32(load32(mem, uint64(uint32(i32(0)))+138700))
 								v9 = t34
 								if v9 == 0 {
 									goto l8
@@ -118307,7 +118307,7 @@ l0:
 								t38 := t37 | v4
 								v3 = i32_shr_u(v3, v4)
 								v4 = int32(uint32(v3)>>1) & i32(1)
-								t39 := int32(load32(mem, uint32((t38|v4+i32_shr_u(v3, v4))<<2+i32(138872))))
+								t39 := int32(load32(mem, uint32((t38|v4+i32_shr_u(v3, v4))<<2+i32(139000))))
 								v0 = t39
 								t40 := int32(load32(mem, uint64(uint32(v0))+4))
 								v4 = t40&i32(-8) - v2
@@ -118364,7 +118364,7 @@ l0:
 													store32(mem, uint32(v11), uint32(i32(0)))
 													goto l19
 												}
-												t51 := int32(load32(mem, uint64(uint32(i32(0)))+138584))
+												t51 := int32(load32(mem, uint64(uint32(i32(0)))+138712))
 												t52 := int32(load32(mem, uint64(uint32(v0))+8))
 												v3 = t52
 												var p53 int32
@@ -118422,17 +118422,17 @@ l0:
 								v4 = int32(uint32(v3)>>1) & i32(1)
 								v5 = t25 | v4 + i32_shr_u(v3, v4)
 								v0 = v5 << 3
-								t26 := int32(load32(mem, uint32(v0+i32(138616))))
+								t26 := int32(load32(mem, uint32(v0+i32(138744))))
 								v4 = t26
 								t27 := int32(load32(mem, uint64(uint32(v4))+8))
 								v3 = t27
 								t28 := v3
-								v0 = v0 + i32(138608)
+								v0 = v0 + i32(138736)
 								if t28 != v0 {
 									goto l10
 								}
 								v6 = v6 & i32_rotl(i32(-2), v5)
-								store32(mem, uint64(uint32(i32(0)))+138568, uint32(v6))
+								store32(mem, uint64(uint32(i32(0)))+138696, uint32(v6))
 								goto l11
 							}
 						l10:
@@ -118453,8 +118453,8 @@ l0:
 									goto l12
 								}
 								v8 = int32(uint32(v7) >> 3)
-								v2 = v8<<3 + i32(138608)
-								t31 := int32(load32(mem, uint64(uint32(i32(0)))+138588))
+								v2 = v8<<3 + i32(138736)
+								t31 := int32(load32(mem, uint64(uint32(i32(0)))+138716))
 								v4 = t31
 								{
 									{
@@ -118463,7 +118463,7 @@ l0:
 										if t32&v8 != 0 {
 											goto l13
 										}
-										store32(mem, uint64(uint32(i32(0)))+138568, uint32(v6|v8))
+										store32(mem, uint64(uint32(i32(0)))+138696, uint32(v6|v8))
 										v8 = v2
 										goto l14
 									}
@@ -118478,25 +118478,25 @@ l0:
 								store32(mem, uint64(uint32(v4))+8, uint32(v8))
 							}
 						l12:
-							store32(mem, uint64(uint32(i32(0)))+138588, uint32(v0))
-							store32(mem, uint64(uint32(i32(0)))+138576, uint32(v5))
+							store32(mem, uint64(uint32(i32(0)))+138716, uint32(v0))
+							store32(mem, uint64(uint32(i32(0)))+138704, uint32(v5))
 							goto l7
 						}
 					}
 					v5 = v3&i32(1) | v4 ^ i32(1)
 					v0 = v5 << 3
-					t14 := int32(load32(mem, uint32(v0+i32(138616))))
+					t14 := int32(load32(mem, uint32(v0+i32(138744))))
 					v4 = t14
 					v3 = v4 + i32(8)
 					{
 						t15 := int32(load32(mem, uint64(uint32(v4))+8))
 						v2 = t15
 						t16 := v2
-						v0 = v0 + i32(138608)
+						v0 = v0 + i32(138736)
 						if t16 != v0 {
 							goto l5
 						}
-						store32(mem, uint64(uint32(i32(0)))+138568, uint32(v6&i32_rotl(i32(-2), v5)))
+						store32(mem, uint64(uint32(i32(0)))+138696, uint32(v6&i32_rotl(i32(-2), v5)))
 						goto l6
 					}
 				l5:
@@ -118513,27 +118513,27 @@ l0:
 				}
 			l8:
 				{
-					t94 := int32(load32(mem, uint64(uint32(i32(0)))+138576))
+					t94 := int32(load32(mem, uint64(uint32(i32(0)))+138704))
 					v3 = t94
 					if uint32(v3) < uint32(v2) {
-						t97 := int32(load32(mem, uint64(uint32(i32(0)))+138580))
+						t97 := int32(load32(mem, uint64(uint32(i32(0)))+138708))
 						v0 = t97
 						if uint32(v0) <= uint32(v2) {
 							{
-								t100 := int32(load32(mem, uint64(uint32(i32(0)))+139040))
+								t100 := int32(load32(mem, uint64(uint32(i32(0)))+139168))
 								if t100 == 0 {
 									goto l42
 								}
-								t101 := int32(load32(mem, uint64(uint32(i32(0)))+139048))
+								t101 := int32(load32(mem, uint64(uint32(i32(0)))+139176))
 								v4 = t101
 								goto l43
 							}
 						l42:
-							store64(mem, uint64(uint32(i32(0)))+139052, uint64(i64(-1)))
-							store64(mem, uint64(uint32(i32(0)))+139044, uint64(i64(0x1000000010000)))
-							store32(mem, uint64(uint32(i32(0)))+139040, uint32((v1+i32(12))&i32(-16)^i32(0x55555558)))
-							store32(mem, uint64(uint32(i32(0)))+139060, uint32(i32(0)))
-							store32(mem, uint64(uint32(i32(0)))+139012, uint32(i32(0)))
+							store64(mem, uint64(uint32(i32(0)))+139180, uint64(i64(-1)))
+							store64(mem, uint64(uint32(i32(0)))+139172, uint64(i64(0x1000000010000)))
+							store32(mem, uint64(uint32(i32(0)))+139168, uint32((v1+i32(12))&i32(-16)^i32(0x55555558)))
+							store32(mem, uint64(uint32(i32(0)))+139188, uint32(i32(0)))
+							store32(mem, uint64(uint32(i32(0)))+139140, uint32(i32(0)))
 							v4 = i32(65536)
 						l43:
 							v3 = i32(0)
@@ -118546,13 +118546,13 @@ l0:
 								v8 = t103 & v11
 								if uint32(v8) > uint32(v2) {
 									{
-										t104 := int32(load32(mem, uint64(uint32(i32(0)))+139008))
+										t104 := int32(load32(mem, uint64(uint32(i32(0)))+139136))
 										v3 = t104
 										if v3 == 0 {
 											goto l45
 										}
 										{
-											t105 := int32(load32(mem, uint64(uint32(i32(0)))+139000))
+											t105 := int32(load32(mem, uint64(uint32(i32(0)))+139128))
 											v4 = t105
 											v5 = v4 + v8
 											if uint32(v5) <= uint32(v4) {
@@ -118564,23 +118564,23 @@ l0:
 										}
 									l46:
 										v3 = i32(0)
-										store32(mem, uint64(uint32(i32(0)))+139064, uint32(i32(48)))
+										store32(mem, uint64(uint32(i32(0)))+139192, uint32(i32(48)))
 										goto l7
 									}
 								l45:
-									t106 := int32(mem[uint64(uint32(i32(0)))+139012])
+									t106 := int32(mem[uint64(uint32(i32(0)))+139140])
 									if t106&i32(4) != 0 {
 										goto l47
 									}
 									{
 										{
 											{
-												t107 := int32(load32(mem, uint64(uint32(i32(0)))+138592))
+												t107 := int32(load32(mem, uint64(uint32(i32(0)))+138720))
 												v4 = t107
 												if v4 == 0 {
 													goto l48
 												}
-												v3 = i32(139016)
+												v3 = i32(139144)
 											l51:
 												{
 													{
@@ -118611,7 +118611,7 @@ l0:
 											}
 											v6 = v8
 											{
-												t112 := int32(load32(mem, uint64(uint32(i32(0)))+139044))
+												t112 := int32(load32(mem, uint64(uint32(i32(0)))+139172))
 												v3 = t112
 												v4 = v3 + i32(-1)
 												if v4&v0 == 0 {
@@ -118627,12 +118627,12 @@ l0:
 												goto l52
 											}
 											{
-												t113 := int32(load32(mem, uint64(uint32(i32(0)))+139008))
+												t113 := int32(load32(mem, uint64(uint32(i32(0)))+139136))
 												v3 = t113
 												if v3 == 0 {
 													goto l54
 												}
-												t114 := int32(load32(mem, uint64(uint32(i32(0)))+139000))
+												t114 := int32(load32(mem, uint64(uint32(i32(0)))+139128))
 												v4 = t114
 												v5 = v4 + v6
 												if uint32(v5) <= uint32(v4) {
@@ -118674,7 +118674,7 @@ l0:
 										goto l58
 									}
 									{
-										t119 := int32(load32(mem, uint64(uint32(i32(0)))+139048))
+										t119 := int32(load32(mem, uint64(uint32(i32(0)))+139176))
 										t120 := v7 - v6
 										v4 = t119
 										v4 = (t120 + v4) & (i32(0) - v4)
@@ -118700,23 +118700,23 @@ l0:
 									}
 									goto l52
 								}
-								store32(mem, uint64(uint32(i32(0)))+139064, uint32(i32(48)))
+								store32(mem, uint64(uint32(i32(0)))+139192, uint32(i32(48)))
 								goto l7
 							}
 						}
-						t98 := int32(load32(mem, uint64(uint32(i32(0)))+138592))
+						t98 := int32(load32(mem, uint64(uint32(i32(0)))+138720))
 						v3 = t98
 						v4 = v3 + v2
 						t99 := v4
 						v5 = v0 - v2
 						store32(mem, uint64(uint32(t99))+4, uint32(v5|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+138580, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+138592, uint32(v4))
+						store32(mem, uint64(uint32(i32(0)))+138708, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+138720, uint32(v4))
 						store32(mem, uint64(uint32(v3))+4, uint32(v2|i32(3)))
 						v3 = v3 + i32(8)
 						goto l7
 					}
-					t95 := int32(load32(mem, uint64(uint32(i32(0)))+138588))
+					t95 := int32(load32(mem, uint64(uint32(i32(0)))+138716))
 					v4 = t95
 					{
 						v5 = v3 - v2
@@ -118725,8 +118725,8 @@ l0:
 						}
 						v0 = v4 + v2
 						store32(mem, uint64(uint32(v0))+4, uint32(v5|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+138576, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+138588, uint32(v0))
+						store32(mem, uint64(uint32(i32(0)))+138704, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+138716, uint32(v0))
 						store32(mem, uint32(v4+v3), uint32(v5))
 						store32(mem, uint64(uint32(v4))+4, uint32(v2|i32(3)))
 						goto l40
@@ -118735,8 +118735,8 @@ l0:
 						v3 = v4 + v3
 						t96 := int32(load32(mem, uint64(uint32(v3))+4))
 						store32(mem, uint64(uint32(v3))+4, uint32(t96|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+138588, uint32(i32(0)))
-						store32(mem, uint64(uint32(i32(0)))+138576, uint32(i32(0)))
+						store32(mem, uint64(uint32(i32(0)))+138716, uint32(i32(0)))
+						store32(mem, uint64(uint32(i32(0)))+138704, uint32(i32(0)))
 					}
 				l40:
 					v3 = v4 + i32(8)
@@ -118747,8 +118747,8 @@ l0:
 					goto l56
 				}
 			l52:
-				t123 := int32(load32(mem, uint64(uint32(i32(0)))+139012))
-				store32(mem, uint64(uint32(i32(0)))+139012, uint32(t123|i32(4)))
+				t123 := int32(load32(mem, uint64(uint32(i32(0)))+139140))
+				store32(mem, uint64(uint32(i32(0)))+139140, uint32(t123|i32(4)))
 			}
 		l47:
 			if uint32(v8) > uint32(i32(0x7ffffffe)) {
@@ -118775,24 +118775,24 @@ l0:
 			}
 		}
 	l56:
-		t126 := int32(load32(mem, uint64(uint32(i32(0)))+139000))
+		t126 := int32(load32(mem, uint64(uint32(i32(0)))+139128))
 		v3 = t126 + v6
-		store32(mem, uint64(uint32(i32(0)))+139000, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+139128, uint32(v3))
 		{
-			t127 := int32(load32(mem, uint64(uint32(i32(0)))+139004))
+			t127 := int32(load32(mem, uint64(uint32(i32(0)))+139132))
 			if uint32(v3) <= uint32(t127) {
 				goto l62
 			}
-			store32(mem, uint64(uint32(i32(0)))+139004, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+139132, uint32(v3))
 		}
 	l62:
 		{
 			{
-				t128 := int32(load32(mem, uint64(uint32(i32(0)))+138592))
+				t128 := int32(load32(mem, uint64(uint32(i32(0)))+138720))
 				v4 = t128
 				if v4 == 0 {
 					{
-						t134 := int32(load32(mem, uint64(uint32(i32(0)))+138584))
+						t134 := int32(load32(mem, uint64(uint32(i32(0)))+138712))
 						v3 = t134
 						if v3 == 0 {
 							goto l67
@@ -118802,33 +118802,33 @@ l0:
 						}
 					}
 				l67:
-					store32(mem, uint64(uint32(i32(0)))+138584, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+138712, uint32(v0))
 				l68:
 					v3 = i32(0)
-					store32(mem, uint64(uint32(i32(0)))+139020, uint32(v6))
-					store32(mem, uint64(uint32(i32(0)))+139016, uint32(v0))
-					store32(mem, uint64(uint32(i32(0)))+138600, uint32(i32(-1)))
-					t135 := int32(load32(mem, uint64(uint32(i32(0)))+139040))
-					store32(mem, uint64(uint32(i32(0)))+138604, uint32(t135))
-					store32(mem, uint64(uint32(i32(0)))+139028, uint32(i32(0)))
+					store32(mem, uint64(uint32(i32(0)))+139148, uint32(v6))
+					store32(mem, uint64(uint32(i32(0)))+139144, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+138728, uint32(i32(-1)))
+					t135 := int32(load32(mem, uint64(uint32(i32(0)))+139168))
+					store32(mem, uint64(uint32(i32(0)))+138732, uint32(t135))
+					store32(mem, uint64(uint32(i32(0)))+139156, uint32(i32(0)))
 				l69:
 					{
-						t136 := v3 + i32(138628)
-						v4 = v3 + i32(138616)
+						t136 := v3 + i32(138756)
+						v4 = v3 + i32(138744)
 						store32(mem, uint32(t136), uint32(v4))
 						t137 := v4
-						v5 = v3 + i32(138608)
+						v5 = v3 + i32(138736)
 						store32(mem, uint32(t137), uint32(v5))
-						store32(mem, uint32(v3+i32(138620)), uint32(v5))
-						t138 := v3 + i32(138636)
-						v5 = v3 + i32(138624)
+						store32(mem, uint32(v3+i32(138748)), uint32(v5))
+						t138 := v3 + i32(138764)
+						v5 = v3 + i32(138752)
 						store32(mem, uint32(t138), uint32(v5))
 						store32(mem, uint32(v5), uint32(v4))
-						t139 := v3 + i32(138644)
-						v4 = v3 + i32(138632)
+						t139 := v3 + i32(138772)
+						v4 = v3 + i32(138760)
 						store32(mem, uint32(t139), uint32(v4))
 						store32(mem, uint32(v4), uint32(v5))
-						store32(mem, uint32(v3+i32(138640)), uint32(v4))
+						store32(mem, uint32(v3+i32(138768)), uint32(v4))
 						v3 = v3 + i32(32)
 						if v3 != i32(256) {
 							goto l69
@@ -118845,14 +118845,14 @@ l0:
 					v5 = v6 + i32(-56)
 					v3 = v5 - v3
 					store32(mem, uint64(uint32(t142))+4, uint32(v3|i32(1)))
-					t143 := int32(load32(mem, uint64(uint32(i32(0)))+139056))
-					store32(mem, uint64(uint32(i32(0)))+138596, uint32(t143))
-					store32(mem, uint64(uint32(i32(0)))+138580, uint32(v3))
-					store32(mem, uint64(uint32(i32(0)))+138592, uint32(v4))
+					t143 := int32(load32(mem, uint64(uint32(i32(0)))+139184))
+					store32(mem, uint64(uint32(i32(0)))+138724, uint32(t143))
+					store32(mem, uint64(uint32(i32(0)))+138708, uint32(v3))
+					store32(mem, uint64(uint32(i32(0)))+138720, uint32(v4))
 					store32(mem, uint64(uint32(v0+v5))+4, uint32(i32(56)))
 					goto l70
 				}
-				v3 = i32(139016)
+				v3 = i32(139144)
 			l65:
 				{
 					t129 := int32(load32(mem, uint32(v3)))
@@ -118879,16 +118879,16 @@ l0:
 						}
 						v5 = p145
 						v0 = t146 + v5
-						t147 := int32(load32(mem, uint64(uint32(i32(0)))+138580))
+						t147 := int32(load32(mem, uint64(uint32(i32(0)))+138708))
 						t148 := v0
 						v11 = t147 + v6
 						v5 = v11 - v5
 						store32(mem, uint64(uint32(t148))+4, uint32(v5|i32(1)))
 						store32(mem, uint64(uint32(v3))+4, uint32(v8+v6))
-						t149 := int32(load32(mem, uint64(uint32(i32(0)))+139056))
-						store32(mem, uint64(uint32(i32(0)))+138596, uint32(t149))
-						store32(mem, uint64(uint32(i32(0)))+138580, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+138592, uint32(v0))
+						t149 := int32(load32(mem, uint64(uint32(i32(0)))+139184))
+						store32(mem, uint64(uint32(i32(0)))+138724, uint32(t149))
+						store32(mem, uint64(uint32(i32(0)))+138708, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+138720, uint32(v0))
 						store32(mem, uint64(uint32(v4+v11))+4, uint32(i32(56)))
 						goto l70
 					}
@@ -118902,18 +118902,18 @@ l0:
 			}
 		l66:
 			{
-				t150 := int32(load32(mem, uint64(uint32(i32(0)))+138584))
+				t150 := int32(load32(mem, uint64(uint32(i32(0)))+138712))
 				t151 := v0
 				v8 = t150
 				if uint32(t151) >= uint32(v8) {
 					goto l71
 				}
-				store32(mem, uint64(uint32(i32(0)))+138584, uint32(v0))
+				store32(mem, uint64(uint32(i32(0)))+138712, uint32(v0))
 				v8 = v0
 			}
 		l71:
 			v5 = v0 + v6
-			v3 = i32(139016)
+			v3 = i32(139144)
 			{
 				{
 				l73:
@@ -118953,7 +118953,7 @@ l0:
 						v5 = t163 - v2
 						{
 							if v4 != v6 {
-								t165 := int32(load32(mem, uint64(uint32(i32(0)))+138588))
+								t165 := int32(load32(mem, uint64(uint32(i32(0)))+138716))
 								if t165 != v6 {
 									{
 										t167 := int32(load32(mem, uint64(uint32(v6))+4))
@@ -118971,7 +118971,7 @@ l0:
 												v4 = t168
 												t169 := v4
 												v8 = int32(uint32(v3) >> 3)
-												v0 = v8<<3 + i32(138608)
+												v0 = v8<<3 + i32(138736)
 												var p170 int32
 												if t169 == v0 {
 													p170 = 1
@@ -118990,8 +118990,8 @@ l0:
 														store32(mem, uint64(uint32(v4))+12, uint32(v3))
 														goto l85
 													}
-													t172 := int32(load32(mem, uint64(uint32(i32(0)))+138568))
-													store32(mem, uint64(uint32(i32(0)))+138568, uint32(t172&i32_rotl(i32(-2), v8)))
+													t172 := int32(load32(mem, uint64(uint32(i32(0)))+138696))
+													store32(mem, uint64(uint32(i32(0)))+138696, uint32(t172&i32_rotl(i32(-2), v8)))
 													goto l85
 												}
 											}
@@ -119059,7 +119059,7 @@ l0:
 												{
 													t183 := int32(load32(mem, uint64(uint32(v6))+28))
 													v4 = t183
-													v3 = v4<<2 + i32(138872)
+													v3 = v4<<2 + i32(139000)
 													t184 := int32(load32(mem, uint32(v3)))
 													if t184 != v6 {
 														goto l90
@@ -119068,8 +119068,8 @@ l0:
 													if v0 != 0 {
 														goto l91
 													}
-													t185 := int32(load32(mem, uint64(uint32(i32(0)))+138572))
-													store32(mem, uint64(uint32(i32(0)))+138572, uint32(t185&i32_rotl(i32(-2), v4)))
+													t185 := int32(load32(mem, uint64(uint32(i32(0)))+138700))
+													store32(mem, uint64(uint32(i32(0)))+138700, uint32(t185&i32_rotl(i32(-2), v4)))
 													goto l85
 												}
 											l90:
@@ -119134,9 +119134,9 @@ l0:
 									l96:
 										store32(mem, uint64(uint32(v2))+28, uint32(v3))
 										store64(mem, uint64(uint32(v2))+16, uint64(i64(0)))
-										v4 = v3<<2 + i32(138872)
+										v4 = v3<<2 + i32(139000)
 										{
-											t198 := int32(load32(mem, uint64(uint32(i32(0)))+138572))
+											t198 := int32(load32(mem, uint64(uint32(i32(0)))+138700))
 											v0 = t198
 											t199 := v0
 											v8 = i32_shl(i32(1), v3)
@@ -119172,7 +119172,7 @@ l0:
 												goto l80
 											}
 											store32(mem, uint32(v4), uint32(v2))
-											store32(mem, uint64(uint32(i32(0)))+138572, uint32(v0|v8))
+											store32(mem, uint64(uint32(i32(0)))+138700, uint32(v0|v8))
 											store32(mem, uint64(uint32(v2))+24, uint32(v4))
 											store32(mem, uint64(uint32(v2))+8, uint32(v2))
 											store32(mem, uint64(uint32(v2))+12, uint32(v2))
@@ -119180,17 +119180,17 @@ l0:
 										}
 									}
 									v4 = int32(uint32(v5) >> 3)
-									v3 = v4<<3 + i32(138608)
+									v3 = v4<<3 + i32(138736)
 									{
 										{
-											t192 := int32(load32(mem, uint64(uint32(i32(0)))+138568))
+											t192 := int32(load32(mem, uint64(uint32(i32(0)))+138696))
 											v5 = t192
 											t193 := v5
 											v4 = i32_shl(i32(1), v4)
 											if t193&v4 != 0 {
 												goto l94
 											}
-											store32(mem, uint64(uint32(i32(0)))+138568, uint32(v5|v4))
+											store32(mem, uint64(uint32(i32(0)))+138696, uint32(v5|v4))
 											v4 = v3
 											goto l95
 										}
@@ -119205,25 +119205,25 @@ l0:
 									store32(mem, uint64(uint32(v2))+8, uint32(v4))
 									goto l80
 								}
-								store32(mem, uint64(uint32(i32(0)))+138588, uint32(v2))
-								t166 := int32(load32(mem, uint64(uint32(i32(0)))+138576))
+								store32(mem, uint64(uint32(i32(0)))+138716, uint32(v2))
+								t166 := int32(load32(mem, uint64(uint32(i32(0)))+138704))
 								v3 = t166 + v5
-								store32(mem, uint64(uint32(i32(0)))+138576, uint32(v3))
+								store32(mem, uint64(uint32(i32(0)))+138704, uint32(v3))
 								store32(mem, uint64(uint32(v2))+4, uint32(v3|i32(1)))
 								store32(mem, uint32(v2+v3), uint32(v3))
 								goto l80
 							}
-							store32(mem, uint64(uint32(i32(0)))+138592, uint32(v2))
-							t164 := int32(load32(mem, uint64(uint32(i32(0)))+138580))
+							store32(mem, uint64(uint32(i32(0)))+138720, uint32(v2))
+							t164 := int32(load32(mem, uint64(uint32(i32(0)))+138708))
 							v3 = t164 + v5
-							store32(mem, uint64(uint32(i32(0)))+138580, uint32(v3))
+							store32(mem, uint64(uint32(i32(0)))+138708, uint32(v3))
 							store32(mem, uint64(uint32(v2))+4, uint32(v3|i32(1)))
 							goto l80
 						}
 					}
 				}
 			l74:
-				v3 = i32(139016)
+				v3 = i32(139144)
 			l78:
 				{
 					{
@@ -119260,18 +119260,18 @@ l0:
 							}
 							v8 = p211
 							store32(mem, uint64(uint32(v8))+4, uint32(i32(35)))
-							t212 := int32(load32(mem, uint64(uint32(i32(0)))+139056))
-							store32(mem, uint64(uint32(i32(0)))+138596, uint32(t212))
-							store32(mem, uint64(uint32(i32(0)))+138580, uint32(v3))
-							store32(mem, uint64(uint32(i32(0)))+138592, uint32(v11))
-							t213 := int64(load64(mem, uint64(uint32(i32(0)))+139024))
+							t212 := int32(load32(mem, uint64(uint32(i32(0)))+139184))
+							store32(mem, uint64(uint32(i32(0)))+138724, uint32(t212))
+							store32(mem, uint64(uint32(i32(0)))+138708, uint32(v3))
+							store32(mem, uint64(uint32(i32(0)))+138720, uint32(v11))
+							t213 := int64(load64(mem, uint64(uint32(i32(0)))+139152))
 							store64(mem, uint32(v8+i32(16)), uint64(t213))
-							t214 := int64(load64(mem, uint64(uint32(i32(0)))+139016))
+							t214 := int64(load64(mem, uint64(uint32(i32(0)))+139144))
 							store64(mem, uint64(uint32(v8))+8, uint64(t214))
-							store32(mem, uint64(uint32(i32(0)))+139024, uint32(v8+i32(8)))
-							store32(mem, uint64(uint32(i32(0)))+139020, uint32(v6))
-							store32(mem, uint64(uint32(i32(0)))+139016, uint32(v0))
-							store32(mem, uint64(uint32(i32(0)))+139028, uint32(i32(0)))
+							store32(mem, uint64(uint32(i32(0)))+139152, uint32(v8+i32(8)))
+							store32(mem, uint64(uint32(i32(0)))+139148, uint32(v6))
+							store32(mem, uint64(uint32(i32(0)))+139144, uint32(v0))
+							store32(mem, uint64(uint32(i32(0)))+139156, uint32(i32(0)))
 							v3 = v8 + i32(36)
 						l100:
 							{
@@ -119312,9 +119312,9 @@ l0:
 							l104:
 								store64(mem, uint64(uint32(v4))+16, uint64(i64(0)))
 								store32(mem, uint32(v4+i32(28)), uint32(v3))
-								v5 = v3<<2 + i32(138872)
+								v5 = v3<<2 + i32(139000)
 								{
-									t224 := int32(load32(mem, uint64(uint32(i32(0)))+138572))
+									t224 := int32(load32(mem, uint64(uint32(i32(0)))+138700))
 									v0 = t224
 									t225 := v0
 									v8 = i32_shl(i32(1), v3)
@@ -119350,7 +119350,7 @@ l0:
 										goto l70
 									}
 									store32(mem, uint32(v5), uint32(v4))
-									store32(mem, uint64(uint32(i32(0)))+138572, uint32(v0|v8))
+									store32(mem, uint64(uint32(i32(0)))+138700, uint32(v0|v8))
 									store32(mem, uint32(v4+i32(24)), uint32(v5))
 									store32(mem, uint64(uint32(v4))+8, uint32(v4))
 									store32(mem, uint64(uint32(v4))+12, uint32(v4))
@@ -119358,17 +119358,17 @@ l0:
 								}
 							}
 							v5 = int32(uint32(v6) >> 3)
-							v3 = v5<<3 + i32(138608)
+							v3 = v5<<3 + i32(138736)
 							{
 								{
-									t218 := int32(load32(mem, uint64(uint32(i32(0)))+138568))
+									t218 := int32(load32(mem, uint64(uint32(i32(0)))+138696))
 									v0 = t218
 									t219 := v0
 									v5 = i32_shl(i32(1), v5)
 									if t219&v5 != 0 {
 										goto l102
 									}
-									store32(mem, uint64(uint32(i32(0)))+138568, uint32(v0|v5))
+									store32(mem, uint64(uint32(i32(0)))+138696, uint32(v0|v5))
 									v5 = v3
 									goto l103
 								}
@@ -119411,26 +119411,26 @@ l0:
 			store32(mem, uint64(uint32(v4))+8, uint32(v3))
 		}
 	l70:
-		t233 := int32(load32(mem, uint64(uint32(i32(0)))+138580))
+		t233 := int32(load32(mem, uint64(uint32(i32(0)))+138708))
 		v3 = t233
 		if uint32(v3) <= uint32(v2) {
 			goto l61
 		}
-		t234 := int32(load32(mem, uint64(uint32(i32(0)))+138592))
+		t234 := int32(load32(mem, uint64(uint32(i32(0)))+138720))
 		v4 = t234
 		v5 = v4 + v2
 		t235 := v5
 		v3 = v3 - v2
 		store32(mem, uint64(uint32(t235))+4, uint32(v3|i32(1)))
-		store32(mem, uint64(uint32(i32(0)))+138580, uint32(v3))
-		store32(mem, uint64(uint32(i32(0)))+138592, uint32(v5))
+		store32(mem, uint64(uint32(i32(0)))+138708, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+138720, uint32(v5))
 		store32(mem, uint64(uint32(v4))+4, uint32(v2|i32(3)))
 		v3 = v4 + i32(8)
 		goto l7
 	}
 l61:
 	v3 = i32(0)
-	store32(mem, uint64(uint32(i32(0)))+139064, uint32(i32(48)))
+	store32(mem, uint64(uint32(i32(0)))+139192, uint32(i32(48)))
 	goto l7
 l34:
 	{
@@ -119442,7 +119442,7 @@ l34:
 				t236 := int32(load32(mem, uint64(uint32(v8))+28))
 				t237 := v8
 				v5 = t236
-				v3 = v5<<2 + i32(138872)
+				v3 = v5<<2 + i32(139000)
 				t238 := int32(load32(mem, uint32(v3)))
 				if t237 != t238 {
 					goto l109
@@ -119452,7 +119452,7 @@ l34:
 					goto l110
 				}
 				v7 = v7 & i32_rotl(i32(-2), v5)
-				store32(mem, uint64(uint32(i32(0)))+138572, uint32(v7))
+				store32(mem, uint64(uint32(i32(0)))+138700, uint32(v7))
 				goto l108
 			}
 		l109:
@@ -119510,17 +119510,17 @@ l108:
 			goto l114
 		}
 		v4 = int32(uint32(v4) >> 3)
-		v3 = v4<<3 + i32(138608)
+		v3 = v4<<3 + i32(138736)
 		{
 			{
-				t246 := int32(load32(mem, uint64(uint32(i32(0)))+138568))
+				t246 := int32(load32(mem, uint64(uint32(i32(0)))+138696))
 				v5 = t246
 				t247 := v5
 				v4 = i32_shl(i32(1), v4)
 				if t247&v4 != 0 {
 					goto l115
 				}
-				store32(mem, uint64(uint32(i32(0)))+138568, uint32(v5|v4))
+				store32(mem, uint64(uint32(i32(0)))+138696, uint32(v5|v4))
 				v4 = v3
 				goto l116
 			}
@@ -119555,7 +119555,7 @@ l108:
 	l117:
 		store32(mem, uint64(uint32(v0))+28, uint32(v3))
 		store64(mem, uint64(uint32(v0))+16, uint64(i64(0)))
-		v5 = v3<<2 + i32(138872)
+		v5 = v3<<2 + i32(139000)
 		{
 			t252 := v7
 			v2 = i32_shl(i32(1), v3)
@@ -119563,7 +119563,7 @@ l108:
 				goto l118
 			}
 			store32(mem, uint32(v5), uint32(v0))
-			store32(mem, uint64(uint32(i32(0)))+138572, uint32(v7|v2))
+			store32(mem, uint64(uint32(i32(0)))+138700, uint32(v7|v2))
 			store32(mem, uint64(uint32(v0))+24, uint32(v5))
 			store32(mem, uint64(uint32(v0))+8, uint32(v0))
 			store32(mem, uint64(uint32(v0))+12, uint32(v0))
@@ -119621,7 +119621,7 @@ l19:
 				t259 := int32(load32(mem, uint64(uint32(v0))+28))
 				t260 := v0
 				v5 = t259
-				v3 = v5<<2 + i32(138872)
+				v3 = v5<<2 + i32(139000)
 				t261 := int32(load32(mem, uint32(v3)))
 				if t260 != t261 {
 					goto l122
@@ -119630,7 +119630,7 @@ l19:
 				if v8 != 0 {
 					goto l123
 				}
-				store32(mem, uint64(uint32(i32(0)))+138572, uint32(v9&i32_rotl(i32(-2), v5)))
+				store32(mem, uint64(uint32(i32(0)))+138700, uint32(v9&i32_rotl(i32(-2), v5)))
 				goto l121
 			}
 		l122:
@@ -119688,15 +119688,15 @@ l125:
 			goto l127
 		}
 		v8 = int32(uint32(v7) >> 3)
-		v2 = v8<<3 + i32(138608)
-		t269 := int32(load32(mem, uint64(uint32(i32(0)))+138588))
+		v2 = v8<<3 + i32(138736)
+		t269 := int32(load32(mem, uint64(uint32(i32(0)))+138716))
 		v3 = t269
 		{
 			v8 = i32_shl(i32(1), v8)
 			if v8&v6 != 0 {
 				goto l128
 			}
-			store32(mem, uint64(uint32(i32(0)))+138568, uint32(v8|v6))
+			store32(mem, uint64(uint32(i32(0)))+138696, uint32(v8|v6))
 			v8 = v2
 			goto l129
 		l128:
@@ -119710,8 +119710,8 @@ l125:
 		store32(mem, uint64(uint32(v3))+8, uint32(v8))
 	}
 l127:
-	store32(mem, uint64(uint32(i32(0)))+138588, uint32(v5))
-	store32(mem, uint64(uint32(i32(0)))+138576, uint32(v4))
+	store32(mem, uint64(uint32(i32(0)))+138716, uint32(v5))
+	store32(mem, uint64(uint32(i32(0)))+138704, uint32(v4))
 l126:
 	v3 = v0 + i32(8)
 l7:
@@ -119745,7 +119745,7 @@ func (m *Module) _dlfree(v0 int32) {
 			t3 := v1
 			v2 = t2
 			v1 = t3 - v2
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+138584))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+138712))
 			t5 := v1
 			v4 = t4
 			if uint32(t5) < uint32(v4) {
@@ -119753,7 +119753,7 @@ func (m *Module) _dlfree(v0 int32) {
 			}
 			v0 = v2 + v0
 			{
-				t6 := int32(load32(mem, uint64(uint32(i32(0)))+138588))
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+138716))
 				if t6 == v1 {
 					t30 := int32(load32(mem, uint64(uint32(v3))+4))
 					v2 = t30
@@ -119761,7 +119761,7 @@ func (m *Module) _dlfree(v0 int32) {
 						goto l1
 					}
 					store32(mem, uint64(uint32(v3))+4, uint32(v2&i32(-2)))
-					store32(mem, uint64(uint32(i32(0)))+138576, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+138704, uint32(v0))
 					store32(mem, uint32(v1+v0), uint32(v0))
 					store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
 					return
@@ -119831,7 +119831,7 @@ func (m *Module) _dlfree(v0 int32) {
 							{
 								t22 := int32(load32(mem, uint64(uint32(v1))+28))
 								v4 = t22
-								v2 = v4<<2 + i32(138872)
+								v2 = v4<<2 + i32(139000)
 								t23 := int32(load32(mem, uint32(v2)))
 								if t23 != v1 {
 									goto l9
@@ -119840,8 +119840,8 @@ func (m *Module) _dlfree(v0 int32) {
 								if v6 != 0 {
 									goto l10
 								}
-								t24 := int32(load32(mem, uint64(uint32(i32(0)))+138572))
-								store32(mem, uint64(uint32(i32(0)))+138572, uint32(t24&i32_rotl(i32(-2), v4)))
+								t24 := int32(load32(mem, uint64(uint32(i32(0)))+138700))
+								store32(mem, uint64(uint32(i32(0)))+138700, uint32(t24&i32_rotl(i32(-2), v4)))
 								goto l1
 							}
 						l9:
@@ -119881,7 +119881,7 @@ func (m *Module) _dlfree(v0 int32) {
 					v4 = t7
 					t8 := v4
 					v5 = int32(uint32(v2) >> 3)
-					v6 = v5<<3 + i32(138608)
+					v6 = v5<<3 + i32(138736)
 					var p9 int32
 					if t8 == v6 {
 						p9 = 1
@@ -119900,8 +119900,8 @@ func (m *Module) _dlfree(v0 int32) {
 							store32(mem, uint64(uint32(v4))+12, uint32(v2))
 							goto l1
 						}
-						t11 := int32(load32(mem, uint64(uint32(i32(0)))+138568))
-						store32(mem, uint64(uint32(i32(0)))+138568, uint32(t11&i32_rotl(i32(-2), v5)))
+						t11 := int32(load32(mem, uint64(uint32(i32(0)))+138696))
+						store32(mem, uint64(uint32(i32(0)))+138696, uint32(t11&i32_rotl(i32(-2), v5)))
 						goto l1
 					}
 				}
@@ -119920,9 +119920,9 @@ func (m *Module) _dlfree(v0 int32) {
 			goto l12
 		}
 		{
-			t32 := int32(load32(mem, uint64(uint32(i32(0)))+138592))
+			t32 := int32(load32(mem, uint64(uint32(i32(0)))+138720))
 			if t32 != v3 {
-				t35 := int32(load32(mem, uint64(uint32(i32(0)))+138588))
+				t35 := int32(load32(mem, uint64(uint32(i32(0)))+138716))
 				if t35 != v3 {
 					v0 = v2&i32(-8) + v0
 					{
@@ -119934,7 +119934,7 @@ func (m *Module) _dlfree(v0 int32) {
 							v4 = t37
 							t38 := v4
 							v5 = int32(uint32(v2) >> 3)
-							v6 = v5<<3 + i32(138608)
+							v6 = v5<<3 + i32(138736)
 							var p39 int32
 							if t38 == v6 {
 								p39 = 1
@@ -119953,8 +119953,8 @@ func (m *Module) _dlfree(v0 int32) {
 									store32(mem, uint64(uint32(v4))+12, uint32(v2))
 									goto l17
 								}
-								t41 := int32(load32(mem, uint64(uint32(i32(0)))+138568))
-								store32(mem, uint64(uint32(i32(0)))+138568, uint32(t41&i32_rotl(i32(-2), v5)))
+								t41 := int32(load32(mem, uint64(uint32(i32(0)))+138696))
+								store32(mem, uint64(uint32(i32(0)))+138696, uint32(t41&i32_rotl(i32(-2), v5)))
 								goto l17
 							}
 						}
@@ -119967,7 +119967,7 @@ func (m *Module) _dlfree(v0 int32) {
 							if v6 == v3 {
 								goto l18
 							}
-							t45 := int32(load32(mem, uint64(uint32(i32(0)))+138584))
+							t45 := int32(load32(mem, uint64(uint32(i32(0)))+138712))
 							t46 := int32(load32(mem, uint64(uint32(v3))+8))
 							v2 = t46
 							var p47 int32
@@ -120022,7 +120022,7 @@ func (m *Module) _dlfree(v0 int32) {
 							{
 								t52 := int32(load32(mem, uint64(uint32(v3))+28))
 								v4 = t52
-								v2 = v4<<2 + i32(138872)
+								v2 = v4<<2 + i32(139000)
 								t53 := int32(load32(mem, uint32(v2)))
 								if t53 != v3 {
 									goto l22
@@ -120031,8 +120031,8 @@ func (m *Module) _dlfree(v0 int32) {
 								if v6 != 0 {
 									goto l23
 								}
-								t54 := int32(load32(mem, uint64(uint32(i32(0)))+138572))
-								store32(mem, uint64(uint32(i32(0)))+138572, uint32(t54&i32_rotl(i32(-2), v4)))
+								t54 := int32(load32(mem, uint64(uint32(i32(0)))+138700))
+								store32(mem, uint64(uint32(i32(0)))+138700, uint32(t54&i32_rotl(i32(-2), v4)))
 								goto l17
 							}
 						l22:
@@ -120070,32 +120070,32 @@ func (m *Module) _dlfree(v0 int32) {
 				l17:
 					store32(mem, uint32(v1+v0), uint32(v0))
 					store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
-					t60 := int32(load32(mem, uint64(uint32(i32(0)))+138588))
+					t60 := int32(load32(mem, uint64(uint32(i32(0)))+138716))
 					if v1 != t60 {
 						goto l25
 					}
-					store32(mem, uint64(uint32(i32(0)))+138576, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+138704, uint32(v0))
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+138588, uint32(v1))
-				t36 := int32(load32(mem, uint64(uint32(i32(0)))+138576))
+				store32(mem, uint64(uint32(i32(0)))+138716, uint32(v1))
+				t36 := int32(load32(mem, uint64(uint32(i32(0)))+138704))
 				v0 = t36 + v0
-				store32(mem, uint64(uint32(i32(0)))+138576, uint32(v0))
+				store32(mem, uint64(uint32(i32(0)))+138704, uint32(v0))
 				store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
 				store32(mem, uint32(v1+v0), uint32(v0))
 				return
 			}
-			store32(mem, uint64(uint32(i32(0)))+138592, uint32(v1))
-			t33 := int32(load32(mem, uint64(uint32(i32(0)))+138580))
+			store32(mem, uint64(uint32(i32(0)))+138720, uint32(v1))
+			t33 := int32(load32(mem, uint64(uint32(i32(0)))+138708))
 			v0 = t33 + v0
-			store32(mem, uint64(uint32(i32(0)))+138580, uint32(v0))
+			store32(mem, uint64(uint32(i32(0)))+138708, uint32(v0))
 			store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
-			t34 := int32(load32(mem, uint64(uint32(i32(0)))+138588))
+			t34 := int32(load32(mem, uint64(uint32(i32(0)))+138716))
 			if v1 != t34 {
 				return
 			}
-			store32(mem, uint64(uint32(i32(0)))+138576, uint32(i32(0)))
-			store32(mem, uint64(uint32(i32(0)))+138588, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+138704, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+138716, uint32(i32(0)))
 			return
 		}
 	l12:
@@ -120107,17 +120107,17 @@ func (m *Module) _dlfree(v0 int32) {
 			goto l26
 		}
 		v2 = int32(uint32(v0) >> 3)
-		v0 = v2<<3 + i32(138608)
+		v0 = v2<<3 + i32(138736)
 		{
 			{
-				t61 := int32(load32(mem, uint64(uint32(i32(0)))+138568))
+				t61 := int32(load32(mem, uint64(uint32(i32(0)))+138696))
 				v4 = t61
 				t62 := v4
 				v2 = i32_shl(i32(1), v2)
 				if t62&v2 != 0 {
 					goto l27
 				}
-				store32(mem, uint64(uint32(i32(0)))+138568, uint32(v4|v2))
+				store32(mem, uint64(uint32(i32(0)))+138696, uint32(v4|v2))
 				v2 = v0
 				goto l28
 			}
@@ -120152,10 +120152,10 @@ func (m *Module) _dlfree(v0 int32) {
 	l29:
 		store64(mem, uint64(uint32(v1))+16, uint64(i64(0)))
 		store32(mem, uint32(v1+i32(28)), uint32(v2))
-		v4 = v2<<2 + i32(138872)
+		v4 = v2<<2 + i32(139000)
 		{
 			{
-				t67 := int32(load32(mem, uint64(uint32(i32(0)))+138572))
+				t67 := int32(load32(mem, uint64(uint32(i32(0)))+138700))
 				v6 = t67
 				t68 := v6
 				v3 = i32_shl(i32(1), v2)
@@ -120163,7 +120163,7 @@ func (m *Module) _dlfree(v0 int32) {
 					goto l30
 				}
 				store32(mem, uint32(v4), uint32(v1))
-				store32(mem, uint64(uint32(i32(0)))+138572, uint32(v6|v3))
+				store32(mem, uint64(uint32(i32(0)))+138700, uint32(v6|v3))
 				store32(mem, uint32(v1+i32(24)), uint32(v4))
 				store32(mem, uint64(uint32(v1))+8, uint32(v1))
 				store32(mem, uint64(uint32(v1))+12, uint32(v1))
@@ -120209,13 +120209,13 @@ func (m *Module) _dlfree(v0 int32) {
 			store32(mem, uint64(uint32(v1))+8, uint32(v0))
 		}
 	l31:
-		t75 := int32(load32(mem, uint64(uint32(i32(0)))+138600))
+		t75 := int32(load32(mem, uint64(uint32(i32(0)))+138728))
 		v1 = t75 + i32(-1)
 		p76 := i32(-1)
 		if v1 != 0 {
 			p76 = v1
 		}
-		store32(mem, uint64(uint32(i32(0)))+138600, uint32(p76))
+		store32(mem, uint64(uint32(i32(0)))+138728, uint32(p76))
 	}
 }
 func (m *Module) _calloc(v0, v1 int32) int32 {
@@ -120277,9 +120277,9 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 							v7 = v6 + v5
 							{
 								if uint32(v5) < uint32(v2) {
-									t5 := int32(load32(mem, uint64(uint32(i32(0)))+138592))
+									t5 := int32(load32(mem, uint64(uint32(i32(0)))+138720))
 									if t5 != v7 {
-										t7 := int32(load32(mem, uint64(uint32(i32(0)))+138588))
+										t7 := int32(load32(mem, uint64(uint32(i32(0)))+138716))
 										if t7 != v7 {
 											t11 := int32(load32(mem, uint64(uint32(v7))+4))
 											v8 = t11
@@ -120300,7 +120300,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													v1 = t12
 													t13 := v1
 													v11 = int32(uint32(v8) >> 3)
-													v8 = v11<<3 + i32(138608)
+													v8 = v11<<3 + i32(138736)
 													var p14 int32
 													if t13 == v8 {
 														p14 = 1
@@ -120319,8 +120319,8 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 															store32(mem, uint64(uint32(v1))+12, uint32(v5))
 															goto l12
 														}
-														t16 := int32(load32(mem, uint64(uint32(i32(0)))+138568))
-														store32(mem, uint64(uint32(i32(0)))+138568, uint32(t16&i32_rotl(i32(-2), v11)))
+														t16 := int32(load32(mem, uint64(uint32(i32(0)))+138696))
+														store32(mem, uint64(uint32(i32(0)))+138696, uint32(t16&i32_rotl(i32(-2), v11)))
 														goto l12
 													}
 												}
@@ -120333,7 +120333,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													if v8 == v7 {
 														goto l13
 													}
-													t20 := int32(load32(mem, uint64(uint32(i32(0)))+138584))
+													t20 := int32(load32(mem, uint64(uint32(i32(0)))+138712))
 													t21 := int32(load32(mem, uint64(uint32(v7))+8))
 													v1 = t21
 													var p22 int32
@@ -120388,7 +120388,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													{
 														t27 := int32(load32(mem, uint64(uint32(v7))+28))
 														v5 = t27
-														v1 = v5<<2 + i32(138872)
+														v1 = v5<<2 + i32(139000)
 														t28 := int32(load32(mem, uint32(v1)))
 														if t28 != v7 {
 															goto l17
@@ -120397,8 +120397,8 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 														if v8 != 0 {
 															goto l18
 														}
-														t29 := int32(load32(mem, uint64(uint32(i32(0)))+138572))
-														store32(mem, uint64(uint32(i32(0)))+138572, uint32(t29&i32_rotl(i32(-2), v5)))
+														t29 := int32(load32(mem, uint64(uint32(i32(0)))+138700))
+														store32(mem, uint64(uint32(i32(0)))+138700, uint32(t29&i32_rotl(i32(-2), v5)))
 														goto l12
 													}
 												l17:
@@ -120453,7 +120453,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 												return v0
 											}
 										}
-										t8 := int32(load32(mem, uint64(uint32(i32(0)))+138576))
+										t8 := int32(load32(mem, uint64(uint32(i32(0)))+138704))
 										v5 = t8 + v5
 										if uint32(v5) < uint32(v2) {
 											goto l3
@@ -120482,20 +120482,20 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 											v2 = i32(0)
 										}
 									l9:
-										store32(mem, uint64(uint32(i32(0)))+138588, uint32(v2))
-										store32(mem, uint64(uint32(i32(0)))+138576, uint32(v1))
+										store32(mem, uint64(uint32(i32(0)))+138716, uint32(v2))
+										store32(mem, uint64(uint32(i32(0)))+138704, uint32(v1))
 										return v0
 									}
-									t6 := int32(load32(mem, uint64(uint32(i32(0)))+138580))
+									t6 := int32(load32(mem, uint64(uint32(i32(0)))+138708))
 									v5 = t6 + v5
 									if uint32(v5) <= uint32(v2) {
 										goto l3
 									}
 									store32(mem, uint32(v3), uint32(v2|v4&i32(1)|i32(2)))
 									v1 = v6 + v2
-									store32(mem, uint64(uint32(i32(0)))+138592, uint32(v1))
+									store32(mem, uint64(uint32(i32(0)))+138720, uint32(v1))
 									v2 = v5 - v2
-									store32(mem, uint64(uint32(i32(0)))+138580, uint32(v2))
+									store32(mem, uint64(uint32(i32(0)))+138708, uint32(v2))
 									store32(mem, uint64(uint32(v1))+4, uint32(v2|i32(1)))
 									return v0
 								}
@@ -120519,7 +120519,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 						if uint32(v5) < uint32(v2|i32(4)) {
 							goto l3
 						}
-						t3 := int32(load32(mem, uint64(uint32(i32(0)))+139048))
+						t3 := int32(load32(mem, uint64(uint32(i32(0)))+139176))
 						if uint32(v5-v2) <= uint32(t3<<1) {
 							goto l4
 						}
@@ -120557,7 +120557,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 			l4:
 				return v0
 			}
-			store32(mem, uint64(uint32(i32(0)))+139064, uint32(i32(48)))
+			store32(mem, uint64(uint32(i32(0)))+139192, uint32(i32(48)))
 			return i32(0)
 		}
 		t0 := m._dlmalloc(v1)
@@ -120582,7 +120582,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 			v3 = t1
 			v1 = v3 + v1
 			{
-				t2 := int32(load32(mem, uint64(uint32(i32(0)))+138588))
+				t2 := int32(load32(mem, uint64(uint32(i32(0)))+138716))
 				v0 = v0 - v3
 				if t2 == v0 {
 					t25 := int32(load32(mem, uint64(uint32(v2))+4))
@@ -120591,7 +120591,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 						goto l0
 					}
 					store32(mem, uint64(uint32(v2))+4, uint32(v3&i32(-2)))
-					store32(mem, uint64(uint32(i32(0)))+138576, uint32(v1))
+					store32(mem, uint64(uint32(i32(0)))+138704, uint32(v1))
 					store32(mem, uint32(v2), uint32(v1))
 					store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
 					return
@@ -120606,7 +120606,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 							if v6 == v0 {
 								goto l5
 							}
-							t10 := int32(load32(mem, uint64(uint32(i32(0)))+138584))
+							t10 := int32(load32(mem, uint64(uint32(i32(0)))+138712))
 							t11 := int32(load32(mem, uint64(uint32(v0))+8))
 							v3 = t11
 							var p12 int32
@@ -120661,7 +120661,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 							{
 								t17 := int32(load32(mem, uint64(uint32(v0))+28))
 								v4 = t17
-								v3 = v4<<2 + i32(138872)
+								v3 = v4<<2 + i32(139000)
 								t18 := int32(load32(mem, uint32(v3)))
 								if t18 != v0 {
 									goto l9
@@ -120670,8 +120670,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								if v6 != 0 {
 									goto l10
 								}
-								t19 := int32(load32(mem, uint64(uint32(i32(0)))+138572))
-								store32(mem, uint64(uint32(i32(0)))+138572, uint32(t19&i32_rotl(i32(-2), v4)))
+								t19 := int32(load32(mem, uint64(uint32(i32(0)))+138700))
+								store32(mem, uint64(uint32(i32(0)))+138700, uint32(t19&i32_rotl(i32(-2), v4)))
 								goto l0
 							}
 						l9:
@@ -120711,7 +120711,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					v4 = t3
 					t4 := v4
 					v5 = int32(uint32(v3) >> 3)
-					v6 = v5<<3 + i32(138608)
+					v6 = v5<<3 + i32(138736)
 					var p5 int32
 					if t4 == v6 {
 						p5 = 1
@@ -120722,8 +120722,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					if v3 != v4 {
 						goto l4
 					}
-					t7 := int32(load32(mem, uint64(uint32(i32(0)))+138568))
-					store32(mem, uint64(uint32(i32(0)))+138568, uint32(t7&i32_rotl(i32(-2), v5)))
+					t7 := int32(load32(mem, uint64(uint32(i32(0)))+138696))
+					store32(mem, uint64(uint32(i32(0)))+138696, uint32(t7&i32_rotl(i32(-2), v5)))
 					goto l0
 				}
 			}
@@ -120745,9 +120745,9 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 				goto l12
 			}
 			{
-				t28 := int32(load32(mem, uint64(uint32(i32(0)))+138592))
+				t28 := int32(load32(mem, uint64(uint32(i32(0)))+138720))
 				if t28 != v2 {
-					t31 := int32(load32(mem, uint64(uint32(i32(0)))+138588))
+					t31 := int32(load32(mem, uint64(uint32(i32(0)))+138716))
 					if t31 != v2 {
 						v1 = v3&i32(-8) + v1
 						{
@@ -120759,7 +120759,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								v4 = t33
 								t34 := v4
 								v5 = int32(uint32(v3) >> 3)
-								v6 = v5<<3 + i32(138608)
+								v6 = v5<<3 + i32(138736)
 								var p35 int32
 								if t34 == v6 {
 									p35 = 1
@@ -120778,8 +120778,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 										store32(mem, uint64(uint32(v4))+12, uint32(v3))
 										goto l17
 									}
-									t37 := int32(load32(mem, uint64(uint32(i32(0)))+138568))
-									store32(mem, uint64(uint32(i32(0)))+138568, uint32(t37&i32_rotl(i32(-2), v5)))
+									t37 := int32(load32(mem, uint64(uint32(i32(0)))+138696))
+									store32(mem, uint64(uint32(i32(0)))+138696, uint32(t37&i32_rotl(i32(-2), v5)))
 									goto l17
 								}
 							}
@@ -120792,7 +120792,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								if v6 == v2 {
 									goto l18
 								}
-								t41 := int32(load32(mem, uint64(uint32(i32(0)))+138584))
+								t41 := int32(load32(mem, uint64(uint32(i32(0)))+138712))
 								t42 := int32(load32(mem, uint64(uint32(v2))+8))
 								v3 = t42
 								var p43 int32
@@ -120847,7 +120847,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								{
 									t48 := int32(load32(mem, uint64(uint32(v2))+28))
 									v4 = t48
-									v3 = v4<<2 + i32(138872)
+									v3 = v4<<2 + i32(139000)
 									t49 := int32(load32(mem, uint32(v3)))
 									if t49 != v2 {
 										goto l22
@@ -120856,8 +120856,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 									if v6 != 0 {
 										goto l23
 									}
-									t50 := int32(load32(mem, uint64(uint32(i32(0)))+138572))
-									store32(mem, uint64(uint32(i32(0)))+138572, uint32(t50&i32_rotl(i32(-2), v4)))
+									t50 := int32(load32(mem, uint64(uint32(i32(0)))+138700))
+									store32(mem, uint64(uint32(i32(0)))+138700, uint32(t50&i32_rotl(i32(-2), v4)))
 									goto l17
 								}
 							l22:
@@ -120895,32 +120895,32 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					l17:
 						store32(mem, uint32(v0+v1), uint32(v1))
 						store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
-						t56 := int32(load32(mem, uint64(uint32(i32(0)))+138588))
+						t56 := int32(load32(mem, uint64(uint32(i32(0)))+138716))
 						if v0 != t56 {
 							goto l25
 						}
-						store32(mem, uint64(uint32(i32(0)))+138576, uint32(v1))
+						store32(mem, uint64(uint32(i32(0)))+138704, uint32(v1))
 						return
 					}
-					store32(mem, uint64(uint32(i32(0)))+138588, uint32(v0))
-					t32 := int32(load32(mem, uint64(uint32(i32(0)))+138576))
+					store32(mem, uint64(uint32(i32(0)))+138716, uint32(v0))
+					t32 := int32(load32(mem, uint64(uint32(i32(0)))+138704))
 					v1 = t32 + v1
-					store32(mem, uint64(uint32(i32(0)))+138576, uint32(v1))
+					store32(mem, uint64(uint32(i32(0)))+138704, uint32(v1))
 					store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
 					store32(mem, uint32(v0+v1), uint32(v1))
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+138592, uint32(v0))
-				t29 := int32(load32(mem, uint64(uint32(i32(0)))+138580))
+				store32(mem, uint64(uint32(i32(0)))+138720, uint32(v0))
+				t29 := int32(load32(mem, uint64(uint32(i32(0)))+138708))
 				v1 = t29 + v1
-				store32(mem, uint64(uint32(i32(0)))+138580, uint32(v1))
+				store32(mem, uint64(uint32(i32(0)))+138708, uint32(v1))
 				store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
-				t30 := int32(load32(mem, uint64(uint32(i32(0)))+138588))
+				t30 := int32(load32(mem, uint64(uint32(i32(0)))+138716))
 				if v0 != t30 {
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+138576, uint32(i32(0)))
-				store32(mem, uint64(uint32(i32(0)))+138588, uint32(i32(0)))
+				store32(mem, uint64(uint32(i32(0)))+138704, uint32(i32(0)))
+				store32(mem, uint64(uint32(i32(0)))+138716, uint32(i32(0)))
 				return
 			}
 		}
@@ -120933,17 +120933,17 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 			goto l26
 		}
 		v3 = int32(uint32(v1) >> 3)
-		v1 = v3<<3 + i32(138608)
+		v1 = v3<<3 + i32(138736)
 		{
 			{
-				t57 := int32(load32(mem, uint64(uint32(i32(0)))+138568))
+				t57 := int32(load32(mem, uint64(uint32(i32(0)))+138696))
 				v4 = t57
 				t58 := v4
 				v3 = i32_shl(i32(1), v3)
 				if t58&v3 != 0 {
 					goto l27
 				}
-				store32(mem, uint64(uint32(i32(0)))+138568, uint32(v4|v3))
+				store32(mem, uint64(uint32(i32(0)))+138696, uint32(v4|v3))
 				v3 = v1
 				goto l28
 			}
@@ -120978,9 +120978,9 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 	l29:
 		store64(mem, uint64(uint32(v0))+16, uint64(i64(0)))
 		store32(mem, uint32(v0+i32(28)), uint32(v3))
-		v4 = v3<<2 + i32(138872)
+		v4 = v3<<2 + i32(139000)
 		{
-			t63 := int32(load32(mem, uint64(uint32(i32(0)))+138572))
+			t63 := int32(load32(mem, uint64(uint32(i32(0)))+138700))
 			v6 = t63
 			t64 := v6
 			v2 = i32_shl(i32(1), v3)
@@ -120988,7 +120988,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 				goto l30
 			}
 			store32(mem, uint32(v4), uint32(v0))
-			store32(mem, uint64(uint32(i32(0)))+138572, uint32(v6|v2))
+			store32(mem, uint64(uint32(i32(0)))+138700, uint32(v6|v2))
 			store32(mem, uint32(v0+i32(24)), uint32(v4))
 			store32(mem, uint64(uint32(v0))+8, uint32(v0))
 			store32(mem, uint64(uint32(v0))+12, uint32(v0))
@@ -121054,7 +121054,7 @@ func (m *Module) _read(v0, v1, v2 int32) int32 {
 			if v0 == i32(76) {
 				p2 = i32(8)
 			}
-			store32(mem, uint64(uint32(i32(0)))+139064, uint32(p2))
+			store32(mem, uint64(uint32(i32(0)))+139192, uint32(p2))
 			v0 = i32(-1)
 			goto l1
 		}
@@ -121070,7 +121070,7 @@ func (m *Module) _close(v0 int32) int32 {
 	t0 := m.___wasi_fd_close(v0)
 	v0 = t0
 	if v0 != 0 {
-		store32(m.memory, uint64(uint32(i32(0)))+139064, uint32(v0))
+		store32(m.memory, uint64(uint32(i32(0)))+139192, uint32(v0))
 		return i32(-1)
 	}
 	return i32(0)
@@ -121091,7 +121091,7 @@ func (m *Module) _fstat(v0, v1 int32) int32 {
 			if v0 == 0 {
 				goto l0
 			}
-			store32(mem, uint64(uint32(i32(0)))+139064, uint32(v0))
+			store32(mem, uint64(uint32(i32(0)))+139192, uint32(v0))
 			v0 = i32(-1)
 			goto l1
 		}
@@ -121147,7 +121147,7 @@ func (m *Module) _fstat(v0, v1 int32) int32 {
 		if uint32(v9&i32(255)) > uint32(i32(6)) {
 			goto l1
 		}
-		t20 := int32(load32(mem, uint32(v9<<24>>24<<2+i32(133180))))
+		t20 := int32(load32(mem, uint32(v9<<24>>24<<2+i32(133308))))
 		store32(mem, uint32(v1+i32(24)), uint32(t20))
 	}
 l1:
@@ -121168,7 +121168,7 @@ func (m *Module) _sbrk(v0 int32) int32 {
 			if v0 != i32(-1) {
 				return v0 << 16
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+139064, uint32(i32(48)))
+			store32(m.memory, uint64(uint32(i32(0)))+139192, uint32(i32(48)))
 			return i32(-1)
 		}
 	l1:
@@ -121194,13 +121194,13 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			goto l0
 		}
 		{
-			t0 := int32(load32(mem, uint64(uint32(i32(0)))+139068))
+			t0 := int32(load32(mem, uint64(uint32(i32(0)))+139196))
 			v2 = t0
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+139076))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+139204))
 			if v2 != t1 {
 				goto l7
 			}
-			t2 := int32(load32(mem, uint64(uint32(i32(0)))+139072))
+			t2 := int32(load32(mem, uint64(uint32(i32(0)))+139200))
 			v3 = t2
 			{
 				p3 := i32(4)
@@ -121220,8 +121220,8 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			t5 := m._memcpy(v5, v3, v2<<3)
 			mem = m.memory
 			v2 = t5
-			store32(mem, uint64(uint32(i32(0)))+139076, uint32(v4))
-			store32(mem, uint64(uint32(i32(0)))+139072, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+139204, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+139200, uint32(v2))
 			m._free(v3)
 			mem = m.memory
 			m._assert_invariants()
@@ -121257,10 +121257,10 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			mem = m.memory
 			v2 = t8
 			if v2 != 0 {
-				t9 := int32(load32(mem, uint64(uint32(i32(0)))+139068))
+				t9 := int32(load32(mem, uint64(uint32(i32(0)))+139196))
 				v1 = t9
-				store32(mem, uint64(uint32(i32(0)))+139068, uint32(v1+i32(1)))
-				t10 := int32(load32(mem, uint64(uint32(i32(0)))+139072))
+				store32(mem, uint64(uint32(i32(0)))+139196, uint32(v1+i32(1)))
+				t10 := int32(load32(mem, uint64(uint32(i32(0)))+139200))
 				v1 = t10 + v1<<3
 				store32(mem, uint64(uint32(v1))+4, uint32(v0))
 				store32(mem, uint32(v1), uint32(v2))
@@ -121278,15 +121278,15 @@ func (m *Module) _assert_invariants() {
 	var v0, v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+139068))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+139196))
 		v0 = t0
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+139076))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+139204))
 		t2 := v0
 		v1 = t1
 		if uint32(t2) > uint32(v1) {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+139072))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+139200))
 		v2 = t3
 		if v1 == 0 {
 			goto l1
@@ -121369,12 +121369,12 @@ l0:
 	}
 	v4 = i32(0)
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+139068))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+139196))
 		v5 = t1
 		if v5 == 0 {
 			goto l1
 		}
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+139072))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+139200))
 		v6 = t2
 		v7 = i32(-1)
 	l8:
@@ -121458,7 +121458,7 @@ l0:
 				}
 			}
 			t13 := v2
-			p12 := i32(90283)
+			p12 := i32(90325)
 			if v3 != 0 {
 				p12 = v0
 			}
@@ -121467,7 +121467,7 @@ l0:
 		}
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+139064, uint32(i32(44)))
+	store32(mem, uint64(uint32(i32(0)))+139192, uint32(i32(44)))
 	return i32(-1)
 }
 func (m *Module) ___wasilibc_populate_preopens() {
@@ -121544,7 +121544,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 				goto l2
 			}
 		l0:
-			store32(mem, uint64(uint32(i32(0)))+139064, uint32(i32(28)))
+			store32(mem, uint64(uint32(i32(0)))+139192, uint32(i32(28)))
 			v4 = i32(-1)
 			goto l3
 		l1:
@@ -121567,7 +121567,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 			if v4 == 0 {
 				goto l4
 			}
-			store32(mem, uint64(uint32(i32(0)))+139064, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+139192, uint32(v4))
 			v4 = i32(-1)
 			goto l3
 		}
@@ -121586,7 +121586,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l5
 			}
-			store32(mem, uint64(uint32(i32(0)))+139064, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+139192, uint32(v2))
 			goto l3
 		}
 	l5:
@@ -121607,13 +121607,13 @@ func (m *Module) _open(v0, v1, v2 int32) int32 {
 			if i32(0) == 0 {
 				goto l0
 			}
-			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v3+i32(12), i32(139080), i32(139084), i32(1))
+			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v3+i32(12), i32(139208), i32(139212), i32(1))
 			v4 = t1
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+139084))
-		t3 := m.___wasilibc_find_relpath(v0, v3+i32(12), i32(139080), t2)
+		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+139212))
+		t3 := m.___wasilibc_find_relpath(v0, v3+i32(12), i32(139208), t2)
 		v4 = t3
 	}
 l1:
@@ -121622,10 +121622,10 @@ l1:
 		if v4 != i32(-1) {
 			goto l2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+139064, uint32(i32(76)))
+		store32(m.memory, uint64(uint32(i32(0)))+139192, uint32(i32(76)))
 		goto l3
 	l2:
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+139080))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+139208))
 		t5 := m.___wasilibc_nocwd_openat_nomode(v4, t4, v1)
 		v0 = t5
 	}
@@ -121643,13 +121643,13 @@ func (m *Module) ___wasilibc_open_nomode(v0, v1 int32) int32 {
 			if i32(0) == 0 {
 				goto l0
 			}
-			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v2+i32(12), i32(139080), i32(139084), i32(1))
+			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v2+i32(12), i32(139208), i32(139212), i32(1))
 			v3 = t1
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+139084))
-		t3 := m.___wasilibc_find_relpath(v0, v2+i32(12), i32(139080), t2)
+		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+139212))
+		t3 := m.___wasilibc_find_relpath(v0, v2+i32(12), i32(139208), t2)
 		v3 = t3
 	}
 l1:
@@ -121658,10 +121658,10 @@ l1:
 		if v3 != i32(-1) {
 			goto l2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+139064, uint32(i32(76)))
+		store32(m.memory, uint64(uint32(i32(0)))+139192, uint32(i32(76)))
 		goto l3
 	l2:
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+139080))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+139208))
 		t5 := m.___wasilibc_nocwd_openat_nomode(v3, t4, v1)
 		v0 = t5
 	}
@@ -121726,7 +121726,7 @@ func (m *Module) ___wasi_proc_exit(v0 int32) {
 	panic("unreachable")
 }
 func (m *Module) ___wasilibc_ensure_environ() {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+136056))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+136184))
 	if t0 != i32(-1) {
 		return
 	}
@@ -121748,7 +121748,7 @@ func (m *Module) ___wasilibc_initialize_environ() {
 			if v1 != 0 {
 				goto l1
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+136056, uint32(i32(139088)))
+			store32(m.memory, uint64(uint32(i32(0)))+136184, uint32(i32(139216)))
 			goto l2
 		}
 	l1:
@@ -121785,43 +121785,43 @@ l0:
 	m.__Exit(i32(71))
 	panic("unreachable")
 l5:
-	store32(m.memory, uint64(uint32(i32(0)))+136056, uint32(v1))
+	store32(m.memory, uint64(uint32(i32(0)))+136184, uint32(v1))
 l2:
 	m.___stack_pointer = v0 + i32(16)
 }
 func (m *Module) ___wasilibc_deinitialize_environ() {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+136056))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+136184))
 	if t0 == i32(-1) {
 		return
 	}
 	_ = m._clearenv()
-	store32(m.memory, uint64(uint32(i32(0)))+136056, uint32(i32(-1)))
+	store32(m.memory, uint64(uint32(i32(0)))+136184, uint32(i32(-1)))
 }
 func (m *Module) ___wasilibc_get_environ() int32 {
 	m.___wasilibc_ensure_environ()
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+136056))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+136184))
 	return t0
 }
 func (m *Module) _strerror(v0 int32) int32 {
 	var v1 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+139116))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+139244))
 		v1 = t0
 		if v1 != 0 {
 			goto l0
 		}
-		v1 = i32(139092)
-		store32(mem, uint64(uint32(i32(0)))+139116, uint32(i32(139092)))
+		v1 = i32(139220)
+		store32(mem, uint64(uint32(i32(0)))+139244, uint32(i32(139220)))
 	}
 l0:
 	p1 := v0
 	if uint32(v0) > uint32(i32(76)) {
 		p1 = i32(0)
 	}
-	t2 := int32(load16(mem, uint32(p1<<1+i32(134768))))
+	t2 := int32(load16(mem, uint32(p1<<1+i32(134896))))
 	t3 := int32(load32(mem, uint64(uint32(v1))+20))
-	t4 := ___lctrans(t2+i32(133208), t3)
+	t4 := ___lctrans(t2+i32(133336), t3)
 	return t4
 }
 func (m *Module) _inet_pton(v0, v1, v2 int32) int32 {
@@ -122032,7 +122032,7 @@ func (m *Module) _inet_pton(v0, v1, v2 int32) int32 {
 		v4 = p41
 		goto l3
 	default:
-		store32(mem, uint64(uint32(i32(0)))+139064, uint32(i32(5)))
+		store32(mem, uint64(uint32(i32(0)))+139192, uint32(i32(5)))
 		goto l3
 	case 1:
 		{
@@ -122458,9 +122458,9 @@ func (m *Module) _clearenv() int32 {
 	var v0, v1 int32
 	m.___wasilibc_ensure_environ()
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+136056))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+136184))
 	v0 = t0
-	store32(mem, uint64(uint32(i32(0)))+136056, uint32(i32(0)))
+	store32(mem, uint64(uint32(i32(0)))+136184, uint32(i32(0)))
 	{
 		if v0 == 0 {
 			goto l0
@@ -122500,7 +122500,7 @@ func (m *Module) _getenv(v0 int32) int32 {
 				if t1 != 0 {
 					goto l1
 				}
-				t2 := int32(load32(mem, uint64(uint32(i32(0)))+136056))
+				t2 := int32(load32(mem, uint64(uint32(i32(0)))+136184))
 				v3 = t2
 				if v3 == 0 {
 					goto l1
@@ -122641,22 +122641,22 @@ func (m *Module) _fflush(v0 int32) int32 {
 	}
 	v1 = i32(0)
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+139120))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+139248))
 		if t0 == 0 {
 			goto l1
 		}
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+139120))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+139248))
 		t2 := m._fflush(t1)
 		mem = m.memory
 		v1 = t2
 	}
 l1:
 	{
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+136176))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+136304))
 		if t3 == 0 {
 			goto l2
 		}
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+136176))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+136304))
 		t5 := m._fflush(t4)
 		mem = m.memory
 		v1 = t5 | v1
@@ -122971,7 +122971,7 @@ func (m *Module) _fcntl(v0, v1, v2 int32) int32 {
 			v1 = v1 | i32(0x14000000)
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+139064, uint32(v1))
+		store32(mem, uint64(uint32(i32(0)))+139192, uint32(v1))
 		goto l6
 	case 3:
 		store32(mem, uint64(uint32(v3))+8, uint32(v2+i32(4)))
@@ -122981,14 +122981,14 @@ func (m *Module) _fcntl(v0, v1, v2 int32) int32 {
 			mem = m.memory
 			v1 = t5
 			if v1 != 0 {
-				store32(mem, uint64(uint32(i32(0)))+139064, uint32(v1))
+				store32(mem, uint64(uint32(i32(0)))+139192, uint32(v1))
 				goto l6
 			}
 			v1 = i32(0)
 			goto l0
 		}
 	default:
-		store32(mem, uint64(uint32(i32(0)))+139064, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+139192, uint32(i32(28)))
 	}
 l6:
 	v1 = i32(-1)
@@ -123023,7 +123023,7 @@ func (m *Module) ___isatty(v0 int32) int32 {
 	}
 l0:
 	v2 = i32(0)
-	store32(mem, uint64(uint32(i32(0)))+139064, uint32(v0))
+	store32(mem, uint64(uint32(i32(0)))+139192, uint32(v0))
 l1:
 	m.___stack_pointer = v1 + i32(32)
 	return v2
@@ -123044,7 +123044,7 @@ func (m *Module) ___lseek(v0 int32, v1 int64, v2 int32) int64 {
 			if v0 == i32(76) {
 				p2 = i32(70)
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+139064, uint32(p2))
+			store32(m.memory, uint64(uint32(i32(0)))+139192, uint32(p2))
 			v1 = i64(-1)
 			goto l1
 		}
@@ -123072,7 +123072,7 @@ func (m *Module) _writev(v0, v1, v2 int32) int32 {
 		if v2 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+139064, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+139192, uint32(i32(28)))
 		goto l1
 	l0:
 		{
@@ -123082,7 +123082,7 @@ func (m *Module) _writev(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l2
 			}
-			store32(mem, uint64(uint32(i32(0)))+139064, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+139192, uint32(v2))
 			v4 = i32(-1)
 			goto l1
 		}
@@ -123212,7 +123212,7 @@ func (m *Module) _readv(v0, v1, v2 int32) int32 {
 		if v2 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+139064, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+139192, uint32(i32(28)))
 		goto l1
 	l0:
 		{
@@ -123222,7 +123222,7 @@ func (m *Module) _readv(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l2
 			}
-			store32(mem, uint64(uint32(i32(0)))+139064, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+139192, uint32(v2))
 			v4 = i32(-1)
 			goto l1
 		}
@@ -123338,13 +123338,13 @@ func (m *Module) ___fdopen(v0, v1 int32) int32 {
 		{
 			t1 := int32(int8(mem[uint32(v1)]))
 			v3 = t1
-			t2 := m._memchr(i32(72073), v3, i32(4))
+			t2 := m._memchr(i32(72155), v3, i32(4))
 			mem = m.memory
 			if t2 != 0 {
 				goto l0
 			}
 			v4 = i32(0)
-			store32(mem, uint64(uint32(i32(0)))+139064, uint32(i32(28)))
+			store32(mem, uint64(uint32(i32(0)))+139192, uint32(i32(28)))
 			goto l1
 		}
 	l0:
@@ -123443,7 +123443,7 @@ func (m *Module) _fopen(v0, v1 int32) int32 {
 	var v2 int32
 	{
 		t0 := int32(int8(m.memory[uint32(v1)]))
-		t1 := m._memchr(i32(72073), t0, i32(4))
+		t1 := m._memchr(i32(72155), t0, i32(4))
 		if t1 != 0 {
 			v2 = i32(0)
 			{
@@ -123464,12 +123464,12 @@ func (m *Module) _fopen(v0, v1 int32) int32 {
 		l1:
 			return v2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+139064, uint32(i32(28)))
+		store32(m.memory, uint64(uint32(i32(0)))+139192, uint32(i32(28)))
 		return i32(0)
 	}
 }
 func ___ofl_lock() int32 {
-	return i32(139124)
+	return i32(139252)
 }
 func ___ofl_unlock() {
 }
@@ -124302,7 +124302,7 @@ l7:
 					goto l14
 				}
 				v1 = v1 + i32(1)
-				t44 := int32(mem[uint32(v20+v25*i32(58)+i32(134863))])
+				t44 := int32(mem[uint32(v20+v25*i32(58)+i32(134991))])
 				v20 = t44
 				if uint32(v20+i32(-1)) < uint32(i32(8)) {
 					goto l43
@@ -125233,7 +125233,7 @@ l7:
 															if t272&i32(32) != 0 {
 																goto l181
 															}
-															_ = m.___fwritex(i32(90283), i32(1), v0)
+															_ = m.___fwritex(i32(90325), i32(1), v0)
 															mem = m.memory
 														}
 													l181:
@@ -125404,7 +125404,7 @@ l7:
 															if t294&i32(32) != 0 {
 																goto l197
 															}
-															_ = m.___fwritex(i32(90283), i32(1), v0)
+															_ = m.___fwritex(i32(90325), i32(1), v0)
 															mem = m.memory
 														}
 													l197:
@@ -125562,11 +125562,11 @@ l7:
 													goto l112
 												}
 												v20 = v31 & i32(32)
-												p137 := i32(75160)
+												p137 := i32(75242)
 												if v20 != 0 {
 													p137 = i32(58125)
 												}
-												p138 := i32(76951)
+												p138 := i32(77033)
 												if v20 != 0 {
 													p138 = i32(60524)
 												}
@@ -125652,7 +125652,7 @@ l7:
 										v20 = v17
 										goto l83
 									case 44:
-										t84 := int32(load32(mem, uint64(uint32(i32(0)))+139064))
+										t84 := int32(load32(mem, uint64(uint32(i32(0)))+139192))
 										t85 := m._strerror(t84)
 										mem = m.memory
 										v21 = t85
@@ -125722,7 +125722,7 @@ l7:
 											l72:
 												{
 													v21 = v21 + i32(-1)
-													t60 := int32(mem[uint32(int32(v33)&i32(15)+i32(135392))])
+													t60 := int32(mem[uint32(int32(v33)&i32(15)+i32(135520))])
 													mem[uint32(v21)] = byte(t60 | v25)
 													var p61 int32
 													if uint64(v33) > uint64(i64(15)) {
@@ -125908,7 +125908,7 @@ l7:
 						l60:
 							t86 := int32(load32(mem, uint64(uint32(v5))+56))
 							v20 = t86
-							p87 := i32(93198)
+							p87 := i32(93240)
 							if v20 != 0 {
 								p87 = v20
 							}
@@ -126351,7 +126351,7 @@ l7:
 			goto l7
 		}
 	l14:
-		store32(mem, uint64(uint32(i32(0)))+139064, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+139192, uint32(i32(28)))
 		goto l90
 	l119:
 		v23 = v38 + v31<<26>>31&i32(9)
@@ -126462,7 +126462,7 @@ l7:
 		l234:
 			v21 = i32(-0x80000000)
 		l235:
-			t364 := int32(mem[uint32(v21+i32(135392))])
+			t364 := int32(mem[uint32(v21+i32(135520))])
 			mem[uint32(v20)] = byte(t364 | v22)
 			v35 = float64(float64(v35-float64(v21)) * float64(16))
 			v21 = v20 + i32(1)
@@ -126727,7 +126727,7 @@ l206:
 		goto l7
 	}
 l0:
-	store32(mem, uint64(uint32(i32(0)))+139064, uint32(i32(61)))
+	store32(mem, uint64(uint32(i32(0)))+139192, uint32(i32(61)))
 l90:
 	v19 = i32(-1)
 l21:
@@ -126934,7 +126934,7 @@ l0:
 	m.___stack_pointer = v5 + i32(256)
 }
 func (m *Module) _long_double_not_supported() {
-	_ = m._fputs(i32(119218), i32(136064))
+	_ = m._fputs(i32(119330), i32(136192))
 	_abort()
 	panic("unreachable")
 }
@@ -126969,7 +126969,7 @@ func (m *Module) _vsnprintf(v0, v1, v2, v3 int32) int32 {
 		if v1 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+139064, uint32(i32(61)))
+		store32(mem, uint64(uint32(i32(0)))+139192, uint32(i32(61)))
 		goto l1
 	l0:
 		mem[uint32(v0)] = byte(i32(0))
@@ -127264,7 +127264,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 						}
 					l13:
 						v1 = i32(16)
-						t18 := int32(mem[uint32(v5+i32(135409))])
+						t18 := int32(mem[uint32(v5+i32(135537))])
 						if uint32(t18) < uint32(i32(16)) {
 							goto l14
 						}
@@ -127300,7 +127300,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 						p22 = v1
 					}
 					v1 = p22
-					t23 := int32(mem[uint32(v5+i32(135409))])
+					t23 := int32(mem[uint32(v5+i32(135537))])
 					if uint32(v1) > uint32(t23) {
 						goto l18
 					}
@@ -127316,7 +127316,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l19:
 					m.___shlim(v0, i64(0))
 					mem = m.memory
-					store32(mem, uint64(uint32(i32(0)))+139064, uint32(i32(28)))
+					store32(mem, uint64(uint32(i32(0)))+139192, uint32(i32(28)))
 					goto l17
 				}
 			l18:
@@ -127405,7 +127405,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				v1 = i32(10)
 				goto l29
 			l0:
-				store32(mem, uint64(uint32(i32(0)))+139064, uint32(i32(28)))
+				store32(mem, uint64(uint32(i32(0)))+139192, uint32(i32(28)))
 				v3 = i64(0)
 				goto l17
 			l25:
@@ -127420,7 +127420,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				}
 				v7 = i64(0)
 				{
-					t35 := int32(mem[uint32(v5+i32(135409))])
+					t35 := int32(mem[uint32(v5+i32(135537))])
 					t36 := v1
 					v10 = t35
 					if uint32(t36) <= uint32(v10) {
@@ -127450,7 +127450,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l34:
 					v2 = v10 + v2
 					{
-						t41 := int32(mem[uint32(v5+i32(135409))])
+						t41 := int32(mem[uint32(v5+i32(135537))])
 						t42 := v1
 						v10 = t41
 						if uint32(t42) <= uint32(v10) {
@@ -127496,7 +127496,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					}
 				l38:
 					v7 = v9 + v11
-					t48 := int32(mem[uint32(v5+i32(135409))])
+					t48 := int32(mem[uint32(v5+i32(135537))])
 					t49 := v1
 					v10 = t48
 					if uint32(t49) <= uint32(v10) {
@@ -127511,11 +127511,11 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					goto l39
 				}
 			l31:
-				t51 := int32(int8(mem[uint32(int32(uint32(v1*i32(23))>>5)&i32(7)+i32(135665))]))
+				t51 := int32(int8(mem[uint32(int32(uint32(v1*i32(23))>>5)&i32(7)+i32(135793))]))
 				v12 = t51
 				v7 = i64(0)
 				{
-					t52 := int32(mem[uint32(v5+i32(135409))])
+					t52 := int32(mem[uint32(v5+i32(135537))])
 					t53 := v1
 					v2 = t52
 					if uint32(t53) <= uint32(v2) {
@@ -127545,7 +127545,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l42:
 					v10 = v2 | v10
 					{
-						t58 := int32(mem[uint32(v5+i32(135409))])
+						t58 := int32(mem[uint32(v5+i32(135537))])
 						t59 := v1
 						v2 = t58
 						if uint32(t59) <= uint32(v2) {
@@ -127591,7 +127591,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					}
 				l46:
 					v7 = v7 | v8
-					t64 := int32(mem[uint32(v5+i32(135409))])
+					t64 := int32(mem[uint32(v5+i32(135537))])
 					t65 := v1
 					v2 = t64
 					if uint32(t65) <= uint32(v2) {
@@ -127603,7 +127603,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				}
 			}
 		l29:
-			t66 := int32(mem[uint32(v5+i32(135409))])
+			t66 := int32(mem[uint32(v5+i32(135537))])
 			if uint32(v1) <= uint32(t66) {
 				goto l30
 			}
@@ -127628,12 +127628,12 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					v5 = t70
 				}
 			l49:
-				t71 := int32(mem[uint32(v5+i32(135409))])
+				t71 := int32(mem[uint32(v5+i32(135537))])
 				if uint32(v1) > uint32(t71) {
 					goto l50
 				}
 			}
-			store32(mem, uint64(uint32(i32(0)))+139064, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+139192, uint32(i32(68)))
 			p72 := i32(0)
 			if v3&i64(1) == 0 {
 				p72 = v6
@@ -127660,14 +127660,14 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 		if v6 != 0 {
 			goto l53
 		}
-		store32(mem, uint64(uint32(i32(0)))+139064, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+139192, uint32(i32(68)))
 		v3 = v3 + i64(-1)
 		goto l17
 	l53:
 		if uint64(v7) <= uint64(v3) {
 			goto l52
 		}
-		store32(mem, uint64(uint32(i32(0)))+139064, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+139192, uint32(i32(68)))
 		goto l17
 	l52:
 		t75 := v7
@@ -127885,7 +127885,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 					}
 				l48:
 					if v2 == 0 {
-						store32(mem, uint64(uint32(i32(0)))+139064, uint32(i32(28)))
+						store32(mem, uint64(uint32(i32(0)))+139192, uint32(i32(28)))
 						m.___shlim(v0, i64(0))
 						mem = m.memory
 						goto l2
@@ -128193,7 +128193,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 			store32(mem, uint32(v8), uint32(t70+i32(-1)))
 		}
 	l58:
-		store32(mem, uint64(uint32(i32(0)))+139064, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+139192, uint32(i32(28)))
 		m.___shlim(v0, i64(0))
 		mem = m.memory
 		goto l2
@@ -128512,7 +128512,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 			goto l89
 		}
 	l88:
-		store32(mem, uint64(uint32(i32(0)))+139064, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+139192, uint32(i32(28)))
 		m.___shlim(v0, i64(0))
 		mem = m.memory
 		v7 = float64(0)
@@ -128550,14 +128550,14 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 		if v12 <= int64(uint32(v4/i32(-2))) {
 			goto l93
 		}
-		store32(mem, uint64(uint32(i32(0)))+139064, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+139192, uint32(i32(68)))
 		v7 = float64(float64(float64(v9)*float64(0x1.fffffffffffffp+1023)) * float64(0x1.fffffffffffffp+1023))
 		goto l2
 	l93:
 		if v12 >= int64(v4+i32(-106)) {
 			goto l94
 		}
-		store32(mem, uint64(uint32(i32(0)))+139064, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+139192, uint32(i32(68)))
 		v7 = float64(float64(float64(v9)*float64(0x1p-1022)) * float64(0x1p-1022))
 		goto l2
 	l94:
@@ -128626,12 +128626,12 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 						goto l102
 					}
 				l105:
-					t119 := int32(load32(mem, uint32(v16<<2+i32(135640))))
+					t119 := int32(load32(mem, uint32(v16<<2+i32(135768))))
 					v7 = float64(float64(float64(v9)*float64(uint32(v0))) * float64(t119))
 					goto l2
 				}
 				t116 := int32(load32(mem, uint32(v3)))
-				t117 := int32(load32(mem, uint32((i32(8)-v16)<<2+i32(135680))))
+				t117 := int32(load32(mem, uint32((i32(8)-v16)<<2+i32(135808))))
 				v7 = float64(float64(float64(v9)*float64(uint32(t116))) / float64(t117))
 				goto l2
 			}
@@ -128679,7 +128679,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 				v1 = i32(0)
 				goto l110
 			l109:
-				t124 := int32(load32(mem, uint32((i32(8)-v21)<<2+i32(135680))))
+				t124 := int32(load32(mem, uint32((i32(8)-v21)<<2+i32(135808))))
 				v6 = t124
 				t125 := i32_div_s(i32(1000000000), v6)
 				v17 = t125
@@ -129079,7 +129079,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 				}
 			}
 		l141:
-			store32(mem, uint64(uint32(i32(0)))+139064, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+139192, uint32(i32(68)))
 		}
 	l140:
 		t187 := _scalbn(v24, v0)
@@ -129370,7 +129370,7 @@ l15:
 			v9 = p35<<2 + v17 + i64(-32)
 			if v9 <= int64(uint32(i32(0)-v2)) {
 				if v9 < int64(v2+i32(-106)) {
-					store32(mem, uint64(uint32(i32(0)))+139064, uint32(i32(68)))
+					store32(mem, uint64(uint32(i32(0)))+139192, uint32(i32(68)))
 					return float64(float64(float64(v3)*float64(0x1p-1022)) * float64(0x1p-1022))
 				}
 				if v12 < i32(0) {
@@ -129450,14 +129450,14 @@ l15:
 					if v11 != float64(0) {
 						goto l44
 					}
-					store32(mem, uint64(uint32(i32(0)))+139064, uint32(i32(68)))
+					store32(mem, uint64(uint32(i32(0)))+139192, uint32(i32(68)))
 				}
 			l44:
 				t51 := _scalbn(v11, int32(v9))
 				mem = m.memory
 				return t51
 			}
-			store32(mem, uint64(uint32(i32(0)))+139064, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+139192, uint32(i32(68)))
 			return float64(float64(float64(v3)*float64(0x1.fffffffffffffp+1023)) * float64(0x1.fffffffffffffp+1023))
 		}
 		return float64(float64(v3) * float64(0))
@@ -130734,7 +130734,7 @@ l3:
 	return v6
 }
 func (m *Module) fn1384() {
-	_ = m._fputs(i32(119218), i32(136064))
+	_ = m._fputs(i32(119330), i32(136192))
 	_abort()
 	panic("unreachable")
 }
@@ -133462,7 +133462,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 	var v4, v5, v6, v7 int32
 	t0 := m.___stack_pointer
 	v4 = t0 - i32(16)
-	p1 := i32(139136)
+	p1 := i32(0x22000)
 	if v3 != 0 {
 		p1 = v3
 	}
@@ -133511,7 +133511,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 			}
 		l5:
 			{
-				t6 := int32(load32(mem, uint64(uint32(i32(0)))+139092))
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+139220))
 				if t6 != 0 {
 					goto l6
 				}
@@ -133523,7 +133523,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 			if uint32(v3) > uint32(i32(50)) {
 				goto l1
 			}
-			t7 := int32(load32(mem, uint32(v3<<2+i32(135712))))
+			t7 := int32(load32(mem, uint32(v3<<2+i32(135840))))
 			v3 = t7
 			v7 = v2 + i32(-1)
 			if v7 == 0 {
@@ -133563,7 +133563,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 		}
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+139064, uint32(i32(25)))
+	store32(mem, uint64(uint32(i32(0)))+139192, uint32(i32(25)))
 	store32(mem, uint32(v5), uint32(i32(0)))
 	v6 = i32(-1)
 l2:
@@ -133597,7 +133597,7 @@ func (m *Module) _wcrtomb(v0, v1, v2 int32) int32 {
 	return i32(1)
 l1:
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+139092))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+139220))
 		if t0 != 0 {
 			goto l2
 		}
@@ -133605,7 +133605,7 @@ l1:
 			mem[uint32(v0)] = byte(v1)
 			return i32(1)
 		}
-		store32(mem, uint64(uint32(i32(0)))+139064, uint32(i32(25)))
+		store32(mem, uint64(uint32(i32(0)))+139192, uint32(i32(25)))
 		goto l4
 	}
 l2:
@@ -133637,7 +133637,7 @@ l7:
 	mem[uint64(uint32(v0))+1] = byte(int32(uint32(v1)>>12)&i32(63) | i32(128))
 	return i32(4)
 l8:
-	store32(mem, uint64(uint32(i32(0)))+139064, uint32(i32(25)))
+	store32(mem, uint64(uint32(i32(0)))+139192, uint32(i32(25)))
 l4:
 	v3 = i32(-1)
 l0:
@@ -134102,4 +134102,4 @@ func table_init[T1, T2, T3 int | int32 | int64](tab, elems []any, dest T1, src T
 	copy(tab[x:y:len(tab)], elems[z:w:len(elems)])
 }
 
-const data0 = "\ufeff\x00»\x00\u202f\x00\u00ad\x00«\x00\u2029\x00\u2028\x00\u00a0\x00\u2060\x00\xe2\x80\x00\u3000\x00-_.:/{}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal NOTICE = '/notice=([%x_]+):(%a):(%d+):(%d+)'\nlocal function past(time) return time + 0 > now and shown or time end\nlocal function max_ttl_us(settings) return string.match(settings, ' (%d+)') * 1000 end\nlocal function prune(who, id)\n  return (string.gsub(who, NOTICE, function(of, _, ends)\n    if of == id or ends * 1000 <= now then return '' end\n  end))\nend\nlocal function read_records(text, settings, withdrawn)\n  local mine, kept, busy_until = nil, {}, 0\n  for line in string.gmatch(text, '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == settings then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1],\n        notices = string.match(prune(who, withdrawn), '/notice=.*')}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, prune(who, withdrawn)}, ' ')\n    end\n    if used then busy_until = math.max(busy_until, past(seen) + 1.6 * max_ttl_us(used) + 2e6) end\n  end\n  return mine, kept, busy_until\nend\nlocal function post(notices, notice, room)\n  local id, kind, ends = notice.id, '%a', math.ceil(now / 1000) + notice.ms\n  if notice.is_last or #notices > room and not string.find(notices, id, 1, true) then\n    id, kind = '_', notice.kind\n  end\n  local pattern = '/notice=' .. id .. ':(' .. kind .. '):(%d+):(%d+)'\n  local old_kind, old_ends, old_ttl = string.match(notices, pattern)\n  if old_kind ~= notice.kind then old_ends, old_ttl = 0, 0 end\n  if old_ends + 0 >= ends and old_ttl + 0 >= notice.ttl then return notices end\n  ends = math.max(ends + math.min(notice.ms / 4, 5000), old_ends)\n  return string.gsub(notices, pattern, '') .. string.format('/notice=%s:%s:%.0f:%.0f', id,\n    notice.kind, ends, math.max(notice.ttl, old_ttl))\nend\nlocal function write_records(key, line, others, evicts)\n  local lines, oldest = {line, unpack(others)}, 9\n  while oldest > 2 and string.find(lines[oldest] or '', '/notice=') do oldest = oldest - 1 end\n  if lines[9] then table.remove(lines, string.find(lines[oldest], '/notice=') and 9 or oldest) end\n  local text = table.concat(lines, '\\n')\n  if evicts then return not redis.pcall('SET', key, text).err end\n  return not redis.pcall('SET', key, text, 'PX', 86400000).err\nend\nlocal function since(mine, settings)\n  return mine and (mine.last or mine.ago < max_ttl_us(settings)) and mine.came or shown\nend\nlocal function read_text(key)\n  local text = redis.pcall('GET', key)\n  if type(text) ~= 'string' then return '', not text end\n  return text, string.find(text, '%d+ %d+ %d+ %d+ %S+ %S+ %S') ~= nil\nend\nlocal function is_recent(mine, settings)\n  return mine and mine.ago <= max_ttl_us(settings) / 8\nend\nlocal function notices_for(mine, settings, notice)\n  local old = mine and mine.notices or ''\n  if not notice.id or notice.kind == 'n' then return old, true end\n  local notices = post(old, notice, 3000 - #settings)\n  return notices, notices == old\nend\nlocal function exchange_in(key, client, notice)\n  local text, is_own = read_text(key)\n  local withdrawn = (notice.kind == 'n' or notice.is_last) and notice.id\n  local mine, kept, busy_until = read_records(text, client.settings, withdrawn)\n  local others = table.concat(kept, '\\n')\n  if client.settings == '' then return shown, others, busy_until end\n  local came = since(mine, client.settings)\n  local notices, is_posted = notices_for(mine, client.settings, notice)\n  local is_current = is_posted and is_recent(mine, client.settings)\n    and not (withdrawn and string.find(text, '=' .. withdrawn, 1, true))\n  local line = table.concat({came, shown, client.settings, client.name .. notices}, ' ')\n  if is_current or is_own and write_records(key, line, kept, client.evicts) then\n    return came, others, busy_until\n  end\n  return came, others .. '\\n?', now\nend\nlocal function may_use(key)\n  if redis.acl_check_cmd then return redis.acl_check_cmd('SET', key, '') end\n  return not string.find((redis.pcall('GET', key) or {}).err or '', 'access')\nend\nlocal function exchange_settings(settings, name, common_key, evicts, notice)\n  local client = {settings = settings, name = name, evicts = evicts == '1'}\n  local own_key = KEYS[1] .. ':clients'\n  local came, others, busy_until = exchange_in(own_key, client, notice or {})\n  if common_key ~= '' and common_key ~= own_key and may_use(common_key) then\n    local _, more, common_until = exchange_in(common_key, client, {})\n    others = more .. '\\n' .. others\n    busy_until = math.min(busy_until, common_until) > 0 and math.max(busy_until, common_until) or 0\n  end\n  return came, others, busy_until > 0 and busy_until < now\nend\nlocal notice = {id = ARGV[5], kind = string.lower(ARGV[6]), is_last = string.find(ARGV[6], '%u'),\n  ms = tonumber(ARGV[7]), ttl = tonumber(ARGV[8])}\nlocal came, others = exchange_settings(ARGV[1], ARGV[2], ARGV[3], ARGV[4], notice)\nreturn {shown, came, others}\x00{redlock}\x00local function is_queue(queue)\n  local first = redis.pcall('ZRANGE', queue, 0, 0)[1] or ''\n  return #first == 64 and not string.find(string.sub(first, 1, 32), '[^g-v]')\nend\nlocal function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  if string.sub(key, -5) == ':line' and is_queue(key) then\n    return 'redlock:queue', 'queue'\n  end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal owner, kind = owner_of(KEYS[1])\nif type(owner) == 'table' then owner = redis.call('GET', KEYS[1]) end\nlocal line = redis.pcall('ZRANGE', KEYS[2], 0, 999)\nif line[1] and not is_queue(KEYS[2]) or string.find(line.err or '', 'WRONGTYPE', 1, true) then\n  line = {}\nend\nlocal call = redis.pcall('PUBLISH', 'redlock:wake:', '')\nreturn {owner and string.sub(owner, 1, 256), redis.call('PTTL', KEYS[1]),\n  (line.err or type(call) ~= 'number') and -1 or #line, kind}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal text, old = redis.call('GET', KEYS[1]), {}\nold.run_id, old.born, old.epoch, old.since, old.admitted =\n  string.match(tostring(text), '^(%S-):(%d+):(%d+) (%d+) ([01])$')\nif text and not old.since then\n  return {err = \"OTHERDATA the key '\" .. KEYS[1] .. \"' holds other data\"}\nend\nlocal is_of_this_data = old.run_id == ARGV[1] and old.born == ARGV[2] and tonumber(old.since) <= now\nlocal function is_stale()\n  return is_of_this_data and tonumber(old.epoch) > tonumber(ARGV[3])\n    and tonumber(old.since) >= tonumber(ARGV[5])\nend\nlocal function judge(admits)\n  if not old.since then return shown, admits end\n  if old.run_id ~= ARGV[1] or old.epoch ~= ARGV[3] or tonumber(old.since) < tonumber(ARGV[6]) then\n    return shown, '0'\n  end\n  if not is_of_this_data then return shown, admits end\n  return old.since, admits == '1' and admits or old.admitted\nend\nif is_stale() then return redis.error_reply('CHANGED the master is already in a later epoch') end\nlocal since, admitted = judge(ARGV[4])\nif is_of_this_data and ARGV[7] ~= '0' and tonumber(ARGV[7]) < tonumber(since) then\n  since, admitted = ARGV[7], ARGV[8]\nend\nlocal new = ARGV[1] .. ':' .. ARGV[2] .. ':' .. ARGV[3] .. ' ' .. since .. ' ' .. admitted\nif new ~= text then redis.call('SET', KEYS[1], new) end\nreturn {since, shown, admitted}\x00redis.call('STRLEN', ARGV[2] .. 'redlock:incarnation' .. ARGV[3])\nlocal found = redis.call('SCAN', ARGV[1], 'COUNT', 1000)\nfor _, key in ipairs(found[2]) do\n  local fenced = string.match(key, '^(.*):fence$')\n  local lock = fenced or key\n  local len = redis.pcall('STRLEN', key)\n  if string.sub(lock, 1, #ARGV[2]) == ARGV[2] and\n     string.sub(lock, #lock - #ARGV[3] + 1) == ARGV[3] and\n     (len == 14 or len == 16 or len == 32) then\n    local v = redis.call('GET', key)\n    if fenced and len == 16 and string.match(v, '^%d+$') or\n       len == 32 and string.match(v, '^[g-v]+$') or v == 'redlock:shared' then\n      return {found[1], lock}\n    end\n  end\nend\nreturn {found[1]}\x00{redlock3}\x00{redlock2}\x00local function lease_id(value)\n  if value == 'redlock:shared' then return 'gggggggggggggggggggggggg' end\n  local is_token = type(value) == 'string' and #value == 32 and not string.find(value, '[^g-v]')\n  return is_token and string.sub(value, 1, 24) or nil\nend\nlocal function is_queue(queue)\n  local first = redis.pcall('ZRANGE', queue, 0, 0)[1] or ''\n  return #first == 64 and not string.find(string.sub(first, 1, 32), '[^g-v]')\nend\nlocal function read_marker(queue)\n  local value = redis.pcall('GET', queue .. ':on')\n  if not value then return '' end\n  if value ~= '' and not tonumber(value) then return nil end\n  local life, own_life = redis.pcall('PTTL', queue), redis.pcall('PTTL', queue .. ':on')\n  local expires = type(life) == 'number' and math.min(life, own_life) >= 0\n  return expires and math.abs(life - own_life) < 250 and value or nil, tonumber(life)\nend\nlocal function update_marker(queue, marker, value)\n  local life = marker and redis.pcall('PTTL', queue)\n  if life == -2 then\n    redis.pcall('DEL', queue .. ':on')\n  elseif value and type(life) == 'number' and life > 0 then\n    redis.pcall('PSETEX', queue .. ':on', life, value)\n  end\nend\nlocal id = lease_id(ARGV[1])\nlocal count, longest = 0, 0\nlocal function delete_record(key, note, left)\n  local line, done = key .. ':line', redis.call('DEL', key)\n  redis.pcall('SET', note, '', 'NX', 'PX', left + 1)\nif is_queue(line) then\n  local marker, life = read_marker(line)\n  if ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\n  if done == 1 then\nlocal spare, watchers = 500, nil\nlocal function notify(t, letter, ms)\n  local n = redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44),\n    letter and letter .. string.sub(t, 49) .. (ms or '') or '')\n  if type(n) ~= 'number' then return nil end\n  if n == 0 then return false end\n  watchers = watchers or redis.pcall('PUBLISH', 'redlock:wake:000000000000', '')\n  return n ~= watchers\nend\nlocal function stays(t, letter, ms)\n  if notify(t, letter, ms) ~= false then return true end\n  spare = redis.pcall('ZREM', line, t) == 1 and spare - 1 or -1\n  return false\nend\nlocal function alert_next(ms)\n  local live = 0\n  repeat\n    local before = spare\n    for _, t in ipairs(redis.pcall('ZRANGE', line, live, 1)) do\n      if spare > 0 and stays(t, 'n', (live + 1) * ms) then live = live + 1 end\n    end\n  until spare == before\nend\nlocal function pass_on(lock)\n  while spare > 0 do\n    local t = redis.pcall('ZPOPMIN', line)[1]\n    if not t then return end\n    local token, ms = string.sub(t, 1, 32), tonumber(string.sub(t, 45, 48))\n    if (t == ARGV[1] or notify(t, 'y')) and not redis.pcall('PSETEX', lock, ms, token).err then\n      alert_next(ms)\n      return token, ms\n    end\n    spare = spare - 1\n  end\nend\n    if pass_on(key) then done = 2 end\n  end\n  update_marker(line, marker, (marker ~= '' or not life) and '')\nend\n  return done\nend\nfor _, key in ipairs(KEYS) do\n  local owner, left = redis.pcall('GET', key), redis.call('PTTL', key)\n  local note = key .. ':revoked:' .. id\n  if left < 0 or lease_id(owner) ~= id then\n    if redis.pcall('GET', note) == '' then count = count + 1 end\n  elseif string.sub(owner, 27) == 'runiso' then\n    count = count + math.min(delete_record(key, note, left), 1)\n  else\n    left = math.min(left + 1, tonumber(ARGV[3]))\n    local ms = math.max(left, tonumber(ARGV[2]))\n    redis.call('PEXPIRE', key, ms)\n    redis.call('SET', key, ARGV[1], 'PX', ms)\n    count, longest = count + 1, math.max(longest, left)\n  end\nend\nreturn {count == #KEYS and ARGV[1], longest, 0}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function is_allowed(...)\n  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true\nend\nlocal function is_own_record(text)\n  return not text or type(text) == 'string'\n    and (string.find(text, '^%S*:%d+ %d') or string.find(text, '^evicted %S* %d+ %d+ %d+'))\nend\nlocal function find_run_id()\n  local info = is_allowed('INFO') and redis.pcall('INFO', 'server')\n  return type(info) == 'string' and string.match(info, '\\nrun_id:(%w+)')\nend\nlocal function make_up_run_id(identity, stored)\n  local uptime = tonumber(identity)\n  if not uptime then return string.sub(identity, 2) .. '~' end\n  local start = math.max(math.floor(now / 1e6) - uptime, 0)\n  local stored_start = tonumber(string.match(stored, '^(%x+)~$') or '', 16)\n  if stored_start and math.abs(stored_start - start) <= 2 then return stored end\n  return string.format('%08x~', start)\nend\nlocal function identify(stored)\n  if ARGV[1] ~= '' or ARGV[9] == '' then return ARGV[1] end\n  local is_real = string.find(stored, '[^~]$')\n  return find_run_id() or is_real and '' or make_up_run_id(ARGV[9], stored)\nend\nlocal function read_login(old)\n  local login = {run_id = identify(old.run_id or ''), synced = ARGV[2], loaded = ARGV[3],\n    promotion = ARGV[4], database = ARGV[6], evicted = ARGV[7]}\n  login.was_full = string.find(ARGV[8], 'f')\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  if string.find(ARGV[8], 'a') and old.synced == '1' and old.run_id == login.run_id then\n    login.synced, login.unsynced = '1', true\n  end\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function other_data(key)\n  return {err = \"OTHERDATA the key '\" .. key .. \"' holds other data\"}\nend\nlocal function is_other_than_lives(text)\n  if type(text) == 'table' then return string.find(text.err, 'WRONGTYPE', 1, true) end\n  return text and not string.find(text, '^%S* %d+ ')\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if not born and text ~= '' and text ~= 'redlock:trial' then\n    return other_data(KEYS[1])\n  end\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  if is_other_than_lives(text) then return other_data(KEYS[1] .. ':lives') end\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function was_swapped(login, lives)\n  local database = string.match(lives.first or '', '@(%d+)$')\n  return database and database ~= login.database\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id or old.run_id == '' and ARGV[1] == ''\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives) or was_swapped(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then\n    lives.first, lives.recent = login.life .. '@' .. login.database, {}\n  end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    if result.err then login.stale_born = old.born end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function read_info(run_id)\n  if not is_allowed('INFO') then return nil end\n  local info = ''\n  for _, section in ipairs({'server', 'stats', 'cpu', 'commandstats'}) do\n    local text = redis.pcall('INFO', section)\n    if type(text) ~= 'string' then return nil end\n    info = info .. text\n  end\n  for _, field in ipairs({'run_id:' .. run_id, 'hz:', 'evicted_keys:'}) do\n    if not string.find(info, '\\n' .. field, 1, true) then return nil end\n  end\n  return info\nend\nlocal function sum_fields(info, prefix, names, suffix)\n  local total = 0\n  for name in string.gmatch(names, '%S+') do\n    total = total + (string.match(info, '\\n' .. prefix .. name .. suffix .. '(%d+%.?%d*)') or 0)\n  end\n  return total\nend\nlocal function gather_history(login, old, rewound)\n  local info = read_info(login.run_id)\n  if not info then return nil end\n  local function sum(names) return sum_fields(info, '', names, ':') end\n  local function calls(names) return sum_fields(info, 'cmdstat_', names, ':calls=') end\n  local cycles = sum('eventloop_cycles')\n  local idle = math.max(cycles - sum('total_reads_processed total_connections_received'), 0)\n  local numbers = {\n    sum('uptime_in_seconds'),\n    cycles > 0 and idle + 1 or 0,\n    sum('configured_hz'),\n    math.max(sum('hz'), sum('clients_hz')),\n    sum('used_cpu_sys used_cpu_user') * 1e6,\n    sum('used_cpu_sys_main_thread used_cpu_user_main_thread') * 1e6,\n    calls('time'),\n    calls('config|resetstat'),\n    calls('replicaof slaveof') + sum('total_net_repl_input_bytes') + #login.promotion,\n    calls('flushall flushdb swapdb debug trimslots cluster|flushslot'),\n    sum('evicted_keys'),\n    rewound and 1 or 0,\n    old.born or 0,\n  }\n  for i, number in ipairs(numbers) do\n    numbers[i] = string.format('%.0f', math.min(number, 9e15))\n  end\n  return table.concat(numbers, ' ')\nend\nlocal function was_rewound(login, old, lives, verdict, stored)\n  local deleted = not old.born and (old.text ~= '' or lives.text or stored)\n  return deleted or verdict.rolled_back or login.seen.life == login.life\nend\nlocal function parse_history(stored, head)\n  if type(stored) ~= 'string' or #stored >= 400 then return nil end\n  if string.sub(stored, 1, #head) ~= head then return nil end\n  return string.sub(stored, #head + 1)\nend\nlocal function note_other_life(login, history)\n  if not login.seen.life or login.seen.life == login.life then return history end\n  return (string.gsub(history, '%d+$', function(other)\n    return string.format('%.0f', math.max(other, now - login.seen.ago))\n  end))\nend\nlocal function store_history(key, text, login)\n  if (tonumber(login.evicted) or 0) > 0 then return not redis.pcall('SET', key, text).err end\n  return not redis.pcall('SET', key, text, 'PX', 86400000).err\nend\nlocal function update_history(login, old, lives, verdict)\n  local key, head = KEYS[1] .. ':ran', login.run_id .. ':' .. verdict.born .. ' '\n  if not lives.usable or login.run_id == '' then return nil end\n  if not is_allowed('SET', key, '') or not is_allowed('GET', key) then return nil end\n  local stored = redis.pcall('GET', key)\n  if not is_own_record(stored) then return nil end\n  local history\n  if verdict.kept then\n    history = parse_history(stored, head)\n  else\n    history = gather_history(login, old, was_rewound(login, old, lives, verdict, stored))\n  end\n  if not history then return nil end\n  history = note_other_life(login, history)\n  if head .. history == stored or store_history(key, head .. history, login) then return history end\nend\nlocal function read_evictions(login)\n  local key = KEYS[1] .. ':ran'\n  local text = is_allowed('GET', key) and redis.pcall('GET', key)\n  if type(text) ~= 'string' then text = '' end\n  local process, count, noticed, harmful = string.match(text, '^evicted (%S*) (%d+) (%d+) (%d+)$')\n  if not process then\n    process, count = string.match(text, '^(%S*):%d+' .. string.rep(' %d+', 10) .. ' (%d+)')\n  end\n  local is_counted = process and string.sub(process, 1, 8) == login.process\n  return {count = is_counted and count or '0', noticed = noticed or '0', harmful = harmful or '0'}\nend\nlocal function store_evictions(login, record)\n  local key = KEYS[1] .. ':ran'\n  local text = table.concat(\n    {'evicted', login.process, login.evicted, record.noticed, record.harmful}, ' ')\n  return is_allowed('GET', key) and is_allowed('SET', key, '')\n    and is_own_record(redis.pcall('GET', key)) and not redis.pcall('SET', key, text).err\nend\nlocal function forget_evictions(login)\n  local record = read_evictions(login)\n  if login.evicted ~= '' and (login.evicted ~= record.count or record.noticed ~= '0') then\n    store_evictions(login, {noticed = '0', harmful = '0'})\n  end\nend\nlocal NOTICE = '/notice=([%x_]+):(%a):(%d+):(%d+)'\nlocal function past(time) return time + 0 > now and shown or time end\nlocal function max_ttl_us(settings) return string.match(settings, ' (%d+)') * 1000 end\nlocal function prune(who, id)\n  return (string.gsub(who, NOTICE, function(of, _, ends)\n    if of == id or ends * 1000 <= now then return '' end\n  end))\nend\nlocal function read_records(text, settings, withdrawn)\n  local mine, kept, busy_until = nil, {}, 0\n  for line in string.gmatch(text, '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == settings then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1],\n        notices = string.match(prune(who, withdrawn), '/notice=.*')}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, prune(who, withdrawn)}, ' ')\n    end\n    if used then busy_until = math.max(busy_until, past(seen) + 1.6 * max_ttl_us(used) + 2e6) end\n  end\n  return mine, kept, busy_until\nend\nlocal function post(notices, notice, room)\n  local id, kind, ends = notice.id, '%a', math.ceil(now / 1000) + notice.ms\n  if notice.is_last or #notices > room and not string.find(notices, id, 1, true) then\n    id, kind = '_', notice.kind\n  end\n  local pattern = '/notice=' .. id .. ':(' .. kind .. '):(%d+):(%d+)'\n  local old_kind, old_ends, old_ttl = string.match(notices, pattern)\n  if old_kind ~= notice.kind then old_ends, old_ttl = 0, 0 end\n  if old_ends + 0 >= ends and old_ttl + 0 >= notice.ttl then return notices end\n  ends = math.max(ends + math.min(notice.ms / 4, 5000), old_ends)\n  return string.gsub(notices, pattern, '') .. string.format('/notice=%s:%s:%.0f:%.0f', id,\n    notice.kind, ends, math.max(notice.ttl, old_ttl))\nend\nlocal function write_records(key, line, others, evicts)\n  local lines, oldest = {line, unpack(others)}, 9\n  while oldest > 2 and string.find(lines[oldest] or '', '/notice=') do oldest = oldest - 1 end\n  if lines[9] then table.remove(lines, string.find(lines[oldest], '/notice=') and 9 or oldest) end\n  local text = table.concat(lines, '\\n')\n  if evicts then return not redis.pcall('SET', key, text).err end\n  return not redis.pcall('SET', key, text, 'PX', 86400000).err\nend\nlocal function since(mine, settings)\n  return mine and (mine.last or mine.ago < max_ttl_us(settings)) and mine.came or shown\nend\nlocal function read_text(key)\n  local text = redis.pcall('GET', key)\n  if type(text) ~= 'string' then return '', not text end\n  return text, string.find(text, '%d+ %d+ %d+ %d+ %S+ %S+ %S') ~= nil\nend\nlocal function is_recent(mine, settings)\n  return mine and mine.ago <= max_ttl_us(settings) / 8\nend\nlocal function notices_for(mine, settings, notice)\n  local old = mine and mine.notices or ''\n  if not notice.id or notice.kind == 'n' then return old, true end\n  local notices = post(old, notice, 3000 - #settings)\n  return notices, notices == old\nend\nlocal function exchange_in(key, client, notice)\n  local text, is_own = read_text(key)\n  local withdrawn = (notice.kind == 'n' or notice.is_last) and notice.id\n  local mine, kept, busy_until = read_records(text, client.settings, withdrawn)\n  local others = table.concat(kept, '\\n')\n  if client.settings == '' then return shown, others, busy_until end\n  local came = since(mine, client.settings)\n  local notices, is_posted = notices_for(mine, client.settings, notice)\n  local is_current = is_posted and is_recent(mine, client.settings)\n    and not (withdrawn and string.find(text, '=' .. withdrawn, 1, true))\n  local line = table.concat({came, shown, client.settings, client.name .. notices}, ' ')\n  if is_current or is_own and write_records(key, line, kept, client.evicts) then\n    return came, others, busy_until\n  end\n  return came, others .. '\\n?', now\nend\nlocal function may_use(key)\n  if redis.acl_check_cmd then return redis.acl_check_cmd('SET', key, '') end\n  return not string.find((redis.pcall('GET', key) or {}).err or '', 'access')\nend\nlocal function exchange_settings(settings, name, common_key, evicts, notice)\n  local client = {settings = settings, name = name, evicts = evicts == '1'}\n  local own_key = KEYS[1] .. ':clients'\n  local came, others, busy_until = exchange_in(own_key, client, notice or {})\n  if common_key ~= '' and common_key ~= own_key and may_use(common_key) then\n    local _, more, common_until = exchange_in(common_key, client, {})\n    others = more .. '\\n' .. others\n    busy_until = math.min(busy_until, common_until) > 0 and math.max(busy_until, common_until) or 0\n  end\n  return came, others, busy_until > 0 and busy_until < now\nend\nlocal function update_incarnation(login, old)\n  if old.born and login.run_id == '' then return {old.born, shown, ''} end\n  local lives = read_lives(old)\n  if lives.err then return lives end\n  local verdict = judge(login, old, lives)\n  add_life(login, old, lives, verdict)\n  local history = update_history(login, old, lives, verdict)\n  return store(login, old, lives, verdict.born), history, not verdict.kept\nend\nlocal function update_evictions(login, is_idle)\n  local record = read_evictions(login)\n  local is_new = login.evicted ~= record.count\n  local is_ahead = tonumber(record.noticed) > now\n  if login.evicted == '' or not is_new and not is_ahead then return record, false end\n  if is_ahead or login.evicted ~= '0' or login.was_full then\n    record.noticed = shown\n    if is_ahead or not is_idle then record.harmful = shown end\n  end\n  return record, not store_evictions(login, record)\nend\nlocal function flag(is_set) return is_set and '1' or '' end\nlocal came, others, is_idle = '', '', false\nif ARGV[10] then\n  came, others, is_idle = exchange_settings(ARGV[10], ARGV[11], ARGV[12], ARGV[13])\nend\nlocal old = read_incarnation()\nif old.err then return old end\nlocal login = read_login(old)\nlocal reply, history, is_new = update_incarnation(login, old)\nif reply.err then return reply end\nlocal evictions, unrecorded = {noticed = '0', harmful = '0'}, false\nif not is_new then\n  evictions, unrecorded = update_evictions(login, is_idle)\nelseif not history then\n  forget_evictions(login)\nend\nreturn {reply[1], shown, reply[3], came, others, history or '', evictions.noticed,\n  evictions.harmful, flag(unrecorded), flag(login.unsynced), login.stale_born or ''}\x00local left\nfor _, key in ipairs(KEYS) do\n  local ms = redis.call('PTTL', key)\n  if ms ~= -2 and (ARGV[3] == '0' or redis.call('GET', key) ~= ARGV[1]) then\n    left = (ms < 0 or left == -1) and -1 or math.max(left or 0, ms)\n  end\nend\nif left then return {0, string.format('%.0f', left)} end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('SET', key, ARGV[1], 'PX', ARGV[2])\n  end\nend\nreturn {1, ''}\x00local key, set, line, ticket = KEYS[1], KEYS[2], KEYS[1] .. ':line', ARGV[4]\nlocal owner = redis.call('GET', key)\nlocal left = redis.call('PTTL', key)\nlocal turn = ticket and owner == ARGV[1]\nif owner and owner ~= 'redlock:shared' and not turn then return {0, tostring(left)} end\nlocal function is_generated(token) return #token == 32 and not string.find(token, '[^g-v]') end\nlocal function has_other_data()\n  local newest = redis.pcall('ZRANGE', set, -1, -1, 'WITHSCORES')\n  if newest.err then\n    return string.find(newest.err, 'WRONGTYPE', 1, true) or redis.call('ZRANGE', set, -1, -1)\n  end\n  if not newest[1] or is_generated(newest[1]) then return false end\n  local set_life, score = redis.call('PTTL', set), tonumber(newest[2]) or 0\n  if set_life < 0 or score < 1e12 then return true end\n  return score % 1 ~= 0.875\n    and (owner ~= 'redlock:shared' or math.abs(set_life - redis.call('PTTL', key)) >= 250)\nend\nif has_other_data() then return {-5, ''} end\nlocal function score_of(token, ms) return is_generated(token) and ms or ms - 0.125 end\nlocal function is_queue(queue)\n  local first = redis.pcall('ZRANGE', queue, 0, 0)[1] or ''\n  return #first == 64 and not string.find(string.sub(first, 1, 32), '[^g-v]')\nend\nlocal function read_marker(queue)\n  local value = redis.pcall('GET', queue .. ':on')\n  if not value then return '' end\n  if value ~= '' and not tonumber(value) then return nil end\n  local life, own_life = redis.pcall('PTTL', queue), redis.pcall('PTTL', queue .. ':on')\n  local expires = type(life) == 'number' and math.min(life, own_life) >= 0\n  return expires and math.abs(life - own_life) < 250 and value or nil, tonumber(life)\nend\nlocal function update_marker(queue, marker, value)\n  local life = marker and redis.pcall('PTTL', queue)\n  if life == -2 then\n    redis.pcall('DEL', queue .. ':on')\n  elseif value and type(life) == 'number' and life > 0 then\n    redis.pcall('PSETEX', queue .. ':on', life, value)\n  end\nend\nlocal has_queue = is_queue(line)\nlocal marker = has_queue and read_marker(line)\nlocal spare, watchers = 500, nil\nlocal function notify(t, letter, ms)\n  local n = redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44),\n    letter and letter .. string.sub(t, 49) .. (ms or '') or '')\n  if type(n) ~= 'number' then return nil end\n  if n == 0 then return false end\n  watchers = watchers or redis.pcall('PUBLISH', 'redlock:wake:000000000000', '')\n  return n ~= watchers\nend\nlocal function stays(t, letter, ms)\n  if notify(t, letter, ms) ~= false then return true end\n  spare = redis.pcall('ZREM', line, t) == 1 and spare - 1 or -1\n  return false\nend\nlocal function alert_next(ms)\n  local live = 0\n  repeat\n    local before = spare\n    for _, t in ipairs(redis.pcall('ZRANGE', line, live, 1)) do\n      if spare > 0 and stays(t, 'n', (live + 1) * ms) then live = live + 1 end\n    end\n  until spare == before\nend\nlocal function pass_on(lock)\n  while spare > 0 do\n    local t = redis.pcall('ZPOPMIN', line)[1]\n    if not t then return end\n    local token, ms = string.sub(t, 1, 32), tonumber(string.sub(t, 45, 48))\n    if (t == ARGV[1] or notify(t, 'y')) and not redis.pcall('PSETEX', lock, ms, token).err then\n      alert_next(ms)\n      return token, ms\n    end\n    spare = spare - 1\n  end\nend\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal function is_reader(s) return s and string.sub(s, 57, 57) == 'r' end\nlocal function first_ticket(verify)\n  repeat\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s or not verify or is_reader(s) then return s end\n    if spare > 0 and stays(s, 'n', math.max(1, math.min(left, 9999999))) then return s end\n  until spare <= 0\nend\nlocal function call_readers(own)\n  local longest = 0\n  for _, s in ipairs(redis.pcall('ZRANGE', line, 0, 999)) do\n    if is_reader(s) and (s == own or spare > 0 and stays(s, 'y')) then\n      local token, ms = string.sub(s, 1, 32), string.sub(s, 45, 48) + 0\n      redis.call('ZADD', set, math.max(redis.call('ZSCORE', set, token) or 0, now + ms), token)\n      redis.pcall('ZREM', line, s)\n      longest = math.max(longest, ms)\n    end\n  end\n  if longest > 0 then alert_next(longest) end\nend\nlocal ends = math.ceil(redis.call('ZSCORE', set, ARGV[1]) or 0)\nlocal function check_queue()\n  if not ticket and not owner then\n    local token, ms = pass_on(key)\n    if token then return {0, tostring(ms)} end\n  end\n  local first = first_ticket(not ticket)\n  turn = is_reader(first)\n  if first and not turn\n    and (not ticket or owner and type(redis.pcall('ZRANK', line, ticket)) == 'number') then\n    return {0, tostring(left)}\n  end\nend\nif ARGV[3] == '0' and not turn then\n  if not ticket and ends > now then return {0, tostring(ends - now)} end\n  local refusal = has_queue and check_queue()\n  if refusal then update_marker(line, marker) return refusal end\nend\nredis.call('ZADD', set, score_of(ARGV[1], math.max(ends, now + ARGV[2])), ARGV[1])\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nif owner ~= 'redlock:shared' then\n  redis.call('SET', key, 'redlock:shared', 'PX', ARGV[2])\nend\nif has_queue then\n  if ticket then redis.pcall('ZREM', line, ticket) end\n  if turn then call_readers() end\n  update_marker(line, marker)\nend\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn {1, ''}\x00local owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif not owner then\n  redis.call('PSETEX', KEYS[1], ARGV[2], ARGV[1])\nlocal function is_queue(queue)\n  local first = redis.pcall('ZRANGE', queue, 0, 0)[1] or ''\n  return #first == 64 and not string.find(string.sub(first, 1, 32), '[^g-v]')\nend\nlocal function read_marker(queue)\n  local value = redis.pcall('GET', queue .. ':on')\n  if not value then return '' end\n  if value ~= '' and not tonumber(value) then return nil end\n  local life, own_life = redis.pcall('PTTL', queue), redis.pcall('PTTL', queue .. ':on')\n  local expires = type(life) == 'number' and math.min(life, own_life) >= 0\n  return expires and math.abs(life - own_life) < 250 and value or nil, tonumber(life)\nend\nlocal function update_marker(queue, marker, value)\n  local life = marker and redis.pcall('PTTL', queue)\n  if life == -2 then\n    redis.pcall('DEL', queue .. ':on')\n  elseif value and type(life) == 'number' and life > 0 then\n    redis.pcall('PSETEX', queue .. ':on', life, value)\n  end\nend\n  local marker = is_queue(KEYS[2]) and read_marker(KEYS[2])\n  redis.pcall('ZREM', KEYS[2], ARGV[3])\n  update_marker(KEYS[2], marker)\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nreturn {1, ''}\x00if ARGV[4] == '0' then return {-3, ''} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal owner = redis.call('GET', KEYS[1])\nif owner and (owner ~= ARGV[1] or ARGV[7] == '3') then\n  return {0, tostring(redis.call('PTTL', KEYS[1]))}\nend\nlocal T, delta = tonumber(ARGV[3]), tonumber(ARGV[5])\nlocal repair, advance = ARGV[7] == '1', ARGV[7] == '2'\nif advance and not owner then return {-4, ''} end\nlocal function read_fence(key)\n  local text = redis.pcall('GET', key)\n  if not text then return 0 end\n  if type(text) == 'table' then\n    return not string.find(text.err, 'WRONGTYPE', 1, true) and redis.call('GET', key) or nil\n  end\n  if not string.find(text, '^%d+$') or redis.call('PTTL', key) < 0 then return nil end\n  local is_time = #text == 16 or math.abs(text / 1e6 - redis.call('TIME')[1]) < 172800\n  return is_time and tonumber(text) or nil\nend\nlocal known = read_fence(KEYS[2])\nif not known then return {-5, ''} end\nlocal floor = math.max(known, tonumber(ARGV[4]) + delta)\nif known == 0 then floor = math.max(floor, now + delta - tonumber(ARGV[6]) * 1000) end\nlocal too_high = T > now + delta and T ~= known + 1\nif not repair then\n  floor = math.max(floor, now - delta)\n  if T <= floor then return {-1, string.format('%.0f', math.max(floor, now))} end\n  if too_high then return {-2, string.format('%.0f', now)} end\nend\nif not owner then\n  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nlocal stored = too_high and floor or math.max(T, floor)\nredis.call('SET', KEYS[2], string.format('%.0f', stored), 'PX', ARGV[6])\nreturn {1, ''}\x00,;|\x00,|\x00 |\x00{\x00abcdefghijklmnopqrstuvwxyz\x00; check whether the server has reached maxclients, or is down behind a proxy\x00query: sentinel_username or sentinel_password is empty\x00its memory is full: raise maxmemory\x00too many unanswered requests, or out of memory\x00Out of memory\x00another owner began the job, but gave up the lock before the job was done. Next: check that machine, and run the job again if necessary\x00another owner began the job, but its lease expired before the job was done. Next: check that machine, and run the job again if necessary\x00options: not set up by redlock_options_init(), or for a newer library\x00options: not set up by redlock_lock_options_init(), or for a newer library\x00use a master whose INFO has a run_id, and that clients reach directly\x00, except early\x00connection lost: unexpected reply\x00appendonly\x00expected one URL, not a list: pass each URL separately\x00valkey\x00use Redis or Valkey\x00; if it requires a client certificate, set tls-cert and tls-key\x00set tls-cert and tls-key to a certificate that the server accepts and its key\x00non-local key\x00non local key\x00maxmemory_policy\x00give your user write access to the socket: see the server's unixsocketperm; for a TCP port, check this machine's SELinux or AppArmor policy\x00the lock is already held, or an operation on it is under way\x00missing ']' at the end of the array\x00make all nodes available, or wait for the startup delay\x00may have forgotten locks, because node %u of the list is not new: it will vote after the startup delay\x00in use, as the lock '%s' shows: it will vote after the startup delay\x00day\x00%012llx\x00+psetex\x00ERR syntax\x00ERR Syntax\x00hand_max\x00retryMax\x00reconnectMax\x00handMax\x00%.*s~%08x\x00\\x%02x\x00-+   0X0x\x00-0X+0X 0X-0x+0x 0x\x00renew\x00expected two lists of nodes at most: old | new\x00ghijklmnopqrstuv\x00resource: expected 1 to %d bytes, got %zu\x00%s %llu\x00node %u: the master is %s:%u, in epoch %llu\x00%lu\x00%u.%06u\x00%s:%u\x00[%s]:%u\x00%.56s/%u\x00%.8s#%u\x00permits: expected 1 to %d, got %u\x00the master is confirmed by %u of %u %s, but needs %u\x00; its run_id is not yet known to %u\x00text\x00node-timeout\x00connectTimeout\x00nodeTimeout\x00the lease ran out\x00still held by another owner when the wait timed out\x00granted after a delay in this program: extending first\x00too many nodes: 32 at most\x00too many of them, 32 at most\x00connection lost\x00localhost\x00use one of the certificate's host names in its URL, or reissue it for this host\x00no host\x00node %u: removed, since it is no longer in any list\x00the new list\x00another list\x00too many connections to list\x00same server as node %u of the list\x00same server group as node %u of the list\x00the old list\x00a reply without a request\x00export\x00its master at the announced address: TLS: no answer to the handshake: perhaps no TLS on that port\x00write redis:// instead of rediss://, or give its TLS port\x00tls-cert\x00check whether it was revoked, or its keys were deleted, evicted or lost in a restart\x00the term script\x00the handshake script\x00accept\x00hash to the same slot\x00node_rtt_seconds_count\x00request->sent\x00a reply before its request was sent\x00invalid argument\x00credentials_file: each node has its own file, so add the new nodes and their files to the settings file, or create a new client\x00%u new nodes, and this client has room for %u more: create a new client\x00handshake failure; check that the server has a cipher in common with this client\x00handed over to the next lock of this client\x00another client\x00query: not supported: remove the '?' and the parameters after it; timeouts and TLS files are options of the client\x00min_validity_percent\x00minValidityPercent\x00longer than max-ttl, which is a minute by default\x00mustquit\x00rlk_cluster_init\x00finish the work sooner, or raise that limit\x00wait\x00quorumWait\x00this process was paused or too busy to renew it\x00wait; if it stays busy, run the KILL command that it names, or restart it\x00check that the host is up and that no firewall blocks it\x00check that the server is not stuck and that no firewall blocks it\x00the value ends in '\\': remove it, or quote the value if that belongs to it\x00the value ends in ';': remove it, or quote the value if that belongs to it\x00the value ends in ',': remove it, or quote the value if that belongs to it\x00the value begins with '>': write only '=' after the name, or quote the value if that belongs to it\x00the value begins with '=': write only '=' after the name, or quote the value if that belongs to it\x00'//' does not start a comment: write '#', or quote the value if that belongs to it\x00another owner may have held the lock, but too few nodes could confirm it\x00too few nodes renewed it\x00enable this command on the server: rename-command or your provider may have disabled it\x00another client may have had it\x00max_in_flight\x00node_in_flight\x00maxInFlight\x00no answer yet\x00the Cluster does not agree on this master yet\x00not connected yet\x00no answer from DNS yet\x00zset\x00second_repl_offset\x00+time, +get or +set\x00+pttl or +set\x00no password is set\x00node_rtt_seconds_bucket\x00path: expected unix:///path/to/socket\x00+config|get\x00+scan, +strlen or +get\x00__redisAsyncDisconnect\x00createArrayObject\x00createIntegerObject\x00createBoolObject\x00createNilObject\x00createStringObject\x00createDoubleObject\x00another list of servers was set before this one took effect\x00key_format\x00key-format\x00its key holds other data, such as a cache entry, a queue or another library's lock. Next: use another name or key format\x00%s uses the key format '%s', and this client '%s': their locks do not exclude each other. Next: give all clients the same key format\x00with voters=3, each voter gets its own hash tag: remove the hash tag from the key format\x00keyFormat\x00has restarted, and has stopped counting NOPERM errors, so it may have skipped locks while loading; Redis 8.6 and Valkey 9.1.2 fix that\x00has restarted, and has denied some user a command (NOPERM), so it may have skipped locks while loading; Redis 8.6 and Valkey 9.1.2 fix that\x00+pexpireat\x00executing the script can't\x00valkeys\x00evicted_keys\x00always\x00unknown status\x00db: locks in a Cluster use database 0: remove the path after the hosts\x00two lists\x00both lists\x00wait; to prevent this, keep the locks in a database that nothing flushes or replaces, and turn the restart guard off in tests\x00no scripts\x00Sentinel and Cluster need scripts\x00its contents\x00wrong number of arguments\x00cur->idx < prv->elements\x00a reply with too many elements\x00redlock:incarnation:clients\x00max number of clients\x00redlock:permits\x00node_debts\x00errorstats\x00rediss\x00aof_rewrite_in_progress\x00the group names a server that has another role: a failover may be in progress\x00node %u: cannot resolve the name: %s; trying its previous address\x00cannot resolve the name, and a different server is at the node's previous address\x00a server with another ID answers at this address\x00host: listed twice: list each server once, by its own address\x00at the announced address\x00URL of node %u: a URL with voters=3 must stand alone in its list, because its shards are not independent servers\x00Cluster servers\x00not supported by this build or by the servers\x00host: too many: the largest supported group has 64 servers\x00accept_unseen_failovers\x00refuse_unseen_failovers\x00unseen-failovers\x00use a master whose INFO has a run_id, and that clients reach directly, or accept unseen failovers\x00restarts and failovers\x00acceptUnseenFailovers\x00refuseUnseenFailovers\x00keep the locks on a smaller group, or on independent masters\x00:readers\x00grant +info to its ACL user, or accept the risk of two holders with 'unseen-failovers = accept' in the settings or options\x00set its maxmemory-policy to noeviction, or accept the risk of two holders with 'unseen-failovers = accept' in the settings or options\x00connect to a server that answers INFO, or accept the risk of two holders with 'unseen-failovers = accept' in the settings or options\x00raise maxclients on the server, or close other connections\x00attempt->pins >= pins\x00%.20sms\x00expected 1 ms to retry_max_ms\x00expected 1 ms to reconnect_max_ms\x00connect_timeout_ms\x00node_timeout_ms\x00retry_min_ms\x00reconnect_min_ms\x00expected 1 ms to max_ttl_ms\x00node %u: may have lost locks, and does not vote for %llu ms\x00held for %llu ms\x00no answer in time: %s TTL of %u ms allows only %u ms\x00node %u: no answer for %u ms\x00ttl_ms: too short: drift and min_validity_percent leave nothing of %u ms\x00; an answer took %u ms, which is too long for a TTL of %u ms\x00max_hold_ms: too short: a lease must last longer than %d ms\x00option tls\x00enable TLS 1.2 or newer in the server's tls-protocols\x00num-other-sentinels\x00Sentinels\x00credentials\x00has evicted keys and may have lost locks\x00has been a replica and may have lost locks\x00has restarted with preload-file, which may lack locks\x00redisProcessCallbacks\x00runis\x00redis\x00it is\x00an earlier run of the job still holds the lock. Next: find it with 'redlock status NAME', and stop it if it hangs\x00flags\x00yes\x00redlock:incarnation:lives\x00connected_slaves\x00no random bytes\x00token: expected 1 to 64 bytes\x00too long: the limit is 1024 bytes\x00, and votes\x00scheme: there is a quote in front of it; write the URL without quotes\x00wait_in_pauses\x00waitInPauses\x00if that server has failed, restart it or wait for the failover; otherwise make the group announce an address that this client can reach and, with TLS, a TLS port whose certificate covers the announced host (at an IP address, a host of the URL is enough); see docs/sentinel-and-cluster.md#announced-addresses\x00remove-dead-witnesses\x00; its key never expires\x00not released on enough nodes, so it may stay held until its lease expires\x00does\x00these nodes share no majority with the current ones, so two clients could hold one lock: give both lists first, 'old | new'; if the old nodes are gone for good, restart this process with only the new ones\x00the change of nodes cannot finish, because too few of the old nodes can vote: if the old nodes are gone for good, restart this process with only the new ones\x00a variable other than %s: a list has only URLs, separated by commas, spaces, plain quotes or newlines\x00expected a URL such as redis://HOST:PORT: a list has only URLs, separated by commas, spaces, plain quotes or newlines\x00unexpected text after a URL: a list has only URLs, separated by commas, spaces, plain quotes or newlines\x00names\x00a JSON object is not a list of nodes: give only the array of URLs, for example with jq .nodes\x00no nodes\x00another client has used another list of nodes\x00%s uses %u of the %u nodes of this client: their majorities need not overlap. Next: give all clients the same list of nodes\x00%s has %s in its list in place of %s: their majorities need not overlap. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u of them: their majorities need not overlap. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u, and not enough of them are the same: their majorities need not overlap. Next: give all clients the same list of nodes\x00ttl_ms: %u ms is above max-ttl, %u ms, of %s: line %u: ask for less, or raise max-ttl for all clients of the nodes\x00ttl_ms: %u is above the client's max_ttl_ms, %u ms: ask for less, or raise max_ttl_ms in all clients of the nodes\x00expected printable characters without spaces\x00node_rtt_seconds\x00uptime_in_seconds\x00oldest_lease_age_seconds\x00URL of node %u: %s is in both lists, but with different URLs\x00unexpected '%c': expected one JSON array with all URLs\x00a URL after the ']': expected one JSON array with all URLs\x00expected 1 to %d node URLs\x00+%.8s\x00%s%.*s\x00/id=%.*s\x00lacks the permission %s: %.*s\x00the client's\x00called from a thread other than the event loop's\x00lacks the permission +%s|%s\x00%s (%u%s), not %u%s\x00node %u: does not vote for %llu ms%s\x00too few of these nodes can vote yet, so the client keeps using the previous ones%s\x00credentials_file: %zu files for %u nodes: give one for all, or one for each, in the order of the nodes%s\x00the key '%s' %s%s and expires, so it is treated as a lock that another library holds%s\x00expected 1 to %d node URLs%s\x00%.*s%s%.*s%s\x00%s%.*s%s%s\x00%s%s%s%s\x00line %u: %s%s%s\x00node %u: up%s%s\x00restart the %zu that the group reports as down or, if %s gone for good and not merely cut off, run %s%s\x00%s: %s%s\x00new %s%s %llu s%s\x00check that this client can connect and log in to the %zu that the group does not report as down%s\x00%s, so it cannot be distinguished from a restarted node%s\x00node %u: was admitted%s\x00redlock_%s\x00REDLOCK_%s\x00localhost%s@%s\x00=%s\x00certificate needs subjectAltName=%s:%s\x00expected NAME = VALUE, such as key-format = lock:%s\x00redlock:wake:%s\x00%s%s%sURL of node %zu (%s):%s\x00%.*s/%s\x00; use %s+cluster://%s\x00; see docs/sentinel-and-cluster.md#%s\x00the slot of the locks is unavailable: slot %u has no owner according to %u of %u %s\x00certificate is for %s, not %s\x00%s: expected the path of a file, not %s\x00cannot ask %s %s\x00unexpected reply to %s\x00%s, because %s\x00%s: in this cluster, the key format '%s' belongs to the shard %s\x00%s: a cluster needs a hash tag, and the key format '%s%%s' belongs to the shard %s\x00%s: %u of %u %s %s not answer, and the group cannot vote with fewer than %u. Next: find them with 'redlock status', and %s\x00URL of node %zu: %s\x00URL of node %u: %s\x00%s: the server at %s belongs to another group, which could grant the same locks. Next: %s\x00attempt %u lost: %s\x00node %u: has no queue for this client: %s\x00waiting for the lock '%s' will not help, because its key never expires: %s\x00 %s%.*s%s: %s\x00line %u: %s: %s\x00credentials_file: %s: %s\x00node %u: down: %s\x00cannot resolve the name: %s\x00the %s begins or ends with whitespace: %s\x00not renewed: %s\x00certificate refused: %s\x00the TLS files cannot be reloaded, so the previous ones are still used: %s\x00login to the Sentinel failed: %s\x00its %s may go unnoticed: %s\x00REDLOCK_NODES: %s\x00the lease of '%s' %s\x00%s, votes in %llu s\x00new master, votes in %llu s\x00hour\x00allocator\x00syntax error\x00Protocol error\x00__redisSetError\x00for\x00rlk_node_answer\x00local function is_same_run(stored)\n  local stem = string.sub(ARGV[1], 1, 31)\n  return stored == stem .. 'r' or stored == stem .. 'l' or stored == stem .. 'o'\nend\nfor i = 1, #KEYS do\n  local stored = redis.pcall('GET', KEYS[i])\n  if is_same_run(stored) then ARGV[1] = stored end\nend\nlocal function is_queue(queue)\n  local first = redis.pcall('ZRANGE', queue, 0, 0)[1] or ''\n  return #first == 64 and not string.find(string.sub(first, 1, 32), '[^g-v]')\nend\nlocal function read_marker(queue)\n  local value = redis.pcall('GET', queue .. ':on')\n  if not value then return '' end\n  if value ~= '' and not tonumber(value) then return nil end\n  local life, own_life = redis.pcall('PTTL', queue), redis.pcall('PTTL', queue .. ':on')\n  local expires = type(life) == 'number' and math.min(life, own_life) >= 0\n  return expires and math.abs(life - own_life) < 250 and value or nil, tonumber(life)\nend\nlocal function update_marker(queue, marker, value)\n  local life = marker and redis.pcall('PTTL', queue)\n  if life == -2 then\n    redis.pcall('DEL', queue .. ':on')\n  elseif value and type(life) == 'number' and life > 0 then\n    redis.pcall('PSETEX', queue .. ':on', life, value)\n  end\nend\nlocal answer, fault = 1, nil\nfor _, key in ipairs(KEYS) do\n  local owner = redis.pcall('GET', key)\n  if type(owner) == 'table' and not string.find(owner.err, 'WRONGTYPE', 1, true) then\n    fault = owner\n  end\n  if owner == ARGV[1] then\n    local line, done = key .. ':line', redis.call('DEL', key)\n    if redis.pcall('PTTL', line) ~= -2 then\nif is_queue(line) then\n  local marker, life = read_marker(line)\n  if ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\n  if done == 1 then\nlocal spare, watchers = 500, nil\nlocal function notify(t, letter, ms)\n  local n = redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44),\n    letter and letter .. string.sub(t, 49) .. (ms or '') or '')\n  if type(n) ~= 'number' then return nil end\n  if n == 0 then return false end\n  watchers = watchers or redis.pcall('PUBLISH', 'redlock:wake:000000000000', '')\n  return n ~= watchers\nend\nlocal function stays(t, letter, ms)\n  if notify(t, letter, ms) ~= false then return true end\n  spare = redis.pcall('ZREM', line, t) == 1 and spare - 1 or -1\n  return false\nend\nlocal function alert_next(ms)\n  local live = 0\n  repeat\n    local before = spare\n    for _, t in ipairs(redis.pcall('ZRANGE', line, live, 1)) do\n      if spare > 0 and stays(t, 'n', (live + 1) * ms) then live = live + 1 end\n    end\n  until spare == before\nend\nlocal function pass_on(lock)\n  while spare > 0 do\n    local t = redis.pcall('ZPOPMIN', line)[1]\n    if not t then return end\n    local token, ms = string.sub(t, 1, 32), tonumber(string.sub(t, 45, 48))\n    if (t == ARGV[1] or notify(t, 'y')) and not redis.pcall('PSETEX', lock, ms, token).err then\n      alert_next(ms)\n      return token, ms\n    end\n    spare = spare - 1\n  end\nend\n    if pass_on(key) then done = 2 end\n  end\n  update_marker(line, marker, (marker ~= '' or not life) and '')\nend\n    end\n    if done == 2 and answer == 1 then answer = 2 end\n  elseif answer ~= 0 then\n    answer = owner and 0 or -1\n  end\nend\nreturn fault or answer\x00use a longer TTL, which gives the servers more time to answer\x00no common protocol version: perhaps the server has no TLS 1.2 or newer\x00does not answer as a Cluster server\x00the Sentinels report another run_id for the master: it has just restarted, or its address leads to another server\x00%s, so the master cannot be distinguished from another server\x00correct its URL: redis+sentinel://HOST,HOST,HOST/NAME lists Sentinels, redis+cluster://HOST servers of a Cluster, and redis://HOST any other server\x00host: is only a number: write HOST:PORT for each server\x00correct the host name in its URL, or check that this machine reaches its DNS server\x00cluster\x00its master\x00No such master\x00has a new or restarted master\x00is a replica, not a master\x00counter\x00query: expected ?db=n, and no other parameter\x00path: contains a control character\x00host: contains a space or a control character\x00name: contains a space or a control character\x00a string without a NUL character\x00does not answer as a Sentinel of Redis 6.2 or later\x00put the Sentinels' password at the end of its URL: ?sentinel_password=PASSWORD, and &sentinel_username=USER for an ACL user\x00held by another owner\x00token: \"redlock:shared\" is reserved for readers, choose another\x00token, per_thread: not both, since two threads with the same owner token would not exclude each other\x00one needs the other\x00shared, fence: not both, since a fencing token identifies a single holder\x00a smaller number\x00expected a whole number\x00db: expected a number\x00noaddr\x00correct the URL in all clients, so that it leads only to servers of one group or, if it already does, restart this client; see docs/sentinel-and-cluster.md#a-server-of-another-group\x00list each server once, either by itself or through its group\x00the server at %.120s belongs to another group\x00URL of node %u: a group and its own member are both listed (see node %u), so it would vote twice: keep only the group\x00node_up\x00expected a pointer that receives the client, and a loop\x00needs tls-key, too\x00needs tls-cert, too\x00query: sentinel_username needs sentinel_password, too\x00expected yes or no\x00+info\x00resource: its key may not end in \"%s\", as the library's own keys do\x00unknown\x00s_down\x00cluster is down\x00fence: only with one resource, since each has a fencing token of its own\x00reason\x00the lease expires soon\x00%s: no node has a rediss:// URL, so the password would be sent in clear text: write rediss:// in the URLs, or remove the option\x00a function\x00wait; to prevent this, raise its maxmemory or keep the locks on a server with maxmemory-policy noeviction\x00its statistics were reset, which may hide an eviction\x00fix the source of the credentials, which is read again for each connection\x00not a regular file, so it cannot be read again for each connection\x00Server closed the connection\x00redlock:incarnation\x00replication\x00valkey_version\x00garnet_version\x00redis_version\x00gcc_version\x00:line:on\x00unpin\x00min\x00node %u: has changed since the login\x00node %u: answers again\x00retryMin\x00reconnectMin\x00server, votes in\x00node, votes in\x00rlk_subscriber_open\x00rlk_round_open\x00+strlen\x00no random bytes for an owner token\x00refused the fencing token\x00redlock:incarnation:ran\x00it was reserved for a waiting client that did not take it, or another lease was just expiring. Next: check whether the job ran\x00-nan\x00+scan\x00\\n\x00raise this program's limit on open files: ulimit -n\x00URL of node %zu:%n\x00node_rtt_seconds_sum\x00no_quorum\x00onQuorum\x00host: not ASCII: write an international name in its xn-- form\x00%s:term\x00redlock:incarnation:term\x00drift_ppm\x00driftPpm\x00command called from\x00processItem\x00+zrem\x00credentials_file: the URL of node %u names a user or a password, too: keep one of them\x00histogram\x00Permission denied: make it readable by the user that runs this program\x00+pttl\x00longer than max-ttl\x00maxTtl\x00ssl\x00tell\x00 channel\x00sentinel\x00does not answer as a Sentinel\x00+del\x00too few nodes answered its renewal\x00expires soon, because max_hold_ms allows no further renewal\x00wait_timeouts_total\x00node_timeouts_total\x00node_requests_total\x00attempts_total\x00grants_total\x00waits_total\x00node_disconnects_total\x00node_connects_total\x00node_errors_total\x00renewals_total\x00refusals_total\x00losses_total\x00releases_total\x00node_late_replies_total\x00node_replies_total\x00wait_seconds_total\x00handed_on_total\x00called_total\x00id != RLK_SCRIPTS || !command->several\x00normal\x00redlock:incarnation:trial\x00redlock:trial\x00atRisk\x00moveToNextTask\x00expired or was lost before its scope ended, so another client may have held the lock during the work\x00ok\x00+zrank\x00libredlock\x00; its key is the queue of the clients that wait for another lock\x00give all clients a key format that keeps locks apart from other data, such as 'lock:%s', or rename the lock\x00cannot be locked, because its key never expires. Next: use another name or key format if the key holds other data, or delete it if it is an abandoned lock\x00__redisGetSubscribeCallback\x00give_back\x00used_memory_peak\x00rlk_cluster_fini\x00auth\x00Bad multi-bulk length\x00Bad bulk string length\x00not read on Windows, where any user can create it: delete it, or move it to a protected folder and set REDLOCK_CONFIG to its path\x00expected an absolute path\x00enough\x00mismatch\x00config-epoch\x00; %u %s another master or epoch\x00announces the master at a loopback address, which other machines cannot reach\x00URL of node %u: same master name as node %u: list all Sentinels of a group in one URL; separate groups need different names, or three addresses each\x00lib/core/round.h\x00it cannot write to its disk: free some space, or see its log\x00unexpected reply: a reply that is too long\x00locks_waiting\x00onWaiting\x00no answer while connecting\x00host: missing\x00cannot send: out of memory, or closing\x00is not a string\x00too few nodes have a queue: polling\x00+config\x00a cluster needs a hash tag\x00/etc/redlock.conf\x00-inf\x00+Inf\x00myself\x00the master is confirmed by %u of %u %s, but reports a later epoch itself\x00was renewed before it was left, so it lasts longer than its TTL: if the TTL is meant to count from the start, turn renewal off\x000f06ef4365b53c93e280e4f8b80e9035ce3d23bf\x001ea17ac140a58566ffe76edb9d60019a683a90af\x0029ec21cb49bbc5489c345ded52da93f5739f998f\x00f8d63fd448258a7eb3616747aa952cc5effae87f\x004f5aad69ca988bed1da3694a712333cddd9b095f\x00must not be negative\x00slave\x00tls=true\x00ssl=true\x00Bad integer value\x00has no value\x00Bad bignum value\x00Bad bool value\x00Bad nil value\x00Bad simple string value\x00Bad double value\x00expected a REDLOCK_MISMATCH_ value\x00expected a REDLOCK_GUARD_ value\x00queue\x00its renewal was not yet due\x00Protocol error, got %s as reply type byte\x00minute\x00node_can_vote\x00too few nodes can vote\x00missing closing quote\x00unexpected text after the closing quote\x00missing opening quote\x00no-appendfsync-on-rewrite\x00redisAsyncHandleWrite\x00late\x00the server does not accept the client certificate\x00the server asks for a client certificate\x00renew the server's certificate\x00expected accept or refuse\x00use a TTL that is well above the longest pause\x00some nodes have not answered, and may already be in use\x00purpose\x00redlock_client_close\x00true or false\x00a majority of the nodes no longer has this lease\x00access database\x00expected tell, refuse or ignore\x00 and %u more\x00+zadd or +zscore\x00+zremrangebyscore\x00+pttl or +pexpire\x00check that a Redis or Valkey server is there\x00they are\x00scope: expected a value of enum redlock_scope\x00name: longer than 127 bytes, or a bad %-escape\x00host: too long, or a bad %-escape\x00path: too long, or a bad %-escape\x00no credentials: the program supplied none\x00%s lacks %s of nodes, and other clients may too. Next: give all clients both lists before any gets the new list alone\x00local function is_same_run(stored)\n  local stem = string.sub(ARGV[1], 1, 31)\n  return stored == stem .. 'r' or stored == stem .. 'l' or stored == stem .. 'o'\nend\nfor i = 1, #KEYS do\n  local stored = redis.pcall('GET', KEYS[i])\n  if is_same_run(stored) then ARGV[1] = stored end\nend\nlocal key = KEYS[1]\nlocal owner = redis.call('GET', key)\nlocal line, done = key .. ':line', owner == ARGV[1] and redis.call('DEL', key) or 0\nif done == 0 and not ARGV[2] then return owner and 0 or -1 end\nif redis.pcall('PTTL', line) == -2 then return done end\nlocal function is_queue(queue)\n  local first = redis.pcall('ZRANGE', queue, 0, 0)[1] or ''\n  return #first == 64 and not string.find(string.sub(first, 1, 32), '[^g-v]')\nend\nlocal function read_marker(queue)\n  local value = redis.pcall('GET', queue .. ':on')\n  if not value then return '' end\n  if value ~= '' and not tonumber(value) then return nil end\n  local life, own_life = redis.pcall('PTTL', queue), redis.pcall('PTTL', queue .. ':on')\n  local expires = type(life) == 'number' and math.min(life, own_life) >= 0\n  return expires and math.abs(life - own_life) < 250 and value or nil, tonumber(life)\nend\nlocal function update_marker(queue, marker, value)\n  local life = marker and redis.pcall('PTTL', queue)\n  if life == -2 then\n    redis.pcall('DEL', queue .. ':on')\n  elseif value and type(life) == 'number' and life > 0 then\n    redis.pcall('PSETEX', queue .. ':on', life, value)\n  end\nend\nif is_queue(line) then\n  local marker, life = read_marker(line)\n  if ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\n  if done == 1 then\nlocal spare, watchers = 500, nil\nlocal function notify(t, letter, ms)\n  local n = redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44),\n    letter and letter .. string.sub(t, 49) .. (ms or '') or '')\n  if type(n) ~= 'number' then return nil end\n  if n == 0 then return false end\n  watchers = watchers or redis.pcall('PUBLISH', 'redlock:wake:000000000000', '')\n  return n ~= watchers\nend\nlocal function stays(t, letter, ms)\n  if notify(t, letter, ms) ~= false then return true end\n  spare = redis.pcall('ZREM', line, t) == 1 and spare - 1 or -1\n  return false\nend\nlocal function alert_next(ms)\n  local live = 0\n  repeat\n    local before = spare\n    for _, t in ipairs(redis.pcall('ZRANGE', line, live, 1)) do\n      if spare > 0 and stays(t, 'n', (live + 1) * ms) then live = live + 1 end\n    end\n  until spare == before\nend\nlocal function pass_on(lock)\n  while spare > 0 do\n    local t = redis.pcall('ZPOPMIN', line)[1]\n    if not t then return end\n    local token, ms = string.sub(t, 1, 32), tonumber(string.sub(t, 45, 48))\n    if (t == ARGV[1] or notify(t, 'y')) and not redis.pcall('PSETEX', lock, ms, token).err then\n      alert_next(ms)\n      return token, ms\n    end\n    spare = spare - 1\n  end\nend\n    if pass_on(KEYS[1]) then done = 2 end\n  end\n  update_marker(line, marker, (marker ~= '' or not life) and '')\nend\nreturn done\x00URL of node %u: this client was created for nodes without TLS: create a new one\x00a second list of nodes begins here: keep one\x00given twice: keep one\x00a whole number, and not a negative one\x00:line\x00check that the host is up and reachable from this machine\x00check the clocks of the server and of this machine\x00ERR Could not find scripting engine\x00outcome\x00+time\x00no answer in time\x00the lock was refused, but no holder was confirmed in time\x00SENTINEL RESET on the others, one at a time\x00client_name\x00server_name\x00get-master-addr-by-name\x00does not answer as a Sentinel for a master of that name\x00user name\x00clientName\x00role\x00tls_cert_file, tls_key_file\x00tls_cert_file\x00credentials_file\x00tls_ca_file\x00expected an absolute path, such as C:\\redlock\\file\x00credentials-file\x00preload-file\x00key_format: not set, so this client would lock other keys than those that use the settings file (%s: line %u: key-format): set the same format, or give no URLs to use that file\x00correct the user or password in its URL or credentials file\x00correct the password in its URL or credentials file\x00%s: set REDLOCK_NODES=URL,URL,..., or REDLOCK_CONFIG to the path of a settings file\x00REDLOCK_CONFIG: is set, but names no file\x00; a Cluster has one file\x00tlsKeyFile\x00tlsCertFile\x00credentialsFile\x00tlsCaFile\x00expected on, off or durable\x00, or once all nodes are available\x00%s: the key format is not read from the environment, so this client would lock other keys: set it as an option or in the settings file, or unset the variable\x00unreachable\x00SET in the handshake\x00the\x00gauge\x00the number is too large\x00Double value is too large\x00+zrange\x00DB index is out of range\x00Multi-bulk length out of range\x00Bulk string length out of range\x00node_may_change\x00node-may-change\x00%s has %s of nodes, and other clients may too. Next: give all clients the same list before the next step of the change\x00nodeMayChange\x00valkey_release_stage\x00message\x00; voters=3 counts as three\x00rlk_names_free\x00rlk_lock_free\x00redlock_lock_free\x00cluster node\x00names no node\x00new or flushed node\x00redis_mode\x00server_mode\x00not allowed in cluster mode\x00DENIED the server is in protected mode\x00rlk_encode\x00shared: only with one resource\x00has restarted, and may have replaced its append-only file since\x00run CONFIG SET appendonly yes, or restart it; see docs/operations.md#disable-persistence\x00:fence\x00query: voters is given twice\x00query: sentinel_username or sentinel_password is given twice\x00URL of node %u: same %s as node %u (%s); it would vote twice\x00resources: one of them is listed twice\x00trace\x00unsubscribe\x00a8047a2732ea08da20aa05ed557f61f28eedee6e\x00/etc/passwd\x00without any password\x00the password of a rediss:// node would be sent in clear text: write rediss:// here too, or give this node its own password\x00invalid password\x00NOAUTH the server requires a password\x00more than two lines: expected a password, or a user and, on the next line, a password\x00restart guard\x00in this cluster, the key format belongs to another shard\x00second\x00local function is_queue(queue)\n  local first = redis.pcall('ZRANGE', queue, 0, 0)[1] or ''\n  return #first == 64 and not string.find(string.sub(first, 1, 32), '[^g-v]')\nend\nlocal function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  if string.sub(key, -5) == ':line' and is_queue(key) then\n    return 'redlock:queue', 'queue'\n  end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nfor _, key in ipairs(KEYS) do\n  local _, kind = owner_of(key)\n  if kind then return {string.sub(key, 1, 256), kind} end\nend\x00Unknown sentinel subcommand\x00ERR unknown command\x00check the Cluster with 'redis-cli --cluster check', and give all clients one redis+cluster:// URL in place of the Cluster's servers; see docs/sentinel-and-cluster.md\x00if a failover is under way, wait for it; otherwise run 'redlock status', which shows what each Sentinel or Cluster server answers, and what to do; see docs/sentinel-and-cluster.md\x00%s: the group counts %u Sentinels, and the URL lists fewer, so a minority that has forgotten the others could confirm a former master. Next: list all of them, or remove those that are gone; see docs/sentinel-and-cluster.md\x00list the Sentinels and the name of their master in one redis+sentinel:// URL; see docs/sentinel-and-cluster.md\x00maxHold\x00withheld\x00permits: for one name, without token, shared and unless_held\x00locks_held\x00the lease ran out, or the lock is not held\x00unlessHeld\x00%ld\x00myid\x00pid\x00runid\x00master_replid\x00certificate is not yet valid\x00run_id\x00!claim->owed\x00it was not renewed\x00resource: the name \"redlock:incarnation\" is reserved\x00%s: no node has a rediss:// URL, so the TLS settings are ignored and connections are not encrypted\x00granted\x00the nodes answered too slowly or this process was paused\x00was restarted or has lost keys since it was first used\x00TLS files have changed: %s; the previous ones are still used\x00total_commands_processed\x00the client is closed\x00a held lock has not been renewed since the last change of nodes: the new list takes effect when it is renewed or released\x00certificate has expired\x00%s, and may have forgotten locks: it will vote once they have expired\x00redlock:shared\x00the client is closed to new locks, because it is draining or drained\x00certificate is self-signed\x00aof_rewrite_scheduled\x00cancelled\x00!subscriber->failed\x00cluster support disabled\x00aof_enabled\x00query: not supported: remove the '?' and the parameters after it; family is not needed, since both IPv4 and IPv6 are tried\x00!lock->freed\x00calloc and free are both needed\x00TLS files have changed: they were reloaded\x00can evict keys, but its INFO has no evicted_keys, so it could lose locks unnoticed\x00no permission for INFO with some sections, so it could lose locks unnoticed\x00%s, so it could lose locks unnoticed\x00persistence was turned off while it ran, so a crash could lose locks unnoticed\x00its data was flushed or replaced\x00+zadd\x009484bdb297bad6b6076b7493a83efe79cd03f5cd\x00list a master that shares no data with other servers instead\x00ignored, since only REDLOCK_NODES and REDLOCK_CONFIG are read from the environment: use the settings file or an option instead\x00per_thread: only for redlock_mutex_new(), since the locks of a loop belong to its thread\x00redisAsyncHandleRead\x00d2fa5174f211a85ce610d694295c12c958a1915d\x00f222ed8fb94e21536ed9054e90a39e02b763db3d\x00%s:%llu:%d\x00 %llu %d\x00there are %u %s, and the largest supported group has %d\x00resources: expected 1 to %d\x00appendfsync\x00is Garnet, whose scripts may not be atomic\x00aof_last_rewrite_time_sec\x0090c9bb950f6f58c28fee22c888b2a6c3e839b24c\x00261d751bb6b42e58c64ed7c319b2a417fdb89c1c\x00lib/core/attempt.c\x00hiredis/hiredis.c\x00lib/core/names.c\x00lib/core/cluster.c\x00lib/core/lock.c\x00lib/client/close.c\x00lib/lock/handle.c\x00lib/core/node.c\x00lib/redis/encode.c\x00lib/redis/subscribe.c\x00hiredis/read.c\x00hiredis/async.c\x000d007131533a6c6e7935f5b72f69a55d68030a5b\x00rwa\x00wait until the server has loaded its data\x00a key that the lock needs holds other data\x00the key '%.*s%s%s' holds other data\x00the key '%s' holds other data\x00node %u: has passed to a server with other data\x00ga\x00replica\x00d1bf4e7ee8bc33984705931ee35abdce7be80aca\x00tls-ca\x00\"'`\x00?sentinel_\x00redlock_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789+-._\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ+-_\x00p %u %lld %8[0-9a-f]\x00query: unknown parameter: expected rediss+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00query: unknown parameter: expected redis+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00\\\\\x00;\\\x00:\\\x00[\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ\x00REDLOCK_EBUSY\x00REDLOCK_EENTROPY\x00READONLY\x00PX\x00NX\x00%%%02X\x00REDLOCK_ETIMEDOUT\x00REDLOCK_ELOST\x00query: not supported: remove the '?' and the parameters after it, and write the password as redis://:PASSWORD@HOST\x00put its password into its URL: redis://:PASSWORD@HOST\x00host: contains '@', ':' or '='; write a password as :PASSWORD@HOST\x00LIST\x00names no node: expected URLs such as redis://HOST:PORT\x00'%s' is not a URL: expected redis://HOST:PORT\x00expected rediss:// in front of each node; for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write rediss+cluster://HOST:PORT\x00query: for a Cluster, write rediss+cluster://HOST:PORT\x00scheme: for a Cluster, write rediss+cluster://HOST:PORT\x00expected redis:// in front of each node; for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write redis+cluster://HOST:PORT\x00query: for a Cluster, write redis+cluster://HOST:PORT\x00scheme: for a Cluster, write redis+cluster://HOST:PORT\x00host: separate the hosts with commas only, as in rediss+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in rediss+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected rediss+cluster://HOST:PORT,HOST:PORT\x00host: separate the hosts with commas only, as in redis+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in redis+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected redis+cluster://HOST:PORT,HOST:PORT\x00NOSCRIPT\x00CROSSSLOT\x00CLIENT\x00SET\x00CONFIG GET\x00SELECT\x00PXAT\x00REDLOCK_KEY_FORMAT\x00WRONGPASS\x00DNS\x00REDLOCK_TTL_MS\x00TLS\x00%s: set REDLOCK_NODES=URL,URL,..., or write nodes = URL, URL, ... into %s. To try it: eval \"$(redlock cluster start)\"; export REDLOCK_NODES\x00more than one '|': expected OLD NODES | NEW NODES\x00NOREPLICAS\x00ret == REDIS_ERR\x00CLUSTER\x00grant this permission to the user with ACL SETUSER\x00reply->element[2]->type == REDIS_REPLY_INTEGER\x00query: not supported: remove the '?' and the parameters after it, and write the database as redis://HOST/NUMBER\x00IFEQ\x00IP\x00NOPROTO\x00unexpected reply to HELLO\x00type == REDIS_ERR_IO\x00no run_id in its INFO\x00no permission for INFO\x00it has no INFO\x00CLUSTERDOWN\x00MASTERDOWN\x00TRYAGAIN\x00NAN\x00REDLOCK_ENOQUORUM\x00task->type == REDIS_REPLY_ERROR || task->type == REDIS_REPLY_STATUS || task->type == REDIS_REPLY_STRING || task->type == REDIS_REPLY_VERB || task->type == REDIS_REPLY_BIGNUM\x00errorstat_NOPERM\x00OOM\x00REDLOCK_ENOMEM\x00KEEPTTL\x00turn on automatic renewal, extend the lease in time, or use a longer TTL\x00other clients use a different node list, key format or maximum TTL\x00%s uses a maximum TTL of %s, and this client %s: their restart guards differ. Next: give all clients the same maximum TTL\x00set at_risk_ms to less than half of the TTL\x00the credentials callback also serves a rediss:// node, whose password could be sent in clear text: write rediss:// here too, or give each node its own password in a file or its URL\x00set a password on the server, and put it into its URL\x00the server does not recognize the host name (SNI); check the host in its URL\x00start the server there, or correct host and port in its URL\x00start the server there, or correct the path in its URL\x00leave the database number out of its URL\x00leave the password out of its URL\x00correct the database number at the end of its URL\x00a URL\x00a URL without a name: expected nodes = URL\x00it is a replica: list its master instead, or use a redis+sentinel:// or redis+cluster:// URL\x00cluster->locks == NULL\x00subscriber->io == NULL\x00cb != NULL\x00settings: NULL\x00%s: NULL\x00lock: NULL\x00resource: NULL\x00ACL\x00REDLOCK_EINVAL\x00EVAL\x00ASK\x00REDLOCK_OK\x00NOAUTH\x00unexpected reply to AUTH\x00prv->type == REDIS_REPLY_ARRAY || prv->type == REDIS_REPLY_MAP || prv->type == REDIS_REPLY_SET || prv->type == REDIS_REPLY_PUSH\x00parent->type == REDIS_REPLY_ARRAY || parent->type == REDIS_REPLY_MAP || parent->type == REDIS_REPLY_SET || parent->type == REDIS_REPLY_PUSH\x00REDLOCK_EMISMATCH\x00reply->element[0]->type == REDIS_REPLY_STRING\x00PING\x00LOADING\x00REDLOCK_CONFIG\x00tTfF\x00MISCONF\x00INF\x00WRONGTYPE\x00TIME\x00SETNAME\x00is a Sentinel, which keeps no locks; use %s+sentinel://%s,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected rediss+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, in one URL without spaces: rediss+sentinel://HOST,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in redis+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in redis+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected redis+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, in one URL without spaces: redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported: remove the '#' and what follows it; for Sentinel, write redis[s]+sentinel://HOST,HOST,HOST/NAME\x00unexpected reply to SUBSCRIBE\x00query: unknown parameter (in a password, write & as %26): expected rediss+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00query: unknown parameter (in a password, write & as %26): expected redis+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00REDLOCK_EHELD\x00MOVED\x00REDLOCK_EUNSUPPORTED\x00REDLOCK_ECLOSED\x00REDLOCK_EEXPIRED\x00REDLOCK_EABANDONED\x00REDLOCK_ECANCELED\x00errorstat_ERRORSTATS_DISABLED\x00REDLOCK_EFORKED\x00c->flags & REDIS_SUBSCRIBED\x00REDLOCK_ETHREAD\x00user: give the credentials once, before the first host, and write a comma in them as %2C\x00too long for a settings file: the limit is 64 KiB\x00host: too long: the limit for all hosts and ports together is 4 KiB\x00REDLOCK_EOTHERDATA\x00EVALSHA\x00set tls-ca to the certificate of its CA\x00***@\x00fail?\x00client: NULL, is it closed?\x00/?\x00\n?\x00?family=\x00&family=\x00host=\x00master_set=\x00voters=\x00/%s=\x00for=\x00redis_cluster=\x00master=\x00user=\x00addr=\x00redis_sentinel=\x00sentinel_username=\x00master_name=\x00service_name=\x00masterName=\x00serviceName=\x00sentinelServiceName=\x00node=\x00/notice=\x00sentinel_password=\x00?password=\x00&password=\x00pid=\x00sentinelMasterId=\x00?db=\x00&db=\x00@=\x00&=\x00?&,;\x00#;\x00%32[^:]:%*[^:]:%lu:\x00localhost:\x00\nevicted_keys:\x00sentinels:\x00\nuptime_in_seconds:\x00_version:\x00sentinel:\x00role:\x00\nmaster_replid:\x00\nrun_id:\x00\ntotal_commands_processed:\x00[::1]:\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:\x00a3fecd40aae7086e8ae51486738f4769d69b31b9\x00expected at most 99\x00abcdefABCDEF:.0123456789\x00e42ae239148c257ad2a338e1985c09a4f6717fc8\x0086d0d3f7f4b526754dc6b2908063617059e52ab8\x00e090d6b7e20d3e314fdd12a455e1b9523b9b4e78\x00not UTF-8 text: save the file as UTF-8\x0056e47dccf2ca46fa61251d392ac72c810ffa7dd7\x00bc88963bf812d275baf652d64d4bc3a7ee83f6a7\x00b97f33138464c78e6a1ce8c16f24e789f40a1b26\x0070cd16b80edaa126aea3666aa0d2f3bde323fda5\x00255\x00fe54d0f659128c681085feb49f0d7ddc097b1015\x00b2689f6fec759fd3237627e70dcb9bfbe2af42a4\x00password: write / as %2F, ? as %3F and # as %23\x00cluster-3\x00query: voters must be 1 or 3\x00db: expected a number, as in rediss+sentinel://HOST,HOST,HOST/NAME/2\x00db: expected a number, as in redis+sentinel://HOST,HOST,HOST/NAME/2\x00cluster-2\x00::1\x00af6d6334775f8717ca075ba05944dc9b6e717381\x00local function is_same_run(stored)\n  local stem = string.sub(ARGV[1], 1, 31)\n  return stored == stem .. 'r' or stored == stem .. 'l' or stored == stem .. 'o'\nend\nlocal owners, all = {}, true\nfor i, key in ipairs(KEYS) do\n  owners[i] = redis.call('GET', key)\n  if owners[i] and not is_same_run(owners[i]) then return 0 end\n  if not owners[i] and redis.pcall('GET', key .. ':revoked:' .. string.sub(ARGV[1], 1, 24)) == ''\n    then return 0 end\n  all = all and owners[i]\nend\nlocal is_done = string.sub(ARGV[1], 32) ~= 'r'\nfor i, key in ipairs(KEYS) do\n  local ms = math.max(redis.call('PTTL', key), all and tonumber(ARGV[2]) or 1)\n  if owners[i] and redis.call('PEXPIRE', key, ms) == 1 and is_done then\n    redis.call('SET', key, ARGV[1], 'PX', ms)\n  end\nend\nreturn all and 1 or -1\x00expected at least 1\x00local owner = redis.call('GET', KEYS[1])\nif not owner then return -1 end\nif owner ~= ARGV[1] then return 0 end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nif ARGV[3] then\nlocal function read_fence(key)\n  local text = redis.pcall('GET', key)\n  if not text then return 0 end\n  if type(text) == 'table' then\n    return not string.find(text.err, 'WRONGTYPE', 1, true) and redis.call('GET', key) or nil\n  end\n  if not string.find(text, '^%d+$') or redis.call('PTTL', key) < 0 then return nil end\n  local is_time = #text == 16 or math.abs(text / 1e6 - redis.call('TIME')[1]) < 172800\n  return is_time and tonumber(text) or nil\nend\n  if read_fence(KEYS[2]) then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end\nend\nreturn 1\x00local all = true\nfor _, key in ipairs(KEYS) do\n  local owner = redis.call('GET', key)\n  if owner and owner ~= ARGV[1] then return 0 end\n  all = all and owner\nend\nif not all then return -1 end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('PEXPIRE', key, ARGV[2]) end\nend\nreturn 1\x00local key, set = KEYS[1], KEYS[2]\nlocal owner = redis.call('GET', key)\nlocal function is_generated(token) return #token == 32 and not string.find(token, '[^g-v]') end\nlocal function has_other_data()\n  local newest = redis.pcall('ZRANGE', set, -1, -1, 'WITHSCORES')\n  if newest.err then\n    return string.find(newest.err, 'WRONGTYPE', 1, true) or redis.call('ZRANGE', set, -1, -1)\n  end\n  if not newest[1] or is_generated(newest[1]) then return false end\n  local set_life, score = redis.call('PTTL', set), tonumber(newest[2]) or 0\n  if set_life < 0 or score < 1e12 then return true end\n  return score % 1 ~= 0.875\n    and (owner ~= 'redlock:shared' or math.abs(set_life - redis.call('PTTL', key)) >= 250)\nend\nlocal function score_of(token, ms) return is_generated(token) and ms or ms - 0.125 end\nlocal refusal = owner and owner ~= 'redlock:shared' and 0 or -1\nif has_other_data() then return refusal end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = math.ceil(redis.call('ZSCORE', set, ARGV[1]) or 0)\nif owner ~= 'redlock:shared' or ends <= now then\n  redis.pcall('ZREM', set, ARGV[1])\n  return refusal\nend\nif ends < now + ARGV[2] then\n  redis.call('ZREMRANGEBYSCORE', set, 0, now)\n  redis.call('ZADD', set, score_of(ARGV[1], now + ARGV[2]), ARGV[1])\nend\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn 1\x006580d30bf1393cff28ef2c68483f1b8935405ac0\x00970f9fddc8ae17283ecfa0bd555b1f2a45bd6240\x00password: write / as %2F, ? as %3F and # as %23; after the hosts, write @ as %40\x00expected at most 500000\x00expected 1 to 86400000\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nlocal owner = redis.call('GET', key)\nlocal function is_queue(queue)\n  local first = redis.pcall('ZRANGE', queue, 0, 0)[1] or ''\n  return #first == 64 and not string.find(string.sub(first, 1, 32), '[^g-v]')\nend\nlocal function read_marker(queue)\n  local value = redis.pcall('GET', queue .. ':on')\n  if not value then return '' end\n  if value ~= '' and not tonumber(value) then return nil end\n  local life, own_life = redis.pcall('PTTL', queue), redis.pcall('PTTL', queue .. ':on')\n  local expires = type(life) == 'number' and math.min(life, own_life) >= 0\n  return expires and math.abs(life - own_life) < 250 and value or nil, tonumber(life)\nend\nlocal function update_marker(queue, marker, value)\n  local life = marker and redis.pcall('PTTL', queue)\n  if life == -2 then\n    redis.pcall('DEL', queue .. ':on')\n  elseif value and type(life) == 'number' and life > 0 then\n    redis.pcall('PSETEX', queue .. ':on', life, value)\n  end\nend\nlocal function is_generated(token) return #token == 32 and not string.find(token, '[^g-v]') end\nlocal function has_other_data()\n  local newest = redis.pcall('ZRANGE', set, -1, -1, 'WITHSCORES')\n  if newest.err then\n    return string.find(newest.err, 'WRONGTYPE', 1, true) or redis.call('ZRANGE', set, -1, -1)\n  end\n  if not newest[1] or is_generated(newest[1]) then return false end\n  local set_life, score = redis.call('PTTL', set), tonumber(newest[2]) or 0\n  if set_life < 0 or score < 1e12 then return true end\n  return score % 1 ~= 0.875\n    and (owner ~= 'redlock:shared' or math.abs(set_life - redis.call('PTTL', key)) >= 250)\nend\nif ARGV[2] and is_queue(line) then\n  local marker = read_marker(line)\n  redis.pcall('ZREM', line, ARGV[2])\n  update_marker(line, marker)\nend\nlocal function remove_reader()\n  if has_other_data() then return 0, true end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\n  redis.call('ZREMRANGEBYSCORE', set, 0, now)\n  local was = redis.call('ZREM', set, ARGV[1])\n  if owner ~= 'redlock:shared' then return was end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\n  return was, last\nend\nlocal was, others = remove_reader()\nif owner == 'redlock:shared' then\n  if others then return was end\nelseif not ARGV[2] or owner ~= ARGV[1] then\n  return owner and 0 or -1\nend\nlocal done = redis.call('DEL', key)\nif redis.pcall('PTTL', line) == -2 then return was end\nif is_queue(line) then\n  local marker, life = read_marker(line)\n  if ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\n  if done == 1 then\nlocal spare, watchers = 500, nil\nlocal function notify(t, letter, ms)\n  local n = redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44),\n    letter and letter .. string.sub(t, 49) .. (ms or '') or '')\n  if type(n) ~= 'number' then return nil end\n  if n == 0 then return false end\n  watchers = watchers or redis.pcall('PUBLISH', 'redlock:wake:000000000000', '')\n  return n ~= watchers\nend\nlocal function stays(t, letter, ms)\n  if notify(t, letter, ms) ~= false then return true end\n  spare = redis.pcall('ZREM', line, t) == 1 and spare - 1 or -1\n  return false\nend\nlocal function alert_next(ms)\n  local live = 0\n  repeat\n    local before = spare\n    for _, t in ipairs(redis.pcall('ZRANGE', line, live, 1)) do\n      if spare > 0 and stays(t, 'n', (live + 1) * ms) then live = live + 1 end\n    end\n  until spare == before\nend\nlocal function pass_on(lock)\n  while spare > 0 do\n    local t = redis.pcall('ZPOPMIN', line)[1]\n    if not t then return end\n    local token, ms = string.sub(t, 1, 32), tonumber(string.sub(t, 45, 48))\n    if (t == ARGV[1] or notify(t, 'y')) and not redis.pcall('PSETEX', lock, ms, token).err then\n      alert_next(ms)\n      return token, ms\n    end\n    spare = spare - 1\n  end\nend\n    if pass_on(KEYS[1]) then done = 2 end\n  end\n  update_marker(line, marker, (marker ~= '' or not life) and '')\nend\nreturn was == 1 and done or 0\x00must be more than 0\x00a whole number above 0\x00it refuses writes without its replicas: bring them back or, if it never fails over to one, run CONFIG SET min-replicas-to-write 0\x00link->connecting.address > 0\x00cluster->names.count == 0\x00seed != 0\x00lists->nodes[0] != 0\x00,|/\x00:\\/\\/\x00:/\x00%cvoter3/\x00valkey://\x00unix://\x00valkeys://\x00; if that port uses TLS, write rediss://\x00name: contains ',', ';' or '|': list all Sentinels before the name, and begin any other node with redis://\x00expected NAME = VALUE, or else a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00URL of node %u: a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00valkey+cluster://\x00valkeys+cluster://\x00rediss+cluster://\x00scheme: expected redis://, rediss://, valkey://, valkeys:// or unix://, or else redis+sentinel:// or redis+cluster://\x00valkey+sentinel://\x00valkeys+sentinel://\x00rediss+sentinel://\x00redis+sentinel://\x00Acquires under way.\x00Connections that were closed or lost.\x001 if the node is connected and answering, and its votes count.\x00Commands sent.\x00Leases handed over within the client.\x00Commands not answered yet.\x00Lock objects.\x00Answers that were errors.\x001 if the node is believed to be able to grant locks.\x00Time from sending a command to receiving its answer.\x00Waits that timed out behind another owner.\x00Leases that the program gave up.\x00Attempts that failed, by reason.\x00Time that those acquires took.\x00Answers that came too late.\x00Leases that ended without a release.\x00Attempts to acquire a lease.\x00Lease extensions, by outcome.\x00Commands not answered in time.\x00Connections that became usable.\x00Leases acquired after a notification from a node.\x00Acquires that had to wait, by waiting method.\x00How long the oldest valid lease has been held.\x00Leases that are valid.\x00Leases acquired.\x00Releases that the node has not confirmed.\x00Releases that a node has not confirmed.\x00Answers, errors included.\x00Verbatim string 4 bytes of content type are missing or incorrectly encoded.\x000123456789abcdefABCDEF:.\x00127.\x00is set, but names no node: expected URL,URL,...\x00redlock-\x00--\x00?&;,\x00-_.:@+,\x00*append*\x00&redlock:wake:*\x00%.*s://***\x00 (old list: %zu of %zu, needs %zu; new list: %zu of %zu, needs %zu)\x00local suffix = string.sub(KEYS[1], #KEYS[1] - ARGV[1] + 1)\nlocal prefix = string.sub(KEYS[1], 1, #KEYS[1] - #suffix - #'redlock:incarnation')\nlocal function lease_id(value)\n  if value == 'redlock:shared' then return 'gggggggggggggggggggggggg' end\n  local is_token = type(value) == 'string' and #value == 32 and not string.find(value, '[^g-v]')\n  return is_token and string.sub(value, 1, 24) or nil\nend\nlocal function read_short(key)\n  local len = redis.pcall('STRLEN', key)\n  if type(len) == 'table' and not string.find(len.err, 'WRONGTYPE', 1, true) then\n    redis.call('STRLEN', key)\n  end\n  return (len == 32 or len == #'redlock:shared') and redis.call('GET', key) or nil\nend\nlocal function is_queue(queue)\n  local first = redis.pcall('ZRANGE', queue, 0, 0)[1] or ''\n  return #first == 64 and not string.find(string.sub(first, 1, 32), '[^g-v]')\nend\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal out, number = {}, 0\nlocal function tell(kind, ms, waiting, id)\n  out[#out + 1] = string.format('%d %s %.0f %d %s\\n', number, kind, ms, waiting, id)\nend\nlocal function count_waiting(line)\n  if not is_queue(line) then return 0 end\n  local rank = redis.pcall('ZRANK', line, redis.call('ZRANGE', line, -1, -1)[1])\n  return type(rank) == 'number' and rank + 1 or 0\nend\nlocal function tell_readers(key, waiting)\n  local set = redis.call('ZRANGE', key .. ':readers', -100, -1, 'WITHSCORES')\n  for i = 1, #set, 2 do\n    local id = lease_id(set[i]) or string.sub(redis.sha1hex(set[i]), 1, 24)\n    if set[i + 1] - now > 0 then tell('r', set[i + 1] - now, waiting, id) end\n  end\nend\nlocal function look(key)\n  local left = redis.call('PTTL', key)\n  if left == -2 then return end\n  local owner = read_short(key)\n  local id = left >= 0 and lease_id(owner)\n  if not id then return tell('o', 0, 0, string.rep('0', 24)) end\n  local waiting = count_waiting(key .. ':line')\n  tell(string.sub(owner, 25) == 'mustquit' and 'x'\n    or string.sub(owner, 27) == 'runiso' and 'v' or 'h', left, waiting, id)\n  if owner == 'redlock:shared' then tell_readers(key, waiting) end\nend\nlocal at = 1\nwhile at <= #ARGV[2] do\n  local len, first = string.match(ARGV[2], '^(%d+) ()', at)\n  at = first + len\n  look(prefix .. string.sub(ARGV[2], first, at - 1) .. suffix)\n  number = number + 1\nend\nreturn table.concat(out)\x00password: missing (user:password@host, or :password@host)\x00port: expected a number from 1 to 65535 (an IPv6 address goes in brackets)\x00 (if the old nodes are gone for good, restart this process with only the new ones)\x00certificate is from an unknown CA (%s)\x00%s (%s, process %s of %s)\x00 (a single remote server)\x00 (all nodes are needed until the restart guard is over)\x00 (to see its type, grant +type to the ACL user)\x00expected exactly one %s (and %% for a percent sign)\x00(null)\x00local suffix = string.sub(KEYS[1], #KEYS[1] - ARGV[1] + 1)\nlocal prefix = string.sub(KEYS[1], 1, #KEYS[1] - #suffix - #'redlock:incarnation')\nlocal function lease_id(value)\n  if value == 'redlock:shared' then return 'gggggggggggggggggggggggg' end\n  local is_token = type(value) == 'string' and #value == 32 and not string.find(value, '[^g-v]')\n  return is_token and string.sub(value, 1, 24) or nil\nend\nlocal function read_short(key)\n  local len = redis.pcall('STRLEN', key)\n  if type(len) == 'table' and not string.find(len.err, 'WRONGTYPE', 1, true) then\n    redis.call('STRLEN', key)\n  end\n  return (len == 32 or len == #'redlock:shared') and redis.call('GET', key) or nil\nend\nlocal function literal(text) return (string.gsub(text, '[%*%?%[%]\\\\]', '\\\\%0')) end\nlocal function scan(count, room)\n  local found = redis.call('SCAN', ARGV[2], 'MATCH', literal(prefix) .. '?*' .. literal(suffix),\n    'COUNT', count)\n  local out = {found[1] .. ' '}\n  for _, key in ipairs(found[2]) do\n    local id = lease_id(read_short(key))\n    if id and redis.call('PTTL', key) >= 0 then\n      local name = string.sub(key, #prefix + 1, #key - #suffix)\n      out[#out + 1], room = id .. #name .. ' ' .. name, room - #name\n      if room < 0 then return nil end\n    end\n  end\n  return table.concat(out)\nend\nreturn scan(1000, 1000000) or scan(10, math.huge)\x00token: not for readers (shared)\x00 (%zu of %zu needed)\x00replaced node, votes in %llu s (its address has passed to a server with other data)\x00!(c->flags & REDIS_IN_CALLBACK)\x00query: sentinel_username or sentinel_password is too long, or has a bad %-escape (write % as %25)\x00user: too long, or a bad %-escape (write % as %25)\x00password: too long, or a bad %-escape (write % as %25)\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function is_allowed(...)\n  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true\nend\nlocal function is_own_record(text)\n  return not text or type(text) == 'string'\n    and (string.find(text, '^%S*:%d+ %d') or string.find(text, '^evicted %S* %d+ %d+ %d+'))\nend\nlocal function find_run_id()\n  local info = is_allowed('INFO') and redis.pcall('INFO', 'server')\n  return type(info) == 'string' and string.match(info, '\\nrun_id:(%w+)')\nend\nlocal function make_up_run_id(identity, stored)\n  local uptime = tonumber(identity)\n  if not uptime then return string.sub(identity, 2) .. '~' end\n  local start = math.max(math.floor(now / 1e6) - uptime, 0)\n  local stored_start = tonumber(string.match(stored, '^(%x+)~$') or '', 16)\n  if stored_start and math.abs(stored_start - start) <= 2 then return stored end\n  return string.format('%08x~', start)\nend\nlocal function identify(stored)\n  if ARGV[1] ~= '' or ARGV[9] == '' then return ARGV[1] end\n  local is_real = string.find(stored, '[^~]$')\n  return find_run_id() or is_real and '' or make_up_run_id(ARGV[9], stored)\nend\nlocal function read_login(old)\n  local login = {run_id = identify(old.run_id or ''), synced = ARGV[2], loaded = ARGV[3],\n    promotion = ARGV[4], database = ARGV[6], evicted = ARGV[7]}\n  login.was_full = string.find(ARGV[8], 'f')\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  if string.find(ARGV[8], 'a') and old.synced == '1' and old.run_id == login.run_id then\n    login.synced, login.unsynced = '1', true\n  end\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function other_data(key)\n  return {err = \"OTHERDATA the key '\" .. key .. \"' holds other data\"}\nend\nlocal function is_other_than_lives(text)\n  if type(text) == 'table' then return string.find(text.err, 'WRONGTYPE', 1, true) end\n  return text and not string.find(text, '^%S* %d+ ')\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if not born and text ~= '' and text ~= 'redlock:trial' then\n    return other_data(KEYS[1])\n  end\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  if is_other_than_lives(text) then return other_data(KEYS[1] .. ':lives') end\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function was_swapped(login, lives)\n  local database = string.match(lives.first or '', '@(%d+)$')\n  return database and database ~= login.database\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id or old.run_id == '' and ARGV[1] == ''\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives) or was_swapped(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then\n    lives.first, lives.recent = login.life .. '@' .. login.database, {}\n  end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    if result.err then login.stale_born = old.born end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function read_evictions(login)\n  local key = KEYS[1] .. ':ran'\n  local text = is_allowed('GET', key) and redis.pcall('GET', key)\n  if type(text) ~= 'string' then text = '' end\n  local process, count, noticed, harmful = string.match(text, '^evicted (%S*) (%d+) (%d+) (%d+)$')\n  if not process then\n    process, count = string.match(text, '^(%S*):%d+' .. string.rep(' %d+', 10) .. ' (%d+)')\n  end\n  local is_counted = process and string.sub(process, 1, 8) == login.process\n  return {count = is_counted and count or '0', noticed = noticed or '0', harmful = harmful or '0'}\nend\nlocal function store_evictions(login, record)\n  local key = KEYS[1] .. ':ran'\n  local text = table.concat(\n    {'evicted', login.process, login.evicted, record.noticed, record.harmful}, ' ')\n  return is_allowed('GET', key) and is_allowed('SET', key, '')\n    and is_own_record(redis.pcall('GET', key)) and not redis.pcall('SET', key, text).err\nend\nlocal function forget_evictions(login)\n  local record = read_evictions(login)\n  if login.evicted ~= '' and (login.evicted ~= record.count or record.noticed ~= '0') then\n    store_evictions(login, {noticed = '0', harmful = '0'})\n  end\nend\nlocal function has_lost_data(login, old, lives, verdict)\n  local evictions = read_evictions(login)\n  local evicted = old.born and (evictions.harmful ~= '0' or evictions.count ~= login.evicted)\n  local reset_now = old.born and not verdict.kept\n  local reset_before = lives.count > #lives.recent\n  local deleted = not old.born and lives.usable and lives.text\n  return reset_now or reset_before or deleted or evicted and login.evicted ~= ''\nend\nlocal longest_lease, backdate_by = ARGV[10], ARGV[11]\nlocal old = read_incarnation()\nif old.err then return old end\nlocal login = read_login(old)\nif old.born and login.run_id == '' then return {old.born, shown, ''} end\nlocal lives = read_lives(old)\nif lives.err then return lives end\nlocal verdict = judge(login, old, lives)\nlocal promoted = promotion_differs(login, lives)\nadd_life(login, old, lives, verdict)\nif old.born and verdict.born + longest_lease <= now then return {'votes', shown, ''} end\nif promoted or has_lost_data(login, old, lives, verdict) then return {'used', shown, ''} end\nif backdate_by == '' then return {'new', shown, ''} end\nforget_evictions(login)\nreturn store(login, old, lives, string.format('%.0f', now - backdate_by))\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nlocal function is_queue(queue)\n  local first = redis.pcall('ZRANGE', queue, 0, 0)[1] or ''\n  return #first == 64 and not string.find(string.sub(first, 1, 32), '[^g-v]')\nend\nlocal function read_marker(queue)\n  local value = redis.pcall('GET', queue .. ':on')\n  if not value then return '' end\n  if value ~= '' and not tonumber(value) then return nil end\n  local life, own_life = redis.pcall('PTTL', queue), redis.pcall('PTTL', queue .. ':on')\n  local expires = type(life) == 'number' and math.min(life, own_life) >= 0\n  return expires and math.abs(life - own_life) < 250 and value or nil, tonumber(life)\nend\nlocal function update_marker(queue, marker, value)\n  local life = marker and redis.pcall('PTTL', queue)\n  if life == -2 then\n    redis.pcall('DEL', queue .. ':on')\n  elseif value and type(life) == 'number' and life > 0 then\n    redis.pcall('PSETEX', queue .. ':on', life, value)\n  end\nend\nlocal owner = redis.pcall('GET', KEYS[1])\nlocal left = redis.call('PTTL', KEYS[1])\nlocal function wait_for_other_type()\n  if not string.find(owner.err, 'WRONGTYPE', 1, true) then return owner end\n  return {0, left == -1 and '-1 0 1' or '-2 0 1'}\nend\nif type(owner) == 'table' then return wait_for_other_type() end\nlocal function is_other_data()\n  if is_queue(line) then return false end\n  local err = redis.pcall('ZRANGE', line, 0, 0).err\n  if err and not string.find(err, 'WRONGTYPE', 1, true) then redis.call('ZRANGE', line, 0, 0) end\n  return redis.call('PTTL', line) ~= -2\nend\nlocal function wait_without_queue()\n  local token = string.sub(ARGV[1], 1, 32)\n  if not owner then\n    redis.call('PSETEX', KEYS[1], string.sub(ARGV[1], 45, 48) + 0, token)\n  elseif owner ~= token and not (true and owner == 'redlock:shared') then\n    return {0, string.format('%.0f 0 1', left)}\n  end\n  return {1, ''}\nend\nif is_other_data() then return wait_without_queue() end\nlocal marker, life = read_marker(line)\nlife = math.max(life or redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nif marker then redis.call('PSETEX', line .. ':on', life, '') end\nlocal spare, watchers = 500, nil\nlocal function notify(t, letter, ms)\n  local n = redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44),\n    letter and letter .. string.sub(t, 49) .. (ms or '') or '')\n  if type(n) ~= 'number' then return nil end\n  if n == 0 then return false end\n  watchers = watchers or redis.pcall('PUBLISH', 'redlock:wake:000000000000', '')\n  return n ~= watchers\nend\nlocal function stays(t, letter, ms)\n  if notify(t, letter, ms) ~= false then return true end\n  spare = redis.pcall('ZREM', line, t) == 1 and spare - 1 or -1\n  return false\nend\nlocal function alert_next(ms)\n  local live = 0\n  repeat\n    local before = spare\n    for _, t in ipairs(redis.pcall('ZRANGE', line, live, 1)) do\n      if spare > 0 and stays(t, 'n', (live + 1) * ms) then live = live + 1 end\n    end\n  until spare == before\nend\nlocal function pass_on(lock)\n  while spare > 0 do\n    local t = redis.pcall('ZPOPMIN', line)[1]\n    if not t then return end\n    local token, ms = string.sub(t, 1, 32), tonumber(string.sub(t, 45, 48))\n    if (t == ARGV[1] or notify(t, 'y')) and not redis.pcall('PSETEX', lock, ms, token).err then\n      alert_next(ms)\n      return token, ms\n    end\n    spare = spare - 1\n  end\nend\nlocal function is_stalled()\n  local since, time = redis.call('ZRANGE', line, 0, 0, 'WITHSCORES')[2], redis.pcall('TIME')\n  return time.err or math.abs(time[1] * 1000000 + time[2] - since) >= 250000\nend\nlocal function sweep()\n  local ahead = tonumber(redis.pcall('ZRANK', line, ARGV[1]))\n  if not ahead or ahead == 0 or not is_stalled() then return ahead end\n  local at, live = ARGV[2] % ahead, 0\n  while live < math.min(2, ahead) and spare > 0 do\n    at = at % ahead\n    if stays(redis.call('ZRANGE', line, at, at)[1]) then\n      at, live = at + 1, live + 1\n    else\n      ahead = ahead - 1\n    end\n  end\n  return ahead\nend\nlocal position = owner and sweep()\nlocal function must_wait(is_foreign)\n  if spare == 0 then return {0, '1 0 0'} end\n  position = position or redis.call('ZRANK', line, ARGV[1]) or 0\n  return {0, string.format('%.0f %d %d', left, position, is_foreign and 1 or 0)}\nend\nlocal function is_generated(token) return #token == 32 and not string.find(token, '[^g-v]') end\nlocal function has_other_data()\n  local newest = redis.pcall('ZRANGE', set, -1, -1, 'WITHSCORES')\n  if newest.err then\n    return string.find(newest.err, 'WRONGTYPE', 1, true) or redis.call('ZRANGE', set, -1, -1)\n  end\n  if not newest[1] or is_generated(newest[1]) then return false end\n  local set_life, score = redis.call('PTTL', set), tonumber(newest[2]) or 0\n  if set_life < 0 or score < 1e12 then return true end\n  return score % 1 ~= 0.875\n    and (owner ~= 'redlock:shared' or math.abs(set_life - redis.call('PTTL', key)) >= 250)\nend\nlocal due = tonumber(marker or '')\nlocal function wait_beside_readers()\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal function is_reader(s) return s and string.sub(s, 57, 57) == 'r' end\nlocal function first_ticket(verify)\n  repeat\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s or not verify or is_reader(s) then return s end\n    if spare > 0 and stays(s, 'n', math.max(1, math.min(left, 9999999))) then return s end\n  until spare <= 0\nend\nlocal function call_readers(own)\n  local longest = 0\n  for _, s in ipairs(redis.pcall('ZRANGE', line, 0, 999)) do\n    if is_reader(s) and (s == own or spare > 0 and stays(s, 'y')) then\n      local token, ms = string.sub(s, 1, 32), string.sub(s, 45, 48) + 0\n      redis.call('ZADD', set, math.max(redis.call('ZSCORE', set, token) or 0, now + ms), token)\n      redis.pcall('ZREM', line, s)\n      longest = math.max(longest, ms)\n    end\n  end\n  if longest > 0 then alert_next(longest) end\nend\n  local overdue = due and due < now\n  local notified = overdue and due % 1 ~= 0 and first_ticket()\n  local first = first_ticket(overdue)\n  if overdue or not due then due = now + left + 1000 end\n  if notified and first == notified and not is_reader(first) then\n    redis.call('ZREM', line, first)\n    first = first_ticket()\n  elseif overdue then\n    due = due + 0.5\n  end\n  update_marker(line, marker, string.format('%.15g', due))\n  if is_reader(first) then\n    call_readers(ARGV[1])\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\n  end\n  if tonumber(redis.call('ZSCORE', set, string.sub(ARGV[1], 1, 32)) or 0) > now then\n    redis.call('ZREM', line, ARGV[1])\n    update_marker(line, marker)\n    return {1, ''}\n  end\n  position = nil\n  return must_wait(true)\nend\nif owner == 'redlock:shared' and not has_other_data() then return wait_beside_readers() end\nif not owner then\n  local token, ms = pass_on(KEYS[1])\n  owner, left = token, ms or left\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  update_marker(line, marker)\n  return {1, ''}\nend\nlocal function is_foreign()\n  return not marker or owner and owner ~= 'redlock:shared'\n    and (#owner ~= 32 or string.find(owner, '[^g-v]'))\nend\nreturn must_wait(is_foreign())\x00local line = KEYS[2]\nlocal function is_queue(queue)\n  local first = redis.pcall('ZRANGE', queue, 0, 0)[1] or ''\n  return #first == 64 and not string.find(string.sub(first, 1, 32), '[^g-v]')\nend\nlocal function read_marker(queue)\n  local value = redis.pcall('GET', queue .. ':on')\n  if not value then return '' end\n  if value ~= '' and not tonumber(value) then return nil end\n  local life, own_life = redis.pcall('PTTL', queue), redis.pcall('PTTL', queue .. ':on')\n  local expires = type(life) == 'number' and math.min(life, own_life) >= 0\n  return expires and math.abs(life - own_life) < 250 and value or nil, tonumber(life)\nend\nlocal function update_marker(queue, marker, value)\n  local life = marker and redis.pcall('PTTL', queue)\n  if life == -2 then\n    redis.pcall('DEL', queue .. ':on')\n  elseif value and type(life) == 'number' and life > 0 then\n    redis.pcall('PSETEX', queue .. ':on', life, value)\n  end\nend\nlocal owner = redis.pcall('GET', KEYS[1])\nlocal left = redis.call('PTTL', KEYS[1])\nlocal function wait_for_other_type()\n  if not string.find(owner.err, 'WRONGTYPE', 1, true) then return owner end\n  return {0, left == -1 and '-1 0 1' or '-2 0 1'}\nend\nif type(owner) == 'table' then return wait_for_other_type() end\nlocal function is_other_data()\n  if is_queue(line) then return false end\n  local err = redis.pcall('ZRANGE', line, 0, 0).err\n  if err and not string.find(err, 'WRONGTYPE', 1, true) then redis.call('ZRANGE', line, 0, 0) end\n  return redis.call('PTTL', line) ~= -2\nend\nlocal function wait_without_queue()\n  local token = string.sub(ARGV[1], 1, 32)\n  if not owner then\n    redis.call('PSETEX', KEYS[1], string.sub(ARGV[1], 45, 48) + 0, token)\n  elseif owner ~= token and not (false and owner == 'redlock:shared') then\n    return {0, string.format('%.0f 0 1', left)}\n  end\n  return {1, ''}\nend\nif is_other_data() then return wait_without_queue() end\nlocal marker, life = read_marker(line)\nlife = math.max(life or redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nif marker then redis.call('PSETEX', line .. ':on', life, '') end\nlocal spare, watchers = 500, nil\nlocal function notify(t, letter, ms)\n  local n = redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44),\n    letter and letter .. string.sub(t, 49) .. (ms or '') or '')\n  if type(n) ~= 'number' then return nil end\n  if n == 0 then return false end\n  watchers = watchers or redis.pcall('PUBLISH', 'redlock:wake:000000000000', '')\n  return n ~= watchers\nend\nlocal function stays(t, letter, ms)\n  if notify(t, letter, ms) ~= false then return true end\n  spare = redis.pcall('ZREM', line, t) == 1 and spare - 1 or -1\n  return false\nend\nlocal function alert_next(ms)\n  local live = 0\n  repeat\n    local before = spare\n    for _, t in ipairs(redis.pcall('ZRANGE', line, live, 1)) do\n      if spare > 0 and stays(t, 'n', (live + 1) * ms) then live = live + 1 end\n    end\n  until spare == before\nend\nlocal function pass_on(lock)\n  while spare > 0 do\n    local t = redis.pcall('ZPOPMIN', line)[1]\n    if not t then return end\n    local token, ms = string.sub(t, 1, 32), tonumber(string.sub(t, 45, 48))\n    if (t == ARGV[1] or notify(t, 'y')) and not redis.pcall('PSETEX', lock, ms, token).err then\n      alert_next(ms)\n      return token, ms\n    end\n    spare = spare - 1\n  end\nend\nlocal function is_stalled()\n  local since, time = redis.call('ZRANGE', line, 0, 0, 'WITHSCORES')[2], redis.pcall('TIME')\n  return time.err or math.abs(time[1] * 1000000 + time[2] - since) >= 250000\nend\nlocal function sweep()\n  local ahead = tonumber(redis.pcall('ZRANK', line, ARGV[1]))\n  if not ahead or ahead == 0 or not is_stalled() then return ahead end\n  local at, live = ARGV[2] % ahead, 0\n  while live < math.min(2, ahead) and spare > 0 do\n    at = at % ahead\n    if stays(redis.call('ZRANGE', line, at, at)[1]) then\n      at, live = at + 1, live + 1\n    else\n      ahead = ahead - 1\n    end\n  end\n  return ahead\nend\nlocal position = owner and sweep()\nlocal function must_wait(is_foreign)\n  if spare == 0 then return {0, '1 0 0'} end\n  position = position or redis.call('ZRANK', line, ARGV[1]) or 0\n  return {0, string.format('%.0f %d %d', left, position, is_foreign and 1 or 0)}\nend\nif not owner then\n  local token, ms = pass_on(KEYS[1])\n  owner, left = token, ms or left\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  update_marker(line, marker)\n  return {1, ''}\nend\nlocal function is_foreign()\n  return not marker or owner and owner ~= 'redlock:shared'\n    and (#owner ~= 32 or string.find(owner, '[^g-v]'))\nend\nreturn must_wait(is_foreign())\x00%s, %s:%d, %s()\x00created by the parent process: create a client after fork() or daemon()\x00its thread exited without calling redlock_mutex_unlock()\x00; %u not shown (see 'redlock status')\x00local function is_queue(queue)\n  local first = redis.pcall('ZRANGE', queue, 0, 0)[1] or ''\n  return #first == 64 and not string.find(string.sub(first, 1, 32), '[^g-v]')\nend\nlocal function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  if string.sub(key, -5) == ':line' and is_queue(key) then\n    return 'redlock:queue', 'queue'\n  end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal out, queue, readers = {}, {}, 0\nlocal function tell(kind, number, ms, token)\n  local ours = #token == 32 and not string.find(token, '[^g-v]')\n  local head = string.sub(token, 1, ours and 16 or math.min(8, math.floor(#token / 2)))\n  out[#out + 1] = string.format('%s %d %.0f %s %s', kind, number, ms,\n    string.sub(redis.sha1hex(token), 1, 8), (string.gsub(head, '[^!-~]', '?')))\nend\nlocal function look(kind, number, key)\n  local owner = owner_of(key)\n  if type(owner) ~= 'string' or owner == 'redlock:queue' then return owner end\n  local line = redis.pcall('ZRANGE', key .. ':line', 0, 999, 'WITHSCORES')\n  if #line > #queue and is_queue(key .. ':line') then queue = line end\n  if owner ~= 'redlock:shared' then tell(kind, number, redis.call('PTTL', key), owner) end\n  return owner\nend\nlocal key = KEYS[1]\nlocal owner = look('h', 0, key)\nif type(owner) == 'table' then return owner end\nif owner == 'redlock:shared' then\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\n  local set = redis.call('ZRANGE', key .. ':readers', 0, 999, 'WITHSCORES')\n  for i = 1, #set, 2 do\n    if set[i + 1] - now > 0 then\n      readers = readers + 1\n      if readers <= 100 then tell('r', 0, set[i + 1] - now, set[i]) end\n    end\n  end\nend\nlocal at = #key - ARGV[1]\nlocal name, tail, permits = string.sub(key, 1, at) .. '#', string.sub(key, at + 1), {}\nfor i = 0, 63 do permits[i + 1] = name .. i .. tail end\nlocal may = redis.acl_check_cmd\nmay = may and select(2, pcall(may, 'EXISTS', unpack(permits))) == true\nif not may or redis.pcall('EXISTS', unpack(permits)) ~= 0 then\n  for i = 0, 63 do look('p', i, permits[i + 1]) end\nend\nfor i = 1, math.min(#queue, 200), 2 do tell('w', 0, queue[i + 1], string.sub(queue[i], 1, 32)) end\nout[#out + 1] = string.format('n %d %d', readers, #queue / 2)\nreturn table.concat(out, '\\n')\x00expected nodes on both sides of '|'\x00all locks must be in one slot of the Cluster: remove the braces from the key format, or put a fixed hash tag before the name, as in '{locks}%s'\x00grant its ACL user access to the key, or give all clients a key format with a prefix that the user may access, such as 'app:%s'\x00is not a master: its role is '%s'\x00NOPERM this user has no permissions to run the 'hello'\x00'eval'\x00wait for the failover or the migration to finish; if none is under way, run 'redis-cli --cluster check'\x00'accept' or 'refuse'\x00'tell', 'refuse' or 'ignore'\x00the key '%s' is the queue of another lock, so it cannot be locked while clients wait for that one; use a name that does not end in ':line'\x00'on', 'off' or 'durable'\x00'evalsha'\x00host: '[' without ']'\x00host: text after ']'\x00find the holder with 'redlock status NAME'\x00user: missing before '@'\x00name: contains '&' or '=': begin the parameters with '?'\x00,|[]\"'\x00 \t\r\n;|&+\\\"'\x00lock '\x00the '\x00-_.:/[]@%\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:%\x00:@/?#\x00:/?#\x00,/?#\x00&#\x00\"\\x%02x\"\x00\"\\t\"\x00!rlk_is_elsewhere(lock->client) && \"from a thread other than the event loop's\"\x00\"\\r\"\x00\"\\n\"\x00!client->closing.gone && \"this client was already closed\"\x00!(lock->is_permit ? rlk_permit_of(lock)->freed : lock->core.freed) && \"this lock was already freed\"\x00\"\\%c\"\x00\"%c\"\x00\"\\b\"\x00\"\\a\"\x00\\\"\x00=\"\x00} \x00,;| \x000%u \x00%s %u \x00at the announced address \x00 has no \x00 of \x00has the type \x00 and \x00or restarted \x00ERR \x00-----BEGIN \x00MOVED \x00; \x00its user's ACL rule db= does not list database %u: \x00line %u: \x00. Next: \x00no credentials: \x00CLUSTER FORGET on all the others, for each of these IDs: \x00needs %s: \x00lacks the permission %s: \x00warning: \x00, cannot vote: \x00the slot of the locks is unavailable: \x00...': \x00, \x00%llu.%06llu\n\x00%llu\n\x00# HELP redlock_%s %s\n# TYPE redlock_%s %s\n\x00:\n\x00Support for formatting long double values is currently disabled.\nTo enable it, add -lc-printscan-long-double to the link command.\n\x00,;| \n\x00*3\r\n$4\r\nINFO\r\n$11\r\nreplication\r\n$5\r\nstats\r\n\x00*2\r\n$4\r\nINFO\r\n$5\r\nstats\r\n\x00*2\r\n$4\r\nINFO\r\n$6\r\nserver\r\n\x00*2\r\n$4\r\nINFO\r\n$11\r\nreplication\r\n\x00*5\r\n$6\r\nCONFIG\r\n$3\r\nGET\r\n$10\r\nappendonly\r\n$11\r\nappendfsync\r\n$25\r\nno-appendfsync-on-rewrite\r\n\x00+OK\r\n\x00*1\r\n$4\r\nTIME\r\n\x00*3\r\n$6\r\nCONFIG\r\n$3\r\nGET\r\n$8\r\n*append*\r\n\x00 \t\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x05\x00\x00\x00\t\x00\x00\x00\x11\x00\x00\x00\xff\xff\xff\xff\xfd\xff\xff\xff\xfb\xff\xff\xff\xf7\xff\xff\xff\xef\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00-\xa0\x00\x00\x01\x00\x00\x00a\xe5\x00\x00Y\xa3\x00\x00\x00\x00\x00\x00ͦ\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00(\xe5\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x95\xa3\x00\x00\x8c\xf0\x00\x00\x00\x00\x00\x00\x9f\x10\x01\x00\x88&\x01\x00\x00\x00\x00\x00\xfd\xee\x00\x00\x8e'\x01\x00\x00\x00\x00\x00R\x11\x01\x00\xc0&\x01\x00\x01\x00\x00\x00!\x00\x00\x00\"\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00/\x00\x00\x000\x00\x00\x001\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00/\x00\x00\x000\x00\x00\x001\x00\x00\x002\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ghijklmnopqrstuv\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00B\x00\x00\x00\xb3\x15\x01\x00A\x00\x00\x00ٵ\x00\x004\x00\x00\x00\x02\xb6\x00\x00A\x00\x00\x00O\xe0\x00\x00\b\x00\x00\x00§\x00\x00\t\x00\x00\x00\x02\x00\x01\x00\v\x00\x00\x00\xad\x9f\x00\x00\v\x00\x00\x00\x88\x9f\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00\xaf\xe5\x00\x00]\xd9\x00\x00\xc7\\\x01\x00\b\x00\x00\x00z\xe6\x00\x00]\xd9\x00\x00\xf9_\x01\x00\x10\x00\x00\x00\x16\xe6\x00\x00]\xd9\x00\x00%]\x01\x00\x18\x00\x00\x00\x9b\xe5\x00\x00]\xd9\x00\x00\xb1^\x01\x00 \x00\x00\x00b\xe6\x00\x00]\xd9\x00\x005^\x01\x00(\x00\x00\x00\x02\xe6\x00\x00]\xd9\x00\x00\xd0^\x01\x000\x00\x00\x00\xeb\xe5\x00\x00]\xd9\x00\x00b\\\x01\x008\x00\x00\x00k\xa7\x00\x00~\x04\x01\x00\xfc\\\x01\x00@\x00\x00\x00ܭ\x00\x00~\x04\x01\x00\xa7_\x01\x00H\x00\x00\x00no such setting: the settings are \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x006\x00\x00\x007\x00\x00\x00\x01\x00\x00\x00out of memory\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the master has changed since the login\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the server has changed since the login\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00another server has answered on the same connection: a proxy has hidden a restart or a failover, or spreads commands over several servers\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00a server with another ID answers at this address\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00out of memory\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the master has changed since the login\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the group has a new master\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer in time\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00its group has not confirmed this master lately\x00\x00\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x000\xde\x01\x00.\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer; connecting again\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x01\x00\x00\x00L\x00\x00\x00M\x00\x00\x00WRONGTYPE\x00\x00\x00\xfc\x00\xfb\xf9\xfb\xf7\xfa\xfd\xfa\xef\x00\x00\x00\x00\x00\x00U\x00\x00\x00V\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00e\x00\x00\x00f\x00\x00\x00g\x00\x00\x00o\x00\x00\x00p\x00\x00\x00q\x00\x00\x00r\x00\x00\x00s\x00\x00\x00\xfa\xff\xff\xff\xfb\xff\xff\xff\xfa\xff\xff\xff\x82\x00\x00\x00\x83\x00\x00\x00\x84\x00\x00\x00\x00\x00\x00\x00\x85\x00\x00\x00\x01\x00\x00\x00connection lost: the server answers only on other connections\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too long for a user and a password: each must be shorter than 64 KiB\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00start time unknown: it cannot vote for a fencing token\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\r\x01\x00\x05%\x01\x00\x9a\x9b\x00\x00\xa5\x9b\x00\x00'\xcc\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\t\x00\x00\x00\x1a\x00\x00\x00\v\x00\x00\x00\x1a\x00\x00\x00\x1a\x00\x00\x00\x1a\x00\x00\x00\x19\x00\x00\x00\f\x00\x00\x00\x0e\x00\x00\x00\f\x00\x00\x00\x1a\x00\x00\x00\x0f\x00\x00\x00\r\x00\x00\x00_\xe3\x00\x00_\xe3\x00\x00\x11\xe7\x00\x00\xf1*\x01\x00\x87\x19\x01\x00\x994\x01\x00` \x00\x00\x87\x00\x00\x00\x88\x00\x00\x00\x89\x00\x00\x00\x8a\x00\x00\x00\x8b\x00\x00\x00\x8c\x00\x00\x00\xe1\x17\x00\x00j$\x00\x00_$\x00\x00\x02\xd9\x00\x00\xee9\x01\x00>9\x01\x00\x94\x00\x00\x00\x95\x00\x00\x00\x96\x00\x00\x00\x00\x00\x00\x00\x92\x00\x00\x00\x01\x00\x00\x00cannot send: out of memory, or closing\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x003\xe9\x00\x00Y\xd3\x01\x00\x00\x00\x00\x00\xfc\xe4\x00\x00Q\x10\x01\x00\x00\x00\x00\x00\xfc\xe4\x00\x00V\xd9\x00\x00\x01\x00\x00\x00\xfc\xe4\x00\x00\x92\x00\x01\x00\x01\x00\x00\x00\xfc\xe4\x00\x00\xb9\xb5\x00\x00\x01\x00\x00\x00\x02\xd9\x00\x00ٿ\x00\x00\x00\x00\x00\x00\a\x00\x00\x00cannot resolve the name: no answer from DNS yet\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too many connections to list\x00\x00\x00\x00\n\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x82\x00\x00\x00\xad\x00\x00\x00\xae\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*1\r\n$4\r\nPING\r\n\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00(#\x01\x00\x15\x00\x00\x00\x02+\x01\x00\x17\x00\x00\x00f&\x01\x00\x19\x00\x00\x00\xdb*\x01\x00\x19\x00\x00\x00\b\x1d\x01\x00\x1f\x00\x00\x00\x84%\x01\x00\x1f\x00\x00\x00s,\x01\x00'\x00\x00\x00\xf2\x1c\x01\x00(\x00\x00\x00\x8f,\x01\x00)\x00\x00\x00m&\x01\x00*\x00\x00\x00\a$\x01\x00+\x00\x00\x00\xe9\"\x01\x00/\x00\x00\x00\x113\x01\x000\x00\x00\x00\xf3*\x01\x00-\x00\x00\x00\x8f%\x01\x00-\x00\x00\x00x%\x01\x00-\x00\x00\x00\x9b,\x01\x00,\x00\x00\x00\xa44\x01\x00E\x00\x00\x00\x06\r\x01\x00\x1c\x00\x00\x00\xfb\xe3\x00\x00\x1c\x00\x00\x00\x9c\x06\x01\x00\x13\x00\x00\x00\xb6\xad\x00\x00\x14\x00\x00\x00\n\t\x01\x00\x16\x00\x00\x00%\xa8\x00\x00\x18\x00\x00\x00z\b\x01\x00\x18\x00\x00\x00h\x06\x01\x00.\x00\x00\x00\xbe\x04\x01\x00\x1d\x00\x00\x00\x96\x99\x00\x000\x00\x00\x00\xe3\xde\x00\x00-\x00\x00\x00w\x06\x01\x00-\x00\x00\x00\"\x06\x01\x00-\x00\x00\x00\x12\xca\x00\x00\n\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00#\xe5\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xaf\xf1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\xfc\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb8\xf1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfc\xff\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\xfc\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00 \xa8\x00\x00\xc9\xe4\x00\x00\xb8\xf1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00 \xa8\x00\x00\x00\x00\x00\x00\xfc\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00\x00\x00\x00\x00\xfc\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfc\xff\x00\x00\x00\x00\x00\x00\xb6\x04\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb6\x04\x01\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x92\x9b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\xd4\x15\x01\x00\xb8\xf1\x00\x00\x92\x9b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb6\x04\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb6\x04\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x91\xe7\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1b\xe4\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x92\x9b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\xb8\xf1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x94\xa8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\xa8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xaf\xf1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00#\xe5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb6\x04\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfc\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8c\xf1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\xf1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd4\x15\x01\x00\x9d\xf1\x00\x00\x00\x00\x00\x00 \xa8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb6\x04\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe3\xab\x00\x00\xe3\xab\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb6\x04\x01\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x92\x9b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\xd4\x15\x01\x00\xb8\xf1\x00\x00\x92\x9b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb6\x04\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb6\x04\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x91\xe7\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb6\x04\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfc\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8c\xf1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1b\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb6\x04\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe3\xab\x00\x00\xe3\xab\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\xf1\x00\x00\x1b\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1b\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb6\x04\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfc\xff\x00\x00\x00\x00\x00\x00\x95\xf1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9d\xf1\x00\x00\xd4\x15\x01\x00\x00\x00\x00\x00\xb6\x04\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe3\xab\x00\x00\xe3\xab\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb6\x04\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfc\xff\x00\x00\x00\x00\x00\x00\x9d\xf1\x00\x00\x1b\xe4\x00\x00\x00\x00\x00\x00\xb6\x04\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe3\xab\x00\x00\xe3\xab\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00#\xe5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\xfc\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00\x00\x00\x00\x000\xe2\x00\x00\x11\xe3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00\x00\x00\x00\x00\xfc\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00 \xa8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\xb8\xf1\x00\x00 \xa8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00#\xe5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00#\xe5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000\xe2\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11\xe3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000\xe2\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfc\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb6\x04\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb6\x04\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00#\xe5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb8\xf1\x00\x00 \xa8\x00\x00\x00\x00\x00\x00R\xf4\x00\x00`\x19\x01\x00\x90\xe6\x01\x00\x04\x00\x00\x00D=\x01\x00-\x17\x01\x00\xa0\xe6\x01\x00\x11\x00\x00\x00\xf5\x8e\x00\x00E\b\x01\x00\xe4\xe6\x01\x00&\x00\x00\x0062\x00\x00_\x1a\x01\x00|\xe7\x01\x002\x00\x00\x00/\x04\x00\x00\xda\x15\x01\x00D\xe8\x01\x00\x02\x00\x00\x00\xeb\x17\x00\x00\xc47\x01\x00L\xe8\x01\x00\x17\x00\x00\x00\x1b\xc1\x01\x00\x8f8\x01\x00\xa8\xe8\x01\x00%\x00\x00\x00@\xae\x01\x00\x96\xed\x00\x00<\xe9\x01\x00s\x00\x00\x00\xb1\x89\x00\x00D\xed\x00\x00\b\xeb\x01\x00\x1e\x00\x00\x00\xe2r\x00\x00\xbf\xed\x00\x00\x80\xeb\x01\x00\v\x00\x00\x00D@\x01\x00f8\x01\x00\xac\xeb\x01\x00\n\x00\x00\x00_\xcb\x00\x008\x18\x01\x00\xd4\xeb\x01\x00\x1d\x00\x00\x00\xa0t\x00\x00\x1c7\x01\x00H\xec\x01\x00\x84\x00\x00\x00\xb4\x91\x01\x00\xbc8\x01\x00X\xee\x01\x00\xb4\x00\x00\x00\x8dA\x01\x00r7\x01\x00(\xf1\x01\x00\"\x00\x00\x00@H\x01\x00nG\x01\x00\xb0\xf1\x01\x00>\x00\x00\x00\xe5\t\x01\x00a\x18\x01\x00\xa8\xf2\x01\x00\t\x00\x00\x00\xc2r\x01\x00m\xed\x00\x00\xcc\xf2\x01\x002\x00\x00\x00\xba!\x00\x00=8\x01\x00\x94\xf3\x01\x00\v\x00\x00\x00@\x1c\x00\x00\x97G\x01\x00\xc0\xf3\x01\x00\x1e\x00\x00\x00%:\x01\x00\x148\x01\x008\xf4\x01\x00\x12\x00\x00\x008\xf3\x00\x00\xfc9\x01\x00\x80\xf4\x01\x00\f\x00\x00\x00E\xca\x00\x00\xe8\xed\x00\x00\xb0\xf4\x01\x00%\x00\x00\x00\x15l\x01\x00\x9b7\x01\x00D\xf5\x01\x00\x17\x00\x00\x00.a\x01\x00\xe58\x01\x00\xa0\xf5\x01\x00'\x00\x00\x00u$\x00\x00V\x17\x01\x00<\xf6\x01\x00X\x00\x00\x00an error without a message\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00, with args beginning with\x00run the '\x00user_script:\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc4\x00\x00\x00\xc5\x00\x00\x00\xc6\x00\x00\x00\xc7\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00L[\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00sY\x01\x00\x01\x00\x00\x00\x00\x00\x00\x007Y\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00IY\x01\x00\x01\x00\x00\x00\x00\x00\x00\x00AY\x01\x00\x02\x00\x00\x00\x00\x00\x00\x00<\\\x01\x00\x00\x00\x00\x00\x01\x00\x00\x00)\\\x01\x00\x01\x00\x00\x00\x01\x00\x00\x00\xf1[\x01\x00\x00\x00\x00\x00\x02\x00\x00\x00z[\x01\x00\x01\x00\x00\x00\x02\x00\x00\x00\x02\\\x01\x00\x00\x00\x00\x00\x01\x00\x00\x00\x15\\\x01\x00\x01\x00\x00\x00\x01\x00\x00\x00U[\x01\x00\x00\x00\x00\x00\x02\x00\x00\x00g[\x01\x00\x01\x00\x00\x00\x02\x00\x00\x00password=\x00\x00\x00Y\xd3\x01\x00\x00\x00\x00\x00\x10\x00\x00\x00@\x00\x00\x00 \x00\x00\x00@\x00\x00\x00@\x00\x00\x00\x10\x00\x00\x00@\x00\x00\x00@\x00\x00\x00@\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00expected a duration: 500ms, 10s, 1m30s, 2h, 1d or plain seconds\x00the duration is too long\x00\x00\x00\x00\x00\x00\x00\x00k\xb5\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\xf4\xc9\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x004\x18\x01\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\xde\t\x01\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\xc7\xe4\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\x97\xe1\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00C\xef\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x000\xeb\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00\xf6\xc9\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00\xe5\x17\x01\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\x86\x9b\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00:... (a URL, not a path)\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00password=\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf2(\x01\x00.)\x01\x00\xb5\x99\x00\x00c\xff\x00\x00\x1a\xe3\x00\x00\xae\xd8\x00\x00\x0f\xa4\x00\x00H\xa4\x00\x00\xc1\xf1\x00\x00\xea\x9f\x00\x00y\xb5\x00\x00:\x99\x00\x00K\x9e\x00\x00\xb64\x01\x00S\xf0\x00\x00\x9d\xff\x00\x00\x85\xe0\x00\x00o(\x01\x00\x17\xb3\x00\x00E\x02\x01\x00\x81\x02\x01\x00\xb1\x1d\x01\x00\x8e)\x01\x00+$\x01\x00\x85\xcb\x01\x00\x91\xb1\x00\x00\xe6\xa6\x00\x00\xb0)\x01\x00$*\x01\x00\x13*\x01\x00\x03\x16\x01\x00O\x0f\x01\x00\xe6\x98\x00\x00\xf9\xdc\x00\x00\xa6\xb0\x00\x00&\x98\x00\x00\x92\xb2\x00\x00\x8d\x19\x01\x00ţ\x00\x002\xeb\x00\x00#\x96\x00\x00HX\x01\x00\x00\x00\x00\x00\x16\r\x01\x00e)\x01\x00N\r\x01\x00N\r\x01\x00N\r\x01\x00N\r\x01\x00\xbf\x9a\x00\x00\xbf\x9a\x00\x00\xbf\x9a\x00\x00\xbf\x9a\x00\x00\xa2\x9a\x00\x00\x89\xd6\x00\x00\xbc\r\x01\x00K\xb1\x00\x00\xe2\xd7\x00\x00g\xda\x00\x00e\xcc\x01\x00\xbf\x9a\x00\x00\xf0\xb7\x00\x00C\xdc\x00\x00\xe5\xdf\x00\x00\x90\xac\x00\x00\f\xb2\x00\x00\x15\a\x01\x00\xe4\xe7\x00\x00REDLOCK_NODES\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Y\xa9\x00\x00d\xa9\x00\x00\x05\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x007\x01\x01\x00\x88\x1a\x01\x00\x06\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x18\x01\x01\x00$\xa0\x00\x00\x06\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\v\x01\x01\x002\x99\x00\x00\x06\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00&\x01\x01\x00v\x01\x01\x00\a\x00\x00\x00p\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\xb4\x00\x00\xdb\xe4\x00\x00\x01\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00)H\x01\x00\x01\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x06\xb4\x00\x00\xdf\xe4\x00\x00\x02\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\xf1\xb3\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ó\x00\x00T\x9d\x00\x00\x02\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00z\x00\x01\x00\x00\x00\x00\x00\x05\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf3\xf0\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe8\xe3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\x11H\x01\x00\x00\x00\x00\x00 \xa1\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe5\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00E7\x01\x00\x00\x00\x00\x00c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ӳ\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00p\xb3\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x81\xb3\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe0\xb3\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00\x8e\xb3\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9f\xb3\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb0\xb3\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x000=\x01\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00]\xa7\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x000=\x01\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb0\x9b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\\\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9f\t\x01\x00\x00\x00\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\xd7\xee\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x8e\xe1\x00\x00@\xed\x00\x00\x91\x03\x01\x00\x00\x00\x00\x00}\x03\x01\x00\x8a\xcd\x01\x00\x16\x05\x01\x00&\x05\x01\x00\x03\x00\x00\x00T\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Է\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00X\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00}\xb0\x00\x00\x95\xb0\x00\x00\x03\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa7\xa0\x00\x00\x85\xf0\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00r\xf0\x00\x00\xcd\xcc\x01\x00e\xb0\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x80\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\b\xea\x00\x00\b\xea\x00\x00\x04\x00\x00\x00|\x00\x00\x00\x04\x00\x00\x00\xb4\xee\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\xee\xe4\x00\x00\x85\xf0\x00\x00x\xf1\x00\x00\x00\x00\x00\x00_\xf1\x00\x00\xe2\xcc\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10'\x00\x00`\xea\x00\x00\x10'\x00\x00\x00\x00\x00\x00\xd0\a\x00\x00\x14\x00\x00\x00\x05\x00\x00\x00\xfa\x00\x00\x002\x00\x00\x00\x88\x13\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\xc3\xc9\x00\x00\x98\xe7\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x87\xde\x00\x00\x03\xb7\x00\x00\x18\xf1\x00\x009\xee\x00\x00@\xed\x00\x00\x8e\xe1\x00\x00\x1eY\x01\x00lG\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789ABCDEF\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbd\xf2\x00\x00J\x11\x01\x00=\x10\x01\x00\xd3\xeb\x00\x00\x1b\xca\x00\x00\xb8\x9d\x00\x00Y\x04\x01\x00\xc6\x0f\x01\x00\x9b4\x01\x00.,\x01\x00M3\x01\x00\xbc3\x01\x00\x903\x01\x00\xf7\x1c\x01\x00\x173\x01\x00,3\x01\x00`3\x01\x000\x1d\x01\x00<3\x01\x00\x1e\x1d\x01\x00\x9c%\x01\x00\x033\x01\x00\xe9\x1c\x01\x00q&\x01\x00\xdf*\x01\x00\xf7*\x01\x00\xb7\x19\x01\x00\xd1&\x01\x00\xbc\xc0\x01\x00S\xc1\x00\x00t\xc0\x01\x008\xe2\x00\x00\xfc\xaf\x00\x00\x18\x12\x01\x00\x8a\x13\x01\x00\x1e\xf1\x00\x00\x17\x10\x01\x00\x8e\x9d\x00\x00X\xef\x00\x00\xe3\xda\x00\x00A\x9a\x00\x00h\x96\x00\x00\r\xa1\x00\x00\x8e\xe7\x00\x00ƪ\x00\x00\x03\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00s\x03\x01\x00\x03\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00W\x03\x01\x00\x03\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00L\x03\x01\x00\x03\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00c\x03\x01\x00\x03\x00\x00\x00p\x00\x00\x00\x04\x00\x00\x00\xe3\xe4\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\xdf\xe4\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00p\x9d\x00\x00\x01\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\xec\x00\x01\x00\x03\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\xf3\xf0\x00\x00\x03\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\xf2\xe3\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\xfa\xa2\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00\xd7\xe1\x00\x00\x00\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00\xb9\x9b\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\xe0\xe1\x00\x00\x00\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00\u009b\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00a\x9d\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00z\xa7\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00ϛ\x00\x00\x00\x00\x00\x00\\\x00\x00\x00\x04\x00\x00\x00\x9f\t\x01\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\xad\x05\x01\x00\x02\x00\x00\x00T\x00\x00\x00\x04\x00\x00\x00\xe3\xb7\x00\x00\x02\x00\x00\x00X\x00\x00\x00\x01\x00\x00\x005\xb1\x00\x00\x02\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\x1f\xb1\x00\x00\x02\x00\x00\x00\x80\x00\x00\x00\x04\x00\x00\x00\b\xea\x00\x00\x04\x00\x00\x00|\x00\x00\x00\x04\x00\x00\x00u\xb5\x00\x00\x02\x00\x00\x00\x9b\x00\x00\x00\x01\x00\x00\x00͵\x00\x00\x05\x00\x00\x00\x98\x00\x00\x00\x01\x00\x00\x003\b\x01\x00\x05\x00\x00\x00\x99\x00\x00\x00\x01\x00\x00\x00\x80\xe3\x00\x00\x05\x00\x00\x00\x9a\x00\x00\x00\x01\x00\x00\x00\x85\xa3\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\b\x00\x00\x00\xdf\xe4\x00\x00\x01\x00\x00\x00\xa4\x00\x00\x00\x04\x00\x00\x00\x13\xe7\x00\x00\x01\x00\x00\x00\xa8\x00\x00\x00\x04\x00\x00\x00\xbe\x0f\x01\x00\x01\x00\x00\x00\xb0\x00\x00\x00\b\x00\x00\x00\x05\x9c\x00\x00\x02\x00\x00\x00\xb8\x00\x00\x00\x04\x00\x00\x00o\a\x01\x00\x02\x00\x00\x00\xbc\x00\x00\x00\x01\x00\x00\x00o\xe2\x00\x00\x03\x00\x00\x00\xc8\x00\x00\x00\x04\x00\x00\x00\r\x13\x01\x00\x02\x00\x00\x00\xdc\x00\x00\x00\x01\x00\x00\x00B\x10\x01\x00\x02\x00\x00\x00\xe9\x00\x00\x00\x01\x00\x00\x00\x8a\xa3\x00\x00\x01\x00\x00\x00\xf0\x00\x00\x00\b\x00\x00\x00ԭ\x00\x00\x01\x00\x00\x00\xc0\x00\x00\x00\x04\x00\x00\x00\x1f\xf2\x00\x00\x00\x00\x00\x00\xc4\x00\x00\x00\x04\x00\x00\x00\xa8\xeb\x00\x00\x05\x00\x00\x00\b\x01\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00`\x00\x00\x00 \x00\x00\x00@\x00\x00\x00\x80\x00\x00\x00\xc0\x00\x00\x00\xc0\x00\x00\x00\xa0\x00\x00Success\x00Illegal byte sequence\x00Domain error\x00Result not representable\x00Not a tty\x00Permission denied\x00Operation not permitted\x00No such file or directory\x00No such process\x00File exists\x00Value too large for data type\x00No space left on device\x00Out of memory\x00Resource busy\x00Interrupted system call\x00Resource temporarily unavailable\x00Invalid seek\x00Cross-device link\x00Read-only file system\x00Directory not empty\x00Connection reset by peer\x00Operation timed out\x00Connection refused\x00Host is unreachable\x00Address in use\x00Broken pipe\x00I/O error\x00No such device or address\x00No such device\x00Not a directory\x00Is a directory\x00Text file busy\x00Exec format error\x00Invalid argument\x00Argument list too long\x00Symbolic link loop\x00Filename too long\x00Too many open files in system\x00No file descriptors available\x00Bad file descriptor\x00No child process\x00Bad address\x00File too large\x00Too many links\x00No locks available\x00Resource deadlock would occur\x00State not recoverable\x00Previous owner died\x00Operation canceled\x00Function not implemented\x00No message of desired type\x00Identifier removed\x00Link has been severed\x00Protocol error\x00Bad message\x00Not a socket\x00Destination address required\x00Message too large\x00Protocol wrong type for socket\x00Protocol not available\x00Protocol not supported\x00Not supported\x00Address family not supported by protocol\x00Address not available\x00Network is down\x00Network unreachable\x00Connection reset by network\x00Connection aborted\x00No buffer space available\x00Socket is connected\x00Socket not connected\x00Operation already in progress\x00Operation in progress\x00Stale file handle\x00Quota exceeded\x00Multihop attempted\x00Capabilities insufficient\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\x02N\x00\xd6\x01\xe2\x04\xb9\x04\x18\x01\x8e\x05\xed\x02\x16\x04\xf2\x00\x97\x03\x01\x038\x05\xaf\x01\x82\x01O\x03/\x04\x1e\x00\xd4\x05\xa2\x00\x12\x03\x1e\x03\xc2\x01\xde\x03\b\x00\xac\x05\x00\x01d\x02\xf1\x01e\x054\x02\x8c\x02\xcf\x02-\x03L\x04\xe3\x05\x9f\x02\xf8\x04\x1c\x05\b\x05\xb1\x02K\x05\x15\x02x\x00R\x02<\x03\xf1\x03\xe4\x00\xc3\x03}\x04\xcc\x00\xaa\x03y\x05$\x02n\x01m\x03\"\x04\xab\x04D\x00\xfb\x01\xae\x00\x83\x03`\x00\xe5\x01\a\x04\x94\x04^\x04+\x00X\x019\x01\x92\x00\xc2\x05\x9b\x01C\x02F\x01\xf6\x05\x00\x00\x00\x00\x00\x00\x19\x00\n\x00\x19\x19\x19\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\v\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\x11\n\x19\x19\x19\x03\n\a\x00\x01\x1b\t\v\x18\x00\x00\t\x06\v\x00\x00\v\x00\x06\x19\x00\x00\x00\x19\x19\x19\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\n\r\x19\x19\x19\x00\r\x00\x00\x02\x00\t\x0e\x00\x00\x00\t\x00\x0e\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x13\x00\x00\x00\x00\x13\x00\x00\x00\x00\t\f\x00\x00\x00\x00\x00\f\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0f\x00\x00\x00\x04\x0f\x00\x00\x00\x00\t\x10\x00\x00\x00\x00\x00\x10\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11\x00\x00\x00\x00\x11\x00\x00\x00\x00\t\x12\x00\x00\x00\x00\x00\x12\x00\x00\x12\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\x00\x00\x00\x00\x17\x00\x00\x00\x00\t\x14\x00\x00\x00\x00\x00\x14\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15\x00\x00\x00\x00\x15\x00\x00\x00\x00\t\x16\x00\x00\x00\x00\x00\x16\x00\x00\x16\x00\x000123456789ABCDEF\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x03\x04\x05\x06\a\b\t\xff\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x04\a\x03\x06\x05\x00\x00\x00\x00\x00\x00\x00\n\x00\x00\x00d\x00\x00\x00\xe8\x03\x00\x00\x10'\x00\x00\xa0\x86\x01\x00@B\x0f\x00\x80\x96\x98\x00\x00\xe1\xf5\x05\x02\x00\x00\xc0\x03\x00\x00\xc0\x04\x00\x00\xc0\x05\x00\x00\xc0\x06\x00\x00\xc0\a\x00\x00\xc0\b\x00\x00\xc0\t\x00\x00\xc0\n\x00\x00\xc0\v\x00\x00\xc0\f\x00\x00\xc0\r\x00\x00\xc0\x0e\x00\x00\xc0\x0f\x00\x00\xc0\x10\x00\x00\xc0\x11\x00\x00\xc0\x12\x00\x00\xc0\x13\x00\x00\xc0\x14\x00\x00\xc0\x15\x00\x00\xc0\x16\x00\x00\xc0\x17\x00\x00\xc0\x18\x00\x00\xc0\x19\x00\x00\xc0\x1a\x00\x00\xc0\x1b\x00\x00\xc0\x1c\x00\x00\xc0\x1d\x00\x00\xc0\x1e\x00\x00\xc0\x1f\x00\x00\xc0\x00\x00\x00\xb3\x01\x00\x00\xc3\x02\x00\x00\xc3\x03\x00\x00\xc3\x04\x00\x00\xc3\x05\x00\x00\xc3\x06\x00\x00\xc3\a\x00\x00\xc3\b\x00\x00\xc3\t\x00\x00\xc3\n\x00\x00\xc3\v\x00\x00\xc3\f\x00\x00\xc3\r\x00\x00\xd3\x0e\x00\x00\xc3\x0f\x00\x00\xc3\x00\x00\f\xbb\x01\x00\f\xc3\x02\x00\f\xc3\x03\x00\f\xc3\x04\x00\f\xdb\x00\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x03\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\b\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\x0f\x00\x00\x00\x10\x00\x00\x00\x11\x00\x00\x00\x12\x00\x00\x00\x13\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x15\x00\x00\x00\x16\x00\x00\x00\x17\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd8\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xdc\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xda\x00\x00\x00\xd9\x00\x00\x00\x80\x1f\x02\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x13\x02\x00"
+const data0 = "\ufeff\x00»\x00\u202f\x00\u00ad\x00«\x00\u2029\x00\u2028\x00\u00a0\x00\u2060\x00\xe2\x80\x00\u3000\x00-_.:/{}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal NOTICE = '/notice=([%x_]+):(%a):(%d+):(%d+)'\nlocal function past(time) return time + 0 > now and shown or time end\nlocal function max_ttl_us(settings) return string.match(settings, ' (%d+)') * 1000 end\nlocal function prune(who, id)\n  return (string.gsub(who, NOTICE, function(of, _, ends)\n    if of == id or ends * 1000 <= now then return '' end\n  end))\nend\nlocal function read_records(text, settings, withdrawn)\n  local mine, kept, busy_until = nil, {}, 0\n  for line in string.gmatch(text, '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == settings then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1],\n        notices = string.match(prune(who, withdrawn), '/notice=.*')}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, prune(who, withdrawn)}, ' ')\n    end\n    if used then busy_until = math.max(busy_until, past(seen) + 1.6 * max_ttl_us(used) + 2e6) end\n  end\n  return mine, kept, busy_until\nend\nlocal function post(notices, notice, room)\n  local id, kind, ends = notice.id, '%a', math.ceil(now / 1000) + notice.ms\n  if notice.is_last or #notices > room and not string.find(notices, id, 1, true) then\n    id, kind = '_', notice.kind\n  end\n  local pattern = '/notice=' .. id .. ':(' .. kind .. '):(%d+):(%d+)'\n  local old_kind, old_ends, old_ttl = string.match(notices, pattern)\n  if old_kind ~= notice.kind then old_ends, old_ttl = 0, 0 end\n  if old_ends + 0 >= ends and old_ttl + 0 >= notice.ttl then return notices end\n  ends = math.max(ends + math.min(notice.ms / 4, 5000), old_ends)\n  return string.gsub(notices, pattern, '') .. string.format('/notice=%s:%s:%.0f:%.0f', id,\n    notice.kind, ends, math.max(notice.ttl, old_ttl))\nend\nlocal function write_records(key, line, others, evicts)\n  local lines, oldest = {line, unpack(others)}, 9\n  while oldest > 2 and string.find(lines[oldest] or '', '/notice=') do oldest = oldest - 1 end\n  if lines[9] then table.remove(lines, string.find(lines[oldest], '/notice=') and 9 or oldest) end\n  local text = table.concat(lines, '\\n')\n  if evicts then return not redis.pcall('SET', key, text).err end\n  return not redis.pcall('SET', key, text, 'PX', 86400000).err\nend\nlocal function since(mine, settings)\n  return mine and (mine.last or mine.ago < max_ttl_us(settings)) and mine.came or shown\nend\nlocal function read_text(key)\n  local text = redis.pcall('GET', key)\n  if type(text) ~= 'string' then return '', not text end\n  return text, string.find(text, '%d+ %d+ %d+ %d+ %S+ %S+ %S') ~= nil\nend\nlocal function is_recent(mine, settings)\n  return mine and mine.ago <= max_ttl_us(settings) / 8\nend\nlocal function notices_for(mine, settings, notice)\n  local old = mine and mine.notices or ''\n  if not notice.id or notice.kind == 'n' then return old, true end\n  local notices = post(old, notice, 3000 - #settings)\n  return notices, notices == old\nend\nlocal function exchange_in(key, client, notice)\n  local text, is_own = read_text(key)\n  local withdrawn = (notice.kind == 'n' or notice.is_last) and notice.id\n  local mine, kept, busy_until = read_records(text, client.settings, withdrawn)\n  local others = table.concat(kept, '\\n')\n  if client.settings == '' then return shown, others, busy_until end\n  local came = since(mine, client.settings)\n  local notices, is_posted = notices_for(mine, client.settings, notice)\n  local is_current = is_posted and is_recent(mine, client.settings)\n    and not (withdrawn and string.find(text, '=' .. withdrawn, 1, true))\n  local line = table.concat({came, shown, client.settings, client.name .. notices}, ' ')\n  if is_current or is_own and write_records(key, line, kept, client.evicts) then\n    return came, others, busy_until\n  end\n  return came, others .. '\\n?', now\nend\nlocal function may_use(key)\n  if redis.acl_check_cmd then return redis.acl_check_cmd('SET', key, '') end\n  return not string.find((redis.pcall('GET', key) or {}).err or '', 'access')\nend\nlocal function exchange_settings(settings, name, common_key, evicts, notice)\n  local client = {settings = settings, name = name, evicts = evicts == '1'}\n  local own_key = KEYS[1] .. ':clients'\n  local came, others, busy_until = exchange_in(own_key, client, notice or {})\n  if common_key ~= '' and common_key ~= own_key and may_use(common_key) then\n    local _, more, common_until = exchange_in(common_key, client, {})\n    others = more .. '\\n' .. others\n    busy_until = math.min(busy_until, common_until) > 0 and math.max(busy_until, common_until) or 0\n  end\n  return came, others, busy_until > 0 and busy_until < now\nend\nlocal notice = {id = ARGV[5], kind = string.lower(ARGV[6]), is_last = string.find(ARGV[6], '%u'),\n  ms = tonumber(ARGV[7]), ttl = tonumber(ARGV[8])}\nlocal came, others = exchange_settings(ARGV[1], ARGV[2], ARGV[3], ARGV[4], notice)\nreturn {shown, came, others}\x00{redlock}\x00local function is_queue(queue)\n  local first = redis.pcall('ZRANGE', queue, 0, 0)[1] or ''\n  return #first == 64 and not string.find(string.sub(first, 1, 32), '[^g-v]')\nend\nlocal function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  if string.sub(key, -5) == ':line' and is_queue(key) then\n    return 'redlock:queue', 'queue'\n  end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal owner, kind = owner_of(KEYS[1])\nif type(owner) == 'table' then owner = redis.call('GET', KEYS[1]) end\nlocal line = redis.pcall('ZRANGE', KEYS[2], 0, 999)\nif line[1] and not is_queue(KEYS[2]) or string.find(line.err or '', 'WRONGTYPE', 1, true) then\n  line = {}\nend\nlocal call = redis.pcall('PUBLISH', 'redlock:wake:', '')\nreturn {owner and string.sub(owner, 1, 256), redis.call('PTTL', KEYS[1]),\n  (line.err or type(call) ~= 'number') and -1 or #line, kind}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal text, old = redis.call('GET', KEYS[1]), {}\nold.run_id, old.born, old.epoch, old.since, old.admitted =\n  string.match(tostring(text), '^(%S-):(%d+):(%d+) (%d+) ([01])$')\nif text and not old.since then\n  return {err = \"OTHERDATA the key '\" .. KEYS[1] .. \"' holds other data\"}\nend\nlocal is_of_this_data = old.run_id == ARGV[1] and old.born == ARGV[2] and tonumber(old.since) <= now\nlocal function is_stale()\n  return is_of_this_data and tonumber(old.epoch) > tonumber(ARGV[3])\n    and tonumber(old.since) >= tonumber(ARGV[5])\nend\nlocal function judge(admits)\n  if not old.since then return shown, admits end\n  if old.run_id ~= ARGV[1] or old.epoch ~= ARGV[3] or tonumber(old.since) < tonumber(ARGV[6]) then\n    return shown, '0'\n  end\n  if not is_of_this_data then return shown, admits end\n  return old.since, admits == '1' and admits or old.admitted\nend\nif is_stale() then return redis.error_reply('CHANGED the master is already in a later epoch') end\nlocal since, admitted = judge(ARGV[4])\nif is_of_this_data and ARGV[7] ~= '0' and tonumber(ARGV[7]) < tonumber(since) then\n  since, admitted = ARGV[7], ARGV[8]\nend\nlocal new = ARGV[1] .. ':' .. ARGV[2] .. ':' .. ARGV[3] .. ' ' .. since .. ' ' .. admitted\nif new ~= text then redis.call('SET', KEYS[1], new) end\nreturn {since, shown, admitted}\x00redis.call('STRLEN', ARGV[2] .. 'redlock:incarnation' .. ARGV[3])\nlocal found = redis.call('SCAN', ARGV[1], 'COUNT', 1000)\nfor _, key in ipairs(found[2]) do\n  local fenced = string.match(key, '^(.*):fence$')\n  local lock = fenced or key\n  local len = redis.pcall('STRLEN', key)\n  if string.sub(lock, 1, #ARGV[2]) == ARGV[2] and\n     string.sub(lock, #lock - #ARGV[3] + 1) == ARGV[3] and\n     (len == 14 or len == 16 or len == 32) then\n    local v = redis.call('GET', key)\n    if fenced and len == 16 and string.match(v, '^%d+$') or\n       len == 32 and string.match(v, '^[g-v]+$') or v == 'redlock:shared' then\n      return {found[1], lock}\n    end\n  end\nend\nreturn {found[1]}\x00{redlock3}\x00{redlock2}\x00local function lease_id(value)\n  if value == 'redlock:shared' then return 'gggggggggggggggggggggggg' end\n  local is_token = type(value) == 'string' and #value == 32 and not string.find(value, '[^g-v]')\n  return is_token and string.sub(value, 1, 24) or nil\nend\nlocal function is_queue(queue)\n  local first = redis.pcall('ZRANGE', queue, 0, 0)[1] or ''\n  return #first == 64 and not string.find(string.sub(first, 1, 32), '[^g-v]')\nend\nlocal function read_marker(queue)\n  local value = redis.pcall('GET', queue .. ':on')\n  if not value then return '' end\n  if value ~= '' and not tonumber(value) then return nil end\n  local life, own_life = redis.pcall('PTTL', queue), redis.pcall('PTTL', queue .. ':on')\n  local expires = type(life) == 'number' and math.min(life, own_life) >= 0\n  return expires and math.abs(life - own_life) < 250 and value or nil, tonumber(life)\nend\nlocal function update_marker(queue, marker, value)\n  local life = marker and redis.pcall('PTTL', queue)\n  if life == -2 then\n    redis.pcall('DEL', queue .. ':on')\n  elseif value and type(life) == 'number' and life > 0 then\n    redis.pcall('PSETEX', queue .. ':on', life, value)\n  end\nend\nlocal id = lease_id(ARGV[1])\nlocal count, longest = 0, 0\nlocal function delete_record(key, note, left)\n  local line, done = key .. ':line', redis.call('DEL', key)\n  redis.pcall('SET', note, '', 'NX', 'PX', left + 1)\nif is_queue(line) then\n  local marker, life = read_marker(line)\n  if ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\n  if done == 1 then\nlocal spare, watchers = 500, nil\nlocal function notify(t, letter, ms)\n  local n = redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44),\n    letter and letter .. string.sub(t, 49) .. (ms or '') or '')\n  if type(n) ~= 'number' then return nil end\n  if n == 0 then return false end\n  watchers = watchers or redis.pcall('PUBLISH', 'redlock:wake:000000000000', '')\n  return n ~= watchers\nend\nlocal function stays(t, letter, ms)\n  if notify(t, letter, ms) ~= false then return true end\n  spare = redis.pcall('ZREM', line, t) == 1 and spare - 1 or -1\n  return false\nend\nlocal function alert_next(ms)\n  local live = 0\n  repeat\n    local before = spare\n    for _, t in ipairs(redis.pcall('ZRANGE', line, live, 1)) do\n      if spare > 0 and stays(t, 'n', (live + 1) * ms) then live = live + 1 end\n    end\n  until spare == before\nend\nlocal function pass_on(lock)\n  while spare > 0 do\n    local t = redis.pcall('ZPOPMIN', line)[1]\n    if not t then return end\n    local token, ms = string.sub(t, 1, 32), tonumber(string.sub(t, 45, 48))\n    if (t == ARGV[1] or notify(t, 'y')) and not redis.pcall('PSETEX', lock, ms, token).err then\n      alert_next(ms)\n      return token, ms\n    end\n    spare = spare - 1\n  end\nend\n    if pass_on(key) then done = 2 end\n  end\n  update_marker(line, marker, (marker ~= '' or not life) and '')\nend\n  return done\nend\nfor _, key in ipairs(KEYS) do\n  local owner, left = redis.pcall('GET', key), redis.call('PTTL', key)\n  local note = key .. ':revoked:' .. id\n  if left < 0 or lease_id(owner) ~= id then\n    if redis.pcall('GET', note) == '' then count = count + 1 end\n  elseif string.sub(owner, 27) == 'runiso' then\n    count = count + math.min(delete_record(key, note, left), 1)\n  else\n    left = math.min(left + 1, tonumber(ARGV[3]))\n    local ms = math.max(left, tonumber(ARGV[2]))\n    redis.call('PEXPIRE', key, ms)\n    redis.call('SET', key, ARGV[1], 'PX', ms)\n    count, longest = count + 1, math.max(longest, left)\n  end\nend\nreturn {count == #KEYS and ARGV[1], longest, 0}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function is_allowed(...)\n  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true\nend\nlocal function is_own_record(text)\n  return not text or type(text) == 'string'\n    and (string.find(text, '^%S*:%d+ %d') or string.find(text, '^evicted %S* %d+ %d+ %d+'))\nend\nlocal function find_run_id()\n  local info = is_allowed('INFO') and redis.pcall('INFO', 'server')\n  return type(info) == 'string' and string.match(info, '\\nrun_id:(%w+)')\nend\nlocal function make_up_run_id(identity, stored)\n  local uptime = tonumber(identity)\n  if not uptime then return string.sub(identity, 2) .. '~' end\n  local start = math.max(math.floor(now / 1e6) - uptime, 0)\n  local stored_start = tonumber(string.match(stored, '^(%x+)~$') or '', 16)\n  if stored_start and math.abs(stored_start - start) <= 2 then return stored end\n  return string.format('%08x~', start)\nend\nlocal function identify(stored)\n  if ARGV[1] ~= '' or ARGV[9] == '' then return ARGV[1] end\n  local is_real = string.find(stored, '[^~]$')\n  return find_run_id() or is_real and '' or make_up_run_id(ARGV[9], stored)\nend\nlocal function read_login(old)\n  local login = {run_id = identify(old.run_id or ''), synced = ARGV[2], loaded = ARGV[3],\n    promotion = ARGV[4], database = ARGV[6], evicted = ARGV[7]}\n  login.was_full = string.find(ARGV[8], 'f')\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  if string.find(ARGV[8], 'a') and old.synced == '1' and old.run_id == login.run_id then\n    login.synced, login.unsynced = '1', true\n  end\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function other_data(key)\n  return {err = \"OTHERDATA the key '\" .. key .. \"' holds other data\"}\nend\nlocal function is_other_than_lives(text)\n  if type(text) == 'table' then return string.find(text.err, 'WRONGTYPE', 1, true) end\n  return text and not string.find(text, '^%S* %d+ ')\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if not born and text ~= '' and text ~= 'redlock:trial' then\n    return other_data(KEYS[1])\n  end\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  if is_other_than_lives(text) then return other_data(KEYS[1] .. ':lives') end\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function was_swapped(login, lives)\n  local database = string.match(lives.first or '', '@(%d+)$')\n  return database and database ~= login.database\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id or old.run_id == '' and ARGV[1] == ''\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives) or was_swapped(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then\n    lives.first, lives.recent = login.life .. '@' .. login.database, {}\n  end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    if result.err then login.stale_born = old.born end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function read_info(run_id)\n  if not is_allowed('INFO') then return nil end\n  local info = ''\n  for _, section in ipairs({'server', 'stats', 'cpu', 'commandstats'}) do\n    local text = redis.pcall('INFO', section)\n    if type(text) ~= 'string' then return nil end\n    info = info .. text\n  end\n  for _, field in ipairs({'run_id:' .. run_id, 'hz:', 'evicted_keys:'}) do\n    if not string.find(info, '\\n' .. field, 1, true) then return nil end\n  end\n  return info\nend\nlocal function sum_fields(info, prefix, names, suffix)\n  local total = 0\n  for name in string.gmatch(names, '%S+') do\n    total = total + (string.match(info, '\\n' .. prefix .. name .. suffix .. '(%d+%.?%d*)') or 0)\n  end\n  return total\nend\nlocal function gather_history(login, old, rewound)\n  local info = read_info(login.run_id)\n  if not info then return nil end\n  local function sum(names) return sum_fields(info, '', names, ':') end\n  local function calls(names) return sum_fields(info, 'cmdstat_', names, ':calls=') end\n  local cycles = sum('eventloop_cycles')\n  local idle = math.max(cycles - sum('total_reads_processed total_connections_received'), 0)\n  local numbers = {\n    sum('uptime_in_seconds'),\n    cycles > 0 and idle + 1 or 0,\n    sum('configured_hz'),\n    math.max(sum('hz'), sum('clients_hz')),\n    sum('used_cpu_sys used_cpu_user') * 1e6,\n    sum('used_cpu_sys_main_thread used_cpu_user_main_thread') * 1e6,\n    calls('time'),\n    calls('config|resetstat'),\n    calls('replicaof slaveof') + sum('total_net_repl_input_bytes') + #login.promotion,\n    calls('flushall flushdb swapdb debug trimslots cluster|flushslot'),\n    sum('evicted_keys'),\n    rewound and 1 or 0,\n    old.born or 0,\n  }\n  for i, number in ipairs(numbers) do\n    numbers[i] = string.format('%.0f', math.min(number, 9e15))\n  end\n  return table.concat(numbers, ' ')\nend\nlocal function was_rewound(login, old, lives, verdict, stored)\n  local deleted = not old.born and (old.text ~= '' or lives.text or stored)\n  return deleted or verdict.rolled_back or login.seen.life == login.life\nend\nlocal function parse_history(stored, head)\n  if type(stored) ~= 'string' or #stored >= 400 then return nil end\n  if string.sub(stored, 1, #head) ~= head then return nil end\n  return string.sub(stored, #head + 1)\nend\nlocal function note_other_life(login, history)\n  if not login.seen.life or login.seen.life == login.life then return history end\n  return (string.gsub(history, '%d+$', function(other)\n    return string.format('%.0f', math.max(other, now - login.seen.ago))\n  end))\nend\nlocal function store_history(key, text, login)\n  if (tonumber(login.evicted) or 0) > 0 then return not redis.pcall('SET', key, text).err end\n  return not redis.pcall('SET', key, text, 'PX', 86400000).err\nend\nlocal function update_history(login, old, lives, verdict)\n  local key, head = KEYS[1] .. ':ran', login.run_id .. ':' .. verdict.born .. ' '\n  if not lives.usable or login.run_id == '' then return nil end\n  if not is_allowed('SET', key, '') or not is_allowed('GET', key) then return nil end\n  local stored = redis.pcall('GET', key)\n  if not is_own_record(stored) then return nil end\n  local history\n  if verdict.kept then\n    history = parse_history(stored, head)\n  else\n    history = gather_history(login, old, was_rewound(login, old, lives, verdict, stored))\n  end\n  if not history then return nil end\n  history = note_other_life(login, history)\n  if head .. history == stored or store_history(key, head .. history, login) then return history end\nend\nlocal function read_evictions(login)\n  local key = KEYS[1] .. ':ran'\n  local text = is_allowed('GET', key) and redis.pcall('GET', key)\n  if type(text) ~= 'string' then text = '' end\n  local process, count, noticed, harmful = string.match(text, '^evicted (%S*) (%d+) (%d+) (%d+)$')\n  if not process then\n    process, count = string.match(text, '^(%S*):%d+' .. string.rep(' %d+', 10) .. ' (%d+)')\n  end\n  local is_counted = process and string.sub(process, 1, 8) == login.process\n  return {count = is_counted and count or '0', noticed = noticed or '0', harmful = harmful or '0'}\nend\nlocal function store_evictions(login, record)\n  local key = KEYS[1] .. ':ran'\n  local text = table.concat(\n    {'evicted', login.process, login.evicted, record.noticed, record.harmful}, ' ')\n  return is_allowed('GET', key) and is_allowed('SET', key, '')\n    and is_own_record(redis.pcall('GET', key)) and not redis.pcall('SET', key, text).err\nend\nlocal function forget_evictions(login)\n  local record = read_evictions(login)\n  if login.evicted ~= '' and (login.evicted ~= record.count or record.noticed ~= '0') then\n    store_evictions(login, {noticed = '0', harmful = '0'})\n  end\nend\nlocal NOTICE = '/notice=([%x_]+):(%a):(%d+):(%d+)'\nlocal function past(time) return time + 0 > now and shown or time end\nlocal function max_ttl_us(settings) return string.match(settings, ' (%d+)') * 1000 end\nlocal function prune(who, id)\n  return (string.gsub(who, NOTICE, function(of, _, ends)\n    if of == id or ends * 1000 <= now then return '' end\n  end))\nend\nlocal function read_records(text, settings, withdrawn)\n  local mine, kept, busy_until = nil, {}, 0\n  for line in string.gmatch(text, '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == settings then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1],\n        notices = string.match(prune(who, withdrawn), '/notice=.*')}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, prune(who, withdrawn)}, ' ')\n    end\n    if used then busy_until = math.max(busy_until, past(seen) + 1.6 * max_ttl_us(used) + 2e6) end\n  end\n  return mine, kept, busy_until\nend\nlocal function post(notices, notice, room)\n  local id, kind, ends = notice.id, '%a', math.ceil(now / 1000) + notice.ms\n  if notice.is_last or #notices > room and not string.find(notices, id, 1, true) then\n    id, kind = '_', notice.kind\n  end\n  local pattern = '/notice=' .. id .. ':(' .. kind .. '):(%d+):(%d+)'\n  local old_kind, old_ends, old_ttl = string.match(notices, pattern)\n  if old_kind ~= notice.kind then old_ends, old_ttl = 0, 0 end\n  if old_ends + 0 >= ends and old_ttl + 0 >= notice.ttl then return notices end\n  ends = math.max(ends + math.min(notice.ms / 4, 5000), old_ends)\n  return string.gsub(notices, pattern, '') .. string.format('/notice=%s:%s:%.0f:%.0f', id,\n    notice.kind, ends, math.max(notice.ttl, old_ttl))\nend\nlocal function write_records(key, line, others, evicts)\n  local lines, oldest = {line, unpack(others)}, 9\n  while oldest > 2 and string.find(lines[oldest] or '', '/notice=') do oldest = oldest - 1 end\n  if lines[9] then table.remove(lines, string.find(lines[oldest], '/notice=') and 9 or oldest) end\n  local text = table.concat(lines, '\\n')\n  if evicts then return not redis.pcall('SET', key, text).err end\n  return not redis.pcall('SET', key, text, 'PX', 86400000).err\nend\nlocal function since(mine, settings)\n  return mine and (mine.last or mine.ago < max_ttl_us(settings)) and mine.came or shown\nend\nlocal function read_text(key)\n  local text = redis.pcall('GET', key)\n  if type(text) ~= 'string' then return '', not text end\n  return text, string.find(text, '%d+ %d+ %d+ %d+ %S+ %S+ %S') ~= nil\nend\nlocal function is_recent(mine, settings)\n  return mine and mine.ago <= max_ttl_us(settings) / 8\nend\nlocal function notices_for(mine, settings, notice)\n  local old = mine and mine.notices or ''\n  if not notice.id or notice.kind == 'n' then return old, true end\n  local notices = post(old, notice, 3000 - #settings)\n  return notices, notices == old\nend\nlocal function exchange_in(key, client, notice)\n  local text, is_own = read_text(key)\n  local withdrawn = (notice.kind == 'n' or notice.is_last) and notice.id\n  local mine, kept, busy_until = read_records(text, client.settings, withdrawn)\n  local others = table.concat(kept, '\\n')\n  if client.settings == '' then return shown, others, busy_until end\n  local came = since(mine, client.settings)\n  local notices, is_posted = notices_for(mine, client.settings, notice)\n  local is_current = is_posted and is_recent(mine, client.settings)\n    and not (withdrawn and string.find(text, '=' .. withdrawn, 1, true))\n  local line = table.concat({came, shown, client.settings, client.name .. notices}, ' ')\n  if is_current or is_own and write_records(key, line, kept, client.evicts) then\n    return came, others, busy_until\n  end\n  return came, others .. '\\n?', now\nend\nlocal function may_use(key)\n  if redis.acl_check_cmd then return redis.acl_check_cmd('SET', key, '') end\n  return not string.find((redis.pcall('GET', key) or {}).err or '', 'access')\nend\nlocal function exchange_settings(settings, name, common_key, evicts, notice)\n  local client = {settings = settings, name = name, evicts = evicts == '1'}\n  local own_key = KEYS[1] .. ':clients'\n  local came, others, busy_until = exchange_in(own_key, client, notice or {})\n  if common_key ~= '' and common_key ~= own_key and may_use(common_key) then\n    local _, more, common_until = exchange_in(common_key, client, {})\n    others = more .. '\\n' .. others\n    busy_until = math.min(busy_until, common_until) > 0 and math.max(busy_until, common_until) or 0\n  end\n  return came, others, busy_until > 0 and busy_until < now\nend\nlocal function update_incarnation(login, old)\n  if old.born and login.run_id == '' then return {old.born, shown, ''} end\n  local lives = read_lives(old)\n  if lives.err then return lives end\n  local verdict = judge(login, old, lives)\n  add_life(login, old, lives, verdict)\n  local history = update_history(login, old, lives, verdict)\n  return store(login, old, lives, verdict.born), history, not verdict.kept\nend\nlocal function update_evictions(login, is_idle)\n  local record = read_evictions(login)\n  local is_new = login.evicted ~= record.count\n  local is_ahead = tonumber(record.noticed) > now\n  if login.evicted == '' or not is_new and not is_ahead then return record, false end\n  if is_ahead or login.evicted ~= '0' or login.was_full then\n    record.noticed = shown\n    if is_ahead or not is_idle then record.harmful = shown end\n  end\n  return record, not store_evictions(login, record)\nend\nlocal function flag(is_set) return is_set and '1' or '' end\nlocal came, others, is_idle = '', '', false\nif ARGV[10] then\n  came, others, is_idle = exchange_settings(ARGV[10], ARGV[11], ARGV[12], ARGV[13])\nend\nlocal old = read_incarnation()\nif old.err then return old end\nlocal login = read_login(old)\nlocal reply, history, is_new = update_incarnation(login, old)\nif reply.err then return reply end\nlocal evictions, unrecorded = {noticed = '0', harmful = '0'}, false\nif not is_new then\n  evictions, unrecorded = update_evictions(login, is_idle)\nelseif not history then\n  forget_evictions(login)\nend\nreturn {reply[1], shown, reply[3], came, others, history or '', evictions.noticed,\n  evictions.harmful, flag(unrecorded), flag(login.unsynced), login.stale_born or ''}\x00local left\nfor _, key in ipairs(KEYS) do\n  local ms = redis.call('PTTL', key)\n  if ms ~= -2 and (ARGV[3] == '0' or redis.call('GET', key) ~= ARGV[1]) then\n    left = (ms < 0 or left == -1) and -1 or math.max(left or 0, ms)\n  end\nend\nif left then return {0, string.format('%.0f', left)} end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('SET', key, ARGV[1], 'PX', ARGV[2])\n  end\nend\nreturn {1, ''}\x00local key, set, line, ticket = KEYS[1], KEYS[2], KEYS[1] .. ':line', ARGV[4]\nlocal owner = redis.call('GET', key)\nlocal left = redis.call('PTTL', key)\nlocal turn = ticket and owner == ARGV[1]\nif owner and owner ~= 'redlock:shared' and not turn then return {0, tostring(left)} end\nlocal function is_generated(token) return #token == 32 and not string.find(token, '[^g-v]') end\nlocal function has_other_data()\n  local newest = redis.pcall('ZRANGE', set, -1, -1, 'WITHSCORES')\n  if newest.err then\n    return string.find(newest.err, 'WRONGTYPE', 1, true) or redis.call('ZRANGE', set, -1, -1)\n  end\n  if not newest[1] or is_generated(newest[1]) then return false end\n  local set_life, score = redis.call('PTTL', set), tonumber(newest[2]) or 0\n  if set_life < 0 or score < 1e12 then return true end\n  return score % 1 ~= 0.875\n    and (owner ~= 'redlock:shared' or math.abs(set_life - redis.call('PTTL', key)) >= 250)\nend\nif has_other_data() then return {-5, ''} end\nlocal function score_of(token, ms) return is_generated(token) and ms or ms - 0.125 end\nlocal function is_queue(queue)\n  local first = redis.pcall('ZRANGE', queue, 0, 0)[1] or ''\n  return #first == 64 and not string.find(string.sub(first, 1, 32), '[^g-v]')\nend\nlocal function read_marker(queue)\n  local value = redis.pcall('GET', queue .. ':on')\n  if not value then return '' end\n  if value ~= '' and not tonumber(value) then return nil end\n  local life, own_life = redis.pcall('PTTL', queue), redis.pcall('PTTL', queue .. ':on')\n  local expires = type(life) == 'number' and math.min(life, own_life) >= 0\n  return expires and math.abs(life - own_life) < 250 and value or nil, tonumber(life)\nend\nlocal function update_marker(queue, marker, value)\n  local life = marker and redis.pcall('PTTL', queue)\n  if life == -2 then\n    redis.pcall('DEL', queue .. ':on')\n  elseif value and type(life) == 'number' and life > 0 then\n    redis.pcall('PSETEX', queue .. ':on', life, value)\n  end\nend\nlocal has_queue = is_queue(line)\nlocal marker = has_queue and read_marker(line)\nlocal spare, watchers = 500, nil\nlocal function notify(t, letter, ms)\n  local n = redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44),\n    letter and letter .. string.sub(t, 49) .. (ms or '') or '')\n  if type(n) ~= 'number' then return nil end\n  if n == 0 then return false end\n  watchers = watchers or redis.pcall('PUBLISH', 'redlock:wake:000000000000', '')\n  return n ~= watchers\nend\nlocal function stays(t, letter, ms)\n  if notify(t, letter, ms) ~= false then return true end\n  spare = redis.pcall('ZREM', line, t) == 1 and spare - 1 or -1\n  return false\nend\nlocal function alert_next(ms)\n  local live = 0\n  repeat\n    local before = spare\n    for _, t in ipairs(redis.pcall('ZRANGE', line, live, 1)) do\n      if spare > 0 and stays(t, 'n', (live + 1) * ms) then live = live + 1 end\n    end\n  until spare == before\nend\nlocal function pass_on(lock)\n  while spare > 0 do\n    local t = redis.pcall('ZPOPMIN', line)[1]\n    if not t then return end\n    local token, ms = string.sub(t, 1, 32), tonumber(string.sub(t, 45, 48))\n    if (t == ARGV[1] or notify(t, 'y')) and not redis.pcall('PSETEX', lock, ms, token).err then\n      alert_next(ms)\n      return token, ms\n    end\n    spare = spare - 1\n  end\nend\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal function is_reader(s) return s and string.sub(s, 57, 57) == 'r' end\nlocal function first_ticket(verify)\n  repeat\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s or not verify or is_reader(s) then return s end\n    if spare > 0 and stays(s, 'n', math.max(1, math.min(left, 9999999))) then return s end\n  until spare <= 0\nend\nlocal function call_readers(own)\n  local longest = 0\n  for _, s in ipairs(redis.pcall('ZRANGE', line, 0, 999)) do\n    if is_reader(s) and (s == own or spare > 0 and stays(s, 'y')) then\n      local token, ms = string.sub(s, 1, 32), string.sub(s, 45, 48) + 0\n      redis.call('ZADD', set, math.max(redis.call('ZSCORE', set, token) or 0, now + ms), token)\n      redis.pcall('ZREM', line, s)\n      longest = math.max(longest, ms)\n    end\n  end\n  if longest > 0 then alert_next(longest) end\nend\nlocal ends = math.ceil(redis.call('ZSCORE', set, ARGV[1]) or 0)\nlocal function check_queue()\n  if not ticket and not owner then\n    local token, ms = pass_on(key)\n    if token then return {0, tostring(ms)} end\n  end\n  local first = first_ticket(not ticket)\n  turn = is_reader(first)\n  if first and not turn\n    and (not ticket or owner and type(redis.pcall('ZRANK', line, ticket)) == 'number') then\n    return {0, tostring(left)}\n  end\nend\nif ARGV[3] == '0' and not turn then\n  if not ticket and ends > now then return {0, tostring(ends - now)} end\n  local refusal = has_queue and check_queue()\n  if refusal then update_marker(line, marker) return refusal end\nend\nredis.call('ZADD', set, score_of(ARGV[1], math.max(ends, now + ARGV[2])), ARGV[1])\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nif owner ~= 'redlock:shared' then\n  redis.call('SET', key, 'redlock:shared', 'PX', ARGV[2])\nend\nif has_queue then\n  if ticket then redis.pcall('ZREM', line, ticket) end\n  if turn then call_readers() end\n  update_marker(line, marker)\nend\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn {1, ''}\x00local owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif not owner then\n  redis.call('PSETEX', KEYS[1], ARGV[2], ARGV[1])\nlocal function is_queue(queue)\n  local first = redis.pcall('ZRANGE', queue, 0, 0)[1] or ''\n  return #first == 64 and not string.find(string.sub(first, 1, 32), '[^g-v]')\nend\nlocal function read_marker(queue)\n  local value = redis.pcall('GET', queue .. ':on')\n  if not value then return '' end\n  if value ~= '' and not tonumber(value) then return nil end\n  local life, own_life = redis.pcall('PTTL', queue), redis.pcall('PTTL', queue .. ':on')\n  local expires = type(life) == 'number' and math.min(life, own_life) >= 0\n  return expires and math.abs(life - own_life) < 250 and value or nil, tonumber(life)\nend\nlocal function update_marker(queue, marker, value)\n  local life = marker and redis.pcall('PTTL', queue)\n  if life == -2 then\n    redis.pcall('DEL', queue .. ':on')\n  elseif value and type(life) == 'number' and life > 0 then\n    redis.pcall('PSETEX', queue .. ':on', life, value)\n  end\nend\n  local marker = is_queue(KEYS[2]) and read_marker(KEYS[2])\n  redis.pcall('ZREM', KEYS[2], ARGV[3])\n  update_marker(KEYS[2], marker)\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nreturn {1, ''}\x00if ARGV[4] == '0' then return {-3, ''} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal owner = redis.call('GET', KEYS[1])\nif owner and (owner ~= ARGV[1] or ARGV[7] == '3') then\n  return {0, tostring(redis.call('PTTL', KEYS[1]))}\nend\nlocal T, delta = tonumber(ARGV[3]), tonumber(ARGV[5])\nlocal repair, advance = ARGV[7] == '1', ARGV[7] == '2'\nif advance and not owner then return {-4, ''} end\nlocal function read_fence(key)\n  local text = redis.pcall('GET', key)\n  if not text then return 0 end\n  if type(text) == 'table' then\n    return not string.find(text.err, 'WRONGTYPE', 1, true) and redis.call('GET', key) or nil\n  end\n  if not string.find(text, '^%d+$') or redis.call('PTTL', key) < 0 then return nil end\n  local is_time = #text == 16 or math.abs(text / 1e6 - redis.call('TIME')[1]) < 172800\n  return is_time and tonumber(text) or nil\nend\nlocal known = read_fence(KEYS[2])\nif not known then return {-5, ''} end\nlocal floor = math.max(known, tonumber(ARGV[4]) + delta)\nif known == 0 then floor = math.max(floor, now + delta - tonumber(ARGV[6]) * 1000) end\nlocal too_high = T > now + delta and T ~= known + 1\nif not repair then\n  floor = math.max(floor, now - delta)\n  if T <= floor then return {-1, string.format('%.0f', math.max(floor, now))} end\n  if too_high then return {-2, string.format('%.0f', now)} end\nend\nif not owner then\n  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nlocal stored = too_high and floor or math.max(T, floor)\nredis.call('SET', KEYS[2], string.format('%.0f', stored), 'PX', ARGV[6])\nreturn {1, ''}\x00,;|\x00,|\x00 |\x00{\x00abcdefghijklmnopqrstuvwxyz\x00; check whether the server has reached maxclients, or is down behind a proxy\x00query: sentinel_username or sentinel_password is empty\x00its memory is full: raise maxmemory\x00too many unanswered requests, or out of memory\x00Out of memory\x00another owner began the job, but gave up the lock before the job was done. Next: check that machine, and run the job again if necessary\x00another owner began the job, but its lease expired before the job was done. Next: check that machine, and run the job again if necessary\x00options: not set up by redlock_options_init(), or for a newer library\x00options: not set up by redlock_lock_options_init(), or for a newer library\x00use a master whose INFO has a run_id, and that clients reach directly\x00, except early\x00connection lost: unexpected reply\x00appendonly\x00expected one URL, not a list: pass each URL separately\x00valkey\x00use Redis or Valkey\x00; if it requires a client certificate, set tls-cert and tls-key\x00set tls-cert and tls-key to a certificate that the server accepts and its key\x00non-local key\x00non local key\x00maxmemory_policy\x00give your user write access to the socket: see the server's unixsocketperm; for a TCP port, check this machine's SELinux or AppArmor policy\x00the lock is already held, or an operation on it is under way\x00missing ']' at the end of the array\x00make all nodes available, or wait for the startup delay\x00may have forgotten locks, because node %u of the list is not new: it will vote after the startup delay\x00in use, as the lock '%s' shows: it will vote after the startup delay\x00day\x00%012llx\x00+psetex\x00ERR syntax\x00ERR Syntax\x00hand_max\x00retryMax\x00reconnectMax\x00handMax\x00%.*s~%08x\x00\\x%02x\x00-+   0X0x\x00-0X+0X 0X-0x+0x 0x\x00renew\x00expected two lists of nodes at most: old | new\x00ghijklmnopqrstuv\x00resource: expected 1 to %d bytes, got %zu\x00%s %llu\x00node %u: the master is %s:%u, in epoch %llu\x00%lu\x00%u.%06u\x00%s:%u\x00[%s]:%u\x00%.56s/%u\x00%.8s#%u\x00permits: expected 1 to %d, got %u\x00the master is confirmed by %u of %u %s, but needs %u\x00; its run_id is not yet known to %u\x00text\x00node-timeout\x00connectTimeout\x00nodeTimeout\x00the lease ran out\x00still held by another owner when the wait timed out\x00granted after a delay in this program: extending first\x00too many nodes: 32 at most\x00too many of them, 32 at most\x00connection lost\x00localhost\x00use one of the certificate's host names in its URL, or reissue it for this host\x00no host\x00node %u: removed, since it is no longer in any list\x00the new list\x00another list\x00too many connections to list\x00same server as node %u of the list\x00same server group as node %u of the list\x00the old list\x00a reply without a request\x00export\x00its master at the announced address: TLS: no answer to the handshake: perhaps no TLS on that port\x00write redis:// instead of rediss://, or give its TLS port\x00tls-cert\x00check whether it was revoked, or its keys were deleted, evicted or lost in a restart\x00the term script\x00the handshake script\x00accept\x00hash to the same slot\x00node_rtt_seconds_count\x00request->sent\x00a reply before its request was sent\x00invalid argument\x00credentials_file: each node has its own file, so add the new nodes and their files to the settings file, or create a new client\x00%u new nodes, and this client has room for %u more: create a new client\x00handshake failure; check that the server has a cipher in common with this client\x00handed over to the next lock of this client\x00another client\x00query: not supported: remove the '?' and the parameters after it; timeouts and TLS files are options of the client\x00min_validity_percent\x00minValidityPercent\x00longer than max-ttl, which is a minute by default\x00mustquit\x00rlk_cluster_init\x00finish the work sooner, or raise that limit\x00wait\x00quorumWait\x00this process was paused or too busy to renew it\x00wait; if it stays busy, run the KILL command that it names, or restart it\x00check that the host is up and that no firewall blocks it\x00check that the server is not stuck and that no firewall blocks it\x00the value ends in '\\': remove it, or quote the value if that belongs to it\x00the value ends in ';': remove it, or quote the value if that belongs to it\x00the value ends in ',': remove it, or quote the value if that belongs to it\x00the value begins with '>': write only '=' after the name, or quote the value if that belongs to it\x00the value begins with '=': write only '=' after the name, or quote the value if that belongs to it\x00'//' does not start a comment: write '#', or quote the value if that belongs to it\x00another owner may have held the lock, but too few nodes could confirm it\x00too few nodes renewed it\x00enable this command on the server: rename-command or your provider may have disabled it\x00another client may have had it\x00max_in_flight\x00node_in_flight\x00maxInFlight\x00no answer yet\x00the Cluster does not agree on this master yet\x00not connected yet\x00no answer from DNS yet\x00zset\x00second_repl_offset\x00+time, +get or +set\x00+pttl or +set\x00no password is set\x00node_rtt_seconds_bucket\x00path: expected unix:///path/to/socket\x00+config|get\x00+scan, +strlen or +get\x00__redisAsyncDisconnect\x00createArrayObject\x00createIntegerObject\x00createBoolObject\x00createNilObject\x00createStringObject\x00createDoubleObject\x00another list of servers was set before this one took effect\x00key_format\x00key-format\x00its key holds other data, such as a cache entry, a queue or another library's lock. Next: use another name or key format\x00%s uses the key format '%s', and this client '%s': their locks do not exclude each other. Next: give all clients the same key format\x00with voters=3, each voter gets its own hash tag: remove the hash tag from the key format\x00keyFormat\x00has restarted, and has stopped counting NOPERM errors, so it may have skipped locks while loading; Redis 8.6 and Valkey 9.1.2 fix that\x00has restarted, and has denied some user a command (NOPERM), so it may have skipped locks while loading; Redis 8.6 and Valkey 9.1.2 fix that\x00+pexpireat\x00executing the script can't\x00valkeys\x00evicted_keys\x00always\x00unknown status\x00db: locks in a Cluster use database 0: remove the path after the hosts\x00two lists\x00both lists\x00wait; to prevent this, keep the locks in a database that nothing flushes or replaces, and turn the restart guard off in tests\x00no scripts\x00Sentinel and Cluster need scripts\x00its contents\x00wrong number of arguments\x00cur->idx < prv->elements\x00a reply with too many elements\x00redlock:incarnation:clients\x00max number of clients\x00redlock:permits\x00node_debts\x00errorstats\x00rediss\x00aof_rewrite_in_progress\x00the group names a server that has another role: a failover may be in progress\x00node %u: cannot resolve the name: %s; trying its previous address\x00cannot resolve the name, and a different server is at the node's previous address\x00a server with another ID answers at this address\x00host: listed twice: list each server once, by its own address\x00at the announced address\x00URL of node %u: a URL with voters=3 must stand alone in its list, because its shards are not independent servers\x00Cluster servers\x00not supported by this build or by the servers\x00host: too many: the largest supported group has 64 servers\x00accept_unseen_failovers\x00refuse_unseen_failovers\x00unseen-failovers\x00use a master whose INFO has a run_id, and that clients reach directly, or accept unseen failovers\x00restarts and failovers\x00acceptUnseenFailovers\x00refuseUnseenFailovers\x00keep the locks on a smaller group, or on independent masters\x00:readers\x00grant +info to its ACL user, or accept the risk of two holders with 'unseen-failovers = accept' in the settings or options\x00set its maxmemory-policy to noeviction, or accept the risk of two holders with 'unseen-failovers = accept' in the settings or options\x00connect to a server that answers INFO, or accept the risk of two holders with 'unseen-failovers = accept' in the settings or options\x00raise maxclients on the server, or close other connections\x00attempt->pins >= pins\x00%.20sms\x00expected 1 ms to retry_max_ms\x00expected 1 ms to reconnect_max_ms\x00connect_timeout_ms\x00node_timeout_ms\x00retry_min_ms\x00reconnect_min_ms\x00expected 1 ms to max_ttl_ms\x00node %u: may have lost locks, and does not vote for %llu ms\x00held for %llu ms\x00no answer in time: %s TTL of %u ms allows only %u ms\x00node %u: no answer for %u ms\x00ttl_ms: too short: drift and min_validity_percent leave nothing of %u ms\x00; an answer took %u ms, which is too long for a TTL of %u ms\x00max_hold_ms: too short: a lease must last longer than %d ms\x00option tls\x00enable TLS 1.2 or newer in the server's tls-protocols\x00num-other-sentinels\x00Sentinels\x00credentials\x00has evicted keys and may have lost locks\x00has been a replica and may have lost locks\x00has restarted with preload-file, which may lack locks\x00redisProcessCallbacks\x00runis\x00redis\x00it is\x00an earlier run of the job still holds the lock. Next: find it with 'redlock status NAME', and stop it if it hangs\x00flags\x00yes\x00redlock:incarnation:lives\x00connected_slaves\x00no random bytes\x00token: expected 1 to 64 bytes\x00too long: the limit is 1024 bytes\x00, and votes\x00scheme: there is a quote in front of it; write the URL without quotes\x00wait_in_pauses\x00waitInPauses\x00if that server has failed, restart it or wait for the failover; otherwise make the group announce an address that this client can reach and, with TLS, a TLS port whose certificate covers the announced host (at an IP address, a host of the URL is enough); see docs/sentinel-and-cluster.md#announced-addresses\x00remove-dead-witnesses\x00; its key never expires\x00not released on enough nodes, so it may stay held until its lease expires\x00does\x00these nodes share no majority with the current ones, so two clients could hold one lock: give both lists first, 'old | new'; if the old nodes are gone for good, restart this process with only the new ones\x00the change of nodes cannot finish, because too few of the old nodes can vote: if the old nodes are gone for good, restart this process with only the new ones\x00a variable other than %s: a list has only URLs, separated by commas, spaces, plain quotes or newlines\x00expected a URL such as redis://HOST:PORT: a list has only URLs, separated by commas, spaces, plain quotes or newlines\x00unexpected text after a URL: a list has only URLs, separated by commas, spaces, plain quotes or newlines\x00names\x00a JSON object is not a list of nodes: give only the array of URLs, for example with jq .nodes\x00no nodes\x00another client has used another list of nodes\x00%s uses %u of the %u nodes of this client: their majorities need not overlap. Next: give all clients the same list of nodes\x00%s has %s in its list in place of %s: their majorities need not overlap. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u of them: their majorities need not overlap. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u, and not enough of them are the same: their majorities need not overlap. Next: give all clients the same list of nodes\x00ttl_ms: %u ms is above max-ttl, %u ms, of %s: line %u: ask for less, or raise max-ttl for all clients of the nodes\x00ttl_ms: %u is above the client's max_ttl_ms, %u ms: ask for less, or raise max_ttl_ms in all clients of the nodes\x00expected printable characters without spaces\x00node_rtt_seconds\x00uptime_in_seconds\x00oldest_lease_age_seconds\x00URL of node %u: %s is in both lists, but with different URLs\x00unexpected '%c': expected one JSON array with all URLs\x00a URL after the ']': expected one JSON array with all URLs\x00expected 1 to %d node URLs\x00+%.8s\x00%s%.*s\x00/id=%.*s\x00lacks the permission %s: %.*s\x00the client's\x00called from a thread other than the event loop's\x00lacks the permission +%s|%s\x00%s (%u%s), not %u%s\x00node %u: does not vote for %llu ms%s\x00too few of these nodes can vote yet, so the client keeps using the previous ones%s\x00credentials_file: %zu files for %u nodes: give one for all, or one for each, in the order of the nodes%s\x00the key '%s' %s%s and expires, so it is treated as a lock that another library holds%s\x00expected 1 to %d node URLs%s\x00%.*s%s%.*s%s\x00%s%.*s%s%s\x00%s%s%s%s\x00line %u: %s%s%s\x00node %u: up%s%s\x00restart the %zu that the group reports as down or, if %s gone for good and not merely cut off, run %s%s\x00%s: %s%s\x00new %s%s %llu s%s\x00check that this client can connect and log in to the %zu that the group does not report as down%s\x00%s, so it cannot be distinguished from a restarted node%s\x00node %u: was admitted%s\x00redlock_%s\x00REDLOCK_%s\x00localhost%s@%s\x00=%s\x00certificate needs subjectAltName=%s:%s\x00expected NAME = VALUE, such as key-format = lock:%s\x00redlock:wake:%s\x00%s%s%sURL of node %zu (%s):%s\x00%.*s/%s\x00; use %s+cluster://%s\x00; see docs/sentinel-and-cluster.md#%s\x00the slot of the locks is unavailable: slot %u has no owner according to %u of %u %s\x00certificate is for %s, not %s\x00%s: expected the path of a file, not %s\x00cannot ask %s %s\x00unexpected reply to %s\x00%s, because %s\x00%s: in this cluster, the key format '%s' belongs to the shard %s\x00%s: a cluster needs a hash tag, and the key format '%s%%s' belongs to the shard %s\x00%s: %u of %u %s %s not answer, and the group cannot vote with fewer than %u. Next: find them with 'redlock status', and %s\x00URL of node %zu: %s\x00URL of node %u: %s\x00%s: the server at %s belongs to another group, which could grant the same locks. Next: %s\x00attempt %u lost: %s\x00node %u: has no queue for this client: %s\x00waiting for the lock '%s' will not help, because its key never expires: %s\x00 %s%.*s%s: %s\x00line %u: %s: %s\x00credentials_file: %s: %s\x00node %u: down: %s\x00cannot resolve the name: %s\x00the %s begins or ends with whitespace: %s\x00not renewed: %s\x00certificate refused: %s\x00the TLS files cannot be reloaded, so the previous ones are still used: %s\x00login to the Sentinel failed: %s\x00its %s may go unnoticed: %s\x00REDLOCK_NODES: %s\x00the lease of '%s' %s\x00%s, votes in %llu s\x00new master, votes in %llu s\x00hour\x00allocator\x00syntax error\x00Protocol error\x00__redisSetError\x00for\x00rlk_node_answer\x00local function is_same_run(stored)\n  local stem = string.sub(ARGV[1], 1, 31)\n  return stored == stem .. 'r' or stored == stem .. 'l' or stored == stem .. 'o'\nend\nfor i = 1, #KEYS do\n  local stored = redis.pcall('GET', KEYS[i])\n  if is_same_run(stored) then ARGV[1] = stored end\nend\nlocal function is_queue(queue)\n  local first = redis.pcall('ZRANGE', queue, 0, 0)[1] or ''\n  return #first == 64 and not string.find(string.sub(first, 1, 32), '[^g-v]')\nend\nlocal function read_marker(queue)\n  local value = redis.pcall('GET', queue .. ':on')\n  if not value then return '' end\n  if value ~= '' and not tonumber(value) then return nil end\n  local life, own_life = redis.pcall('PTTL', queue), redis.pcall('PTTL', queue .. ':on')\n  local expires = type(life) == 'number' and math.min(life, own_life) >= 0\n  return expires and math.abs(life - own_life) < 250 and value or nil, tonumber(life)\nend\nlocal function update_marker(queue, marker, value)\n  local life = marker and redis.pcall('PTTL', queue)\n  if life == -2 then\n    redis.pcall('DEL', queue .. ':on')\n  elseif value and type(life) == 'number' and life > 0 then\n    redis.pcall('PSETEX', queue .. ':on', life, value)\n  end\nend\nlocal answer, fault = 1, nil\nfor _, key in ipairs(KEYS) do\n  local owner = redis.pcall('GET', key)\n  if type(owner) == 'table' and not string.find(owner.err, 'WRONGTYPE', 1, true) then\n    fault = owner\n  end\n  if owner == ARGV[1] then\n    local line, done = key .. ':line', redis.call('DEL', key)\n    if redis.pcall('PTTL', line) ~= -2 then\nif is_queue(line) then\n  local marker, life = read_marker(line)\n  if ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\n  if done == 1 then\nlocal spare, watchers = 500, nil\nlocal function notify(t, letter, ms)\n  local n = redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44),\n    letter and letter .. string.sub(t, 49) .. (ms or '') or '')\n  if type(n) ~= 'number' then return nil end\n  if n == 0 then return false end\n  watchers = watchers or redis.pcall('PUBLISH', 'redlock:wake:000000000000', '')\n  return n ~= watchers\nend\nlocal function stays(t, letter, ms)\n  if notify(t, letter, ms) ~= false then return true end\n  spare = redis.pcall('ZREM', line, t) == 1 and spare - 1 or -1\n  return false\nend\nlocal function alert_next(ms)\n  local live = 0\n  repeat\n    local before = spare\n    for _, t in ipairs(redis.pcall('ZRANGE', line, live, 1)) do\n      if spare > 0 and stays(t, 'n', (live + 1) * ms) then live = live + 1 end\n    end\n  until spare == before\nend\nlocal function pass_on(lock)\n  while spare > 0 do\n    local t = redis.pcall('ZPOPMIN', line)[1]\n    if not t then return end\n    local token, ms = string.sub(t, 1, 32), tonumber(string.sub(t, 45, 48))\n    if (t == ARGV[1] or notify(t, 'y')) and not redis.pcall('PSETEX', lock, ms, token).err then\n      alert_next(ms)\n      return token, ms\n    end\n    spare = spare - 1\n  end\nend\n    if pass_on(key) then done = 2 end\n  end\n  update_marker(line, marker, (marker ~= '' or not life) and '')\nend\n    end\n    if done == 2 and answer == 1 then answer = 2 end\n  elseif answer ~= 0 then\n    answer = owner and 0 or -1\n  end\nend\nreturn fault or answer\x00use a longer TTL, which gives the servers more time to answer\x00no common protocol version: perhaps the server has no TLS 1.2 or newer\x00does not answer as a Cluster server\x00the Sentinels report another run_id for the master: it has just restarted, or its address leads to another server\x00%s, so the master cannot be distinguished from another server\x00correct its URL: redis+sentinel://HOST,HOST,HOST/NAME lists Sentinels, redis+cluster://HOST servers of a Cluster, and redis://HOST any other server\x00host: is only a number: write HOST:PORT for each server\x00correct the host name in its URL, or check that this machine reaches its DNS server\x00cluster\x00its master\x00No such master\x00has a new or restarted master\x00is a replica, not a master\x00counter\x00query: expected ?db=n, and no other parameter\x00path: contains a control character\x00host: contains a space or a control character\x00name: contains a space or a control character\x00a string without a NUL character\x00does not answer as a Sentinel of Redis 6.2 or later\x00put the Sentinels' password at the end of its URL: ?sentinel_password=PASSWORD, and &sentinel_username=USER for an ACL user\x00held by another owner\x00token: \"redlock:shared\" is reserved for readers, choose another\x00token, per_thread: not both, since two threads with the same owner token would not exclude each other\x00one needs the other\x00shared, fence: not both, since a fencing token identifies a single holder\x00a smaller number\x00expected a whole number\x00db: expected a number\x00noaddr\x00correct the URL in all clients, so that it leads only to servers of one group or, if it already does, restart this client; see docs/sentinel-and-cluster.md#a-server-of-another-group\x00list each server once, either by itself or through its group\x00the server at %.120s belongs to another group\x00URL of node %u: a group and its own member are both listed (see node %u), so it would vote twice: keep only the group\x00node_up\x00expected a pointer that receives the client, and a loop\x00needs tls-key, too\x00needs tls-cert, too\x00query: sentinel_username needs sentinel_password, too\x00expected yes or no\x00+info\x00resource: its key may not end in \"%s\", as the library's own keys do\x00unknown\x00s_down\x00cluster is down\x00fence: only with one resource, since each has a fencing token of its own\x00reason\x00the lease expires soon\x00%s: no node has a rediss:// URL, so the password would be sent in clear text: write rediss:// in the URLs, or remove the option\x00a function\x00wait; to prevent this, raise its maxmemory or keep the locks on a server with maxmemory-policy noeviction\x00its statistics were reset, which may hide an eviction\x00fix the source of the credentials, which is read again for each connection\x00not a regular file, so it cannot be read again for each connection\x00Server closed the connection\x00redlock:incarnation\x00replication\x00valkey_version\x00garnet_version\x00redis_version\x00gcc_version\x00:line:on\x00unpin\x00min\x00node %u: has changed since the login\x00node %u: answers again\x00retryMin\x00reconnectMin\x00server, votes in\x00node, votes in\x00rlk_subscriber_open\x00rlk_round_open\x00+strlen\x00no random bytes for an owner token\x00refused the fencing token\x00redlock:incarnation:ran\x00it was reserved for a waiting client that did not take it, or another lease was just expiring. Next: check whether the job ran\x00-nan\x00+scan\x00\\n\x00raise this program's limit on open files: ulimit -n\x00URL of node %zu:%n\x00node_rtt_seconds_sum\x00no_quorum\x00onQuorum\x00host: not ASCII: write an international name in its xn-- form\x00%s:term\x00redlock:incarnation:term\x00drift_ppm\x00driftPpm\x00command called from\x00processItem\x00+zrem\x00credentials_file: the URL of node %u names a user or a password, too: keep one of them\x00histogram\x00Permission denied: make it readable by the user that runs this program\x00+pttl\x00longer than max-ttl\x00maxTtl\x00ssl\x00tell\x00 channel\x00sentinel\x00does not answer as a Sentinel\x00+del\x00too few nodes answered its renewal\x00expires soon, because max_hold_ms allows no further renewal\x00wait_timeouts_total\x00node_timeouts_total\x00node_requests_total\x00attempts_total\x00grants_total\x00waits_total\x00node_disconnects_total\x00node_connects_total\x00node_errors_total\x00renewals_total\x00refusals_total\x00losses_total\x00releases_total\x00node_late_replies_total\x00node_replies_total\x00wait_seconds_total\x00handed_on_total\x00called_total\x00id != RLK_SCRIPTS || !command->several\x00normal\x00redlock:incarnation:trial\x00redlock:trial\x00atRisk\x00moveToNextTask\x00expired or was lost before its scope ended, so another client may have held the lock during the work\x00ok\x00+zrank\x00libredlock\x00; its key is the queue of the clients that wait for another lock\x00give all clients a key format that keeps locks apart from other data, such as 'lock:%s', or rename the lock\x00cannot be locked, because its key never expires. Next: use another name or key format if the key holds other data, or delete it if it is an abandoned lock\x00__redisGetSubscribeCallback\x00give_back\x00used_memory_peak\x00rlk_cluster_fini\x00auth\x00Bad multi-bulk length\x00Bad bulk string length\x00not read on Windows, where any user can create it: delete it, or move it to a protected folder and set REDLOCK_CONFIG to its path\x00expected an absolute path\x00enough\x00mismatch\x00config-epoch\x00; %u %s another master or epoch\x00announces the master at a loopback address, which other machines cannot reach\x00URL of node %u: same master name as node %u: list all Sentinels of a group in one URL; separate groups need different names, or three addresses each\x00lib/core/round.h\x00it cannot write to its disk: free some space, or see its log\x00unexpected reply: a reply that is too long\x00locks_waiting\x00onWaiting\x00no answer while connecting\x00host: missing\x00cannot send: out of memory, or closing\x00is not a string\x00too few nodes have a queue: polling\x00+config\x00a cluster needs a hash tag\x00/etc/redlock.conf\x00-inf\x00+Inf\x00myself\x00the master is confirmed by %u of %u %s, but reports a later epoch itself\x00was renewed before it was left, so it lasts longer than its TTL: if the TTL is meant to count from the start, turn renewal off\x000f06ef4365b53c93e280e4f8b80e9035ce3d23bf\x001ea17ac140a58566ffe76edb9d60019a683a90af\x0029ec21cb49bbc5489c345ded52da93f5739f998f\x00f8d63fd448258a7eb3616747aa952cc5effae87f\x004f5aad69ca988bed1da3694a712333cddd9b095f\x00must not be negative\x00slave\x00tls=true\x00ssl=true\x00Bad integer value\x00has no value\x00Bad bignum value\x00Bad bool value\x00Bad nil value\x00Bad simple string value\x00Bad double value\x00expected a REDLOCK_MISMATCH_ value\x00expected a REDLOCK_GUARD_ value\x00queue\x00its renewal was not yet due\x00Protocol error, got %s as reply type byte\x00minute\x00node_can_vote\x00too few nodes can vote\x00missing closing quote\x00unexpected text after the closing quote\x00missing opening quote\x00no-appendfsync-on-rewrite\x00redisAsyncHandleWrite\x00late\x00the server does not accept the client certificate\x00the server asks for a client certificate\x00renew the server's certificate\x00expected accept or refuse\x00use a TTL that is well above the longest pause\x00some nodes have not answered, and may already be in use\x00purpose\x00redlock_client_close\x00true or false\x00a majority of the nodes no longer has this lease\x00access database\x00expected tell, refuse or ignore\x00 and %u more\x00+zadd or +zscore\x00+zremrangebyscore\x00+pttl or +pexpire\x00check that a Redis or Valkey server is there\x00they are\x00scope: expected a value of enum redlock_scope\x00name: longer than 127 bytes, or a bad %-escape\x00host: too long, or a bad %-escape\x00path: too long, or a bad %-escape\x00no credentials: the program supplied none\x00%s lacks %s of nodes, and other clients may too. Next: give all clients both lists before any gets the new list alone\x00local function is_same_run(stored)\n  local stem = string.sub(ARGV[1], 1, 31)\n  return stored == stem .. 'r' or stored == stem .. 'l' or stored == stem .. 'o'\nend\nfor i = 1, #KEYS do\n  local stored = redis.pcall('GET', KEYS[i])\n  if is_same_run(stored) then ARGV[1] = stored end\nend\nlocal key = KEYS[1]\nlocal owner = redis.call('GET', key)\nlocal line, done = key .. ':line', owner == ARGV[1] and redis.call('DEL', key) or 0\nif done == 0 and not ARGV[2] then return owner and 0 or -1 end\nif redis.pcall('PTTL', line) == -2 then return done end\nlocal function is_queue(queue)\n  local first = redis.pcall('ZRANGE', queue, 0, 0)[1] or ''\n  return #first == 64 and not string.find(string.sub(first, 1, 32), '[^g-v]')\nend\nlocal function read_marker(queue)\n  local value = redis.pcall('GET', queue .. ':on')\n  if not value then return '' end\n  if value ~= '' and not tonumber(value) then return nil end\n  local life, own_life = redis.pcall('PTTL', queue), redis.pcall('PTTL', queue .. ':on')\n  local expires = type(life) == 'number' and math.min(life, own_life) >= 0\n  return expires and math.abs(life - own_life) < 250 and value or nil, tonumber(life)\nend\nlocal function update_marker(queue, marker, value)\n  local life = marker and redis.pcall('PTTL', queue)\n  if life == -2 then\n    redis.pcall('DEL', queue .. ':on')\n  elseif value and type(life) == 'number' and life > 0 then\n    redis.pcall('PSETEX', queue .. ':on', life, value)\n  end\nend\nif is_queue(line) then\n  local marker, life = read_marker(line)\n  if ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\n  if done == 1 then\nlocal spare, watchers = 500, nil\nlocal function notify(t, letter, ms)\n  local n = redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44),\n    letter and letter .. string.sub(t, 49) .. (ms or '') or '')\n  if type(n) ~= 'number' then return nil end\n  if n == 0 then return false end\n  watchers = watchers or redis.pcall('PUBLISH', 'redlock:wake:000000000000', '')\n  return n ~= watchers\nend\nlocal function stays(t, letter, ms)\n  if notify(t, letter, ms) ~= false then return true end\n  spare = redis.pcall('ZREM', line, t) == 1 and spare - 1 or -1\n  return false\nend\nlocal function alert_next(ms)\n  local live = 0\n  repeat\n    local before = spare\n    for _, t in ipairs(redis.pcall('ZRANGE', line, live, 1)) do\n      if spare > 0 and stays(t, 'n', (live + 1) * ms) then live = live + 1 end\n    end\n  until spare == before\nend\nlocal function pass_on(lock)\n  while spare > 0 do\n    local t = redis.pcall('ZPOPMIN', line)[1]\n    if not t then return end\n    local token, ms = string.sub(t, 1, 32), tonumber(string.sub(t, 45, 48))\n    if (t == ARGV[1] or notify(t, 'y')) and not redis.pcall('PSETEX', lock, ms, token).err then\n      alert_next(ms)\n      return token, ms\n    end\n    spare = spare - 1\n  end\nend\n    if pass_on(KEYS[1]) then done = 2 end\n  end\n  update_marker(line, marker, (marker ~= '' or not life) and '')\nend\nreturn done\x00URL of node %u: this client was created for nodes without TLS: create a new one\x00a second list of nodes begins here: keep one\x00given twice: keep one\x00a whole number, and not a negative one\x00:line\x00check that the host is up and reachable from this machine\x00check the clocks of the server and of this machine\x00ERR Could not find scripting engine\x00outcome\x00+time\x00no answer in time\x00the lock was refused, but no holder was confirmed in time\x00SENTINEL RESET on the others, one at a time\x00client_name\x00server_name\x00get-master-addr-by-name\x00does not answer as a Sentinel for a master of that name\x00user name\x00clientName\x00role\x00tls_cert_file, tls_key_file\x00tls_cert_file\x00credentials_file\x00tls_ca_file\x00expected an absolute path, such as C:\\redlock\\file\x00credentials-file\x00preload-file\x00key_format: not set, so this client would lock other keys than those that use the settings file (%s: line %u: key-format): set the same format, or give no URLs to use that file\x00correct the user or password in its URL or credentials file\x00correct the password in its URL or credentials file\x00%s: set REDLOCK_NODES=URL,URL,..., or REDLOCK_CONFIG to the path of a settings file\x00REDLOCK_CONFIG: is set, but names no file\x00; a Cluster has one file\x00tlsKeyFile\x00tlsCertFile\x00credentialsFile\x00tlsCaFile\x00expected on, off or durable\x00, or once all nodes are available\x00%s: the key format is not read from the environment, so this client would lock other keys: set it as an option or in the settings file, or unset the variable\x00unreachable\x00SET in the handshake\x00the\x00gauge\x00the number is too large\x00Double value is too large\x00+zrange\x00DB index is out of range\x00Multi-bulk length out of range\x00Bulk string length out of range\x00node_may_change\x00node-may-change\x00%s has %s of nodes, and other clients may too. Next: give all clients the same list before the next step of the change\x00nodeMayChange\x00valkey_release_stage\x00message\x00; voters=3 counts as three\x00rlk_names_free\x00rlk_lock_free\x00redlock_lock_free\x00cluster node\x00names no node\x00new or flushed node\x00redis_mode\x00server_mode\x00not allowed in cluster mode\x00DENIED the server is in protected mode\x00rlk_encode\x00shared: only with one resource\x00has restarted, and may have replaced its append-only file since\x00run CONFIG SET appendonly yes, or restart it; see docs/operations.md#disable-persistence\x00:fence\x00query: voters is given twice\x00query: sentinel_username or sentinel_password is given twice\x00URL of node %u: same %s as node %u (%s); it would vote twice\x00resources: one of them is listed twice\x00trace\x00unsubscribe\x00a8047a2732ea08da20aa05ed557f61f28eedee6e\x00/etc/passwd\x00without any password\x00the password of a rediss:// node would be sent in clear text: write rediss:// here too, or give this node its own password\x00invalid password\x00NOAUTH the server requires a password\x00more than two lines: expected a password, or a user and, on the next line, a password\x00restart guard\x00in this cluster, the key format belongs to another shard\x00second\x00local function is_queue(queue)\n  local first = redis.pcall('ZRANGE', queue, 0, 0)[1] or ''\n  return #first == 64 and not string.find(string.sub(first, 1, 32), '[^g-v]')\nend\nlocal function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  if string.sub(key, -5) == ':line' and is_queue(key) then\n    return 'redlock:queue', 'queue'\n  end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nfor _, key in ipairs(KEYS) do\n  local _, kind = owner_of(key)\n  if kind then return {string.sub(key, 1, 256), kind} end\nend\x00Unknown sentinel subcommand\x00ERR unknown command\x00check the Cluster with 'redis-cli --cluster check', and give all clients one redis+cluster:// URL in place of the Cluster's servers; see docs/sentinel-and-cluster.md\x00if a failover is under way, wait for it; otherwise run 'redlock status', which shows what each Sentinel or Cluster server answers, and what to do; see docs/sentinel-and-cluster.md\x00%s: the group counts %u Sentinels, and the URL lists fewer, so a minority that has forgotten the others could confirm a former master. Next: list all of them, or remove those that are gone; see docs/sentinel-and-cluster.md\x00list the Sentinels and the name of their master in one redis+sentinel:// URL; see docs/sentinel-and-cluster.md\x00maxHold\x00withheld\x00permits: for one name, without token, shared and unless_held\x00locks_held\x00the lease ran out, or the lock is not held\x00unlessHeld\x00%ld\x00myid\x00pid\x00runid\x00master_replid\x00certificate is not yet valid\x00run_id\x00!claim->owed\x00it was not renewed\x00resource: the name \"redlock:incarnation\" is reserved\x00%s: no node has a rediss:// URL, so the TLS settings are ignored and connections are not encrypted\x00granted\x00the nodes answered too slowly or this process was paused\x00was restarted or has lost keys since it was first used\x00TLS files have changed: %s; the previous ones are still used\x00total_commands_processed\x00the client is closed\x00a held lock has not been renewed since the last change of nodes: the new list takes effect when it is renewed or released\x00certificate has expired\x00%s, and may have forgotten locks: it will vote once they have expired\x00redlock:shared\x00the client is closed to new locks, because it is draining or drained\x00certificate is self-signed\x00aof_rewrite_scheduled\x00cancelled\x00!subscriber->failed\x00cluster support disabled\x00aof_enabled\x00query: not supported: remove the '?' and the parameters after it; family is not needed, since both IPv4 and IPv6 are tried\x00!lock->freed\x00calloc and free are both needed\x00TLS files have changed: they were reloaded\x00a7e306ea6e5531ca2f53b05466aac5c0c7d30ded\x00can evict keys, but its INFO has no evicted_keys, so it could lose locks unnoticed\x00no permission for INFO with some sections, so it could lose locks unnoticed\x00%s, so it could lose locks unnoticed\x00persistence was turned off while it ran, so a crash could lose locks unnoticed\x00its data was flushed or replaced\x00+zadd\x009484bdb297bad6b6076b7493a83efe79cd03f5cd\x00list a master that shares no data with other servers instead\x00ignored, since only REDLOCK_NODES and REDLOCK_CONFIG are read from the environment: use the settings file or an option instead\x00per_thread: only for redlock_mutex_new(), since the locks of a loop belong to its thread\x00redisAsyncHandleRead\x00d2fa5174f211a85ce610d694295c12c958a1915d\x00f222ed8fb94e21536ed9054e90a39e02b763db3d\x00%s:%llu:%d\x00 %llu %d\x00there are %u %s, and the largest supported group has %d\x00resources: expected 1 to %d\x00appendfsync\x00is Garnet, whose scripts may not be atomic\x00aof_last_rewrite_time_sec\x0090c9bb950f6f58c28fee22c888b2a6c3e839b24c\x00261d751bb6b42e58c64ed7c319b2a417fdb89c1c\x00lib/core/attempt.c\x00hiredis/hiredis.c\x00lib/core/names.c\x00lib/core/cluster.c\x00lib/core/lock.c\x00lib/client/close.c\x00lib/lock/handle.c\x00lib/core/node.c\x00lib/redis/encode.c\x00lib/redis/subscribe.c\x00hiredis/read.c\x00hiredis/async.c\x004977c00afe86a6280ef1ccc205a31251f5dda47b\x000d007131533a6c6e7935f5b72f69a55d68030a5b\x00rwa\x00wait until the server has loaded its data\x00a key that the lock needs holds other data\x00the key '%.*s%s%s' holds other data\x00the key '%s' holds other data\x00node %u: has passed to a server with other data\x00ga\x00replica\x00d1bf4e7ee8bc33984705931ee35abdce7be80aca\x00tls-ca\x00\"'`\x00?sentinel_\x00redlock_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789+-._\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ+-_\x00p %u %lld %8[0-9a-f]\x00query: unknown parameter: expected rediss+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00query: unknown parameter: expected redis+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00\\\\\x00;\\\x00:\\\x00[\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ\x00REDLOCK_EBUSY\x00REDLOCK_EENTROPY\x00READONLY\x00PX\x00NX\x00%%%02X\x00REDLOCK_ETIMEDOUT\x00REDLOCK_ELOST\x00query: not supported: remove the '?' and the parameters after it, and write the password as redis://:PASSWORD@HOST\x00put its password into its URL: redis://:PASSWORD@HOST\x00host: contains '@', ':' or '='; write a password as :PASSWORD@HOST\x00LIST\x00names no node: expected URLs such as redis://HOST:PORT\x00'%s' is not a URL: expected redis://HOST:PORT\x00expected rediss:// in front of each node; for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write rediss+cluster://HOST:PORT\x00query: for a Cluster, write rediss+cluster://HOST:PORT\x00scheme: for a Cluster, write rediss+cluster://HOST:PORT\x00expected redis:// in front of each node; for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write redis+cluster://HOST:PORT\x00query: for a Cluster, write redis+cluster://HOST:PORT\x00scheme: for a Cluster, write redis+cluster://HOST:PORT\x00host: separate the hosts with commas only, as in rediss+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in rediss+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected rediss+cluster://HOST:PORT,HOST:PORT\x00host: separate the hosts with commas only, as in redis+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in redis+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected redis+cluster://HOST:PORT,HOST:PORT\x00NOSCRIPT\x00CROSSSLOT\x00CLIENT\x00SET\x00CONFIG GET\x00SELECT\x00PXAT\x00REDLOCK_KEY_FORMAT\x00WRONGPASS\x00DNS\x00REDLOCK_TTL_MS\x00TLS\x00%s: set REDLOCK_NODES=URL,URL,..., or write nodes = URL, URL, ... into %s. To try it: eval \"$(redlock cluster start)\"; export REDLOCK_NODES\x00more than one '|': expected OLD NODES | NEW NODES\x00NOREPLICAS\x00ret == REDIS_ERR\x00CLUSTER\x00grant this permission to the user with ACL SETUSER\x00reply->element[2]->type == REDIS_REPLY_INTEGER\x00query: not supported: remove the '?' and the parameters after it, and write the database as redis://HOST/NUMBER\x00IFEQ\x00IP\x00NOPROTO\x00unexpected reply to HELLO\x00type == REDIS_ERR_IO\x00no run_id in its INFO\x00no permission for INFO\x00it has no INFO\x00CLUSTERDOWN\x00MASTERDOWN\x00TRYAGAIN\x00NAN\x00REDLOCK_ENOQUORUM\x00task->type == REDIS_REPLY_ERROR || task->type == REDIS_REPLY_STATUS || task->type == REDIS_REPLY_STRING || task->type == REDIS_REPLY_VERB || task->type == REDIS_REPLY_BIGNUM\x00errorstat_NOPERM\x00OOM\x00REDLOCK_ENOMEM\x00KEEPTTL\x00turn on automatic renewal, extend the lease in time, or use a longer TTL\x00other clients use a different node list, key format or maximum TTL\x00%s uses a maximum TTL of %s, and this client %s: their restart guards differ. Next: give all clients the same maximum TTL\x00set at_risk_ms to less than half of the TTL\x00the credentials callback also serves a rediss:// node, whose password could be sent in clear text: write rediss:// here too, or give each node its own password in a file or its URL\x00set a password on the server, and put it into its URL\x00the server does not recognize the host name (SNI); check the host in its URL\x00start the server there, or correct host and port in its URL\x00start the server there, or correct the path in its URL\x00leave the database number out of its URL\x00leave the password out of its URL\x00correct the database number at the end of its URL\x00a URL\x00a URL without a name: expected nodes = URL\x00it is a replica: list its master instead, or use a redis+sentinel:// or redis+cluster:// URL\x00cluster->locks == NULL\x00subscriber->io == NULL\x00cb != NULL\x00settings: NULL\x00%s: NULL\x00lock: NULL\x00resource: NULL\x00ACL\x00REDLOCK_EINVAL\x00EVAL\x00ASK\x00REDLOCK_OK\x00NOAUTH\x00unexpected reply to AUTH\x00prv->type == REDIS_REPLY_ARRAY || prv->type == REDIS_REPLY_MAP || prv->type == REDIS_REPLY_SET || prv->type == REDIS_REPLY_PUSH\x00parent->type == REDIS_REPLY_ARRAY || parent->type == REDIS_REPLY_MAP || parent->type == REDIS_REPLY_SET || parent->type == REDIS_REPLY_PUSH\x00REDLOCK_EMISMATCH\x00reply->element[0]->type == REDIS_REPLY_STRING\x00PING\x00LOADING\x00REDLOCK_CONFIG\x00tTfF\x00MISCONF\x00INF\x00WRONGTYPE\x00TIME\x00SETNAME\x00is a Sentinel, which keeps no locks; use %s+sentinel://%s,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected rediss+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, in one URL without spaces: rediss+sentinel://HOST,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in redis+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in redis+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected redis+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, in one URL without spaces: redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported: remove the '#' and what follows it; for Sentinel, write redis[s]+sentinel://HOST,HOST,HOST/NAME\x00unexpected reply to SUBSCRIBE\x00query: unknown parameter (in a password, write & as %26): expected rediss+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00query: unknown parameter (in a password, write & as %26): expected redis+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00REDLOCK_EHELD\x00MOVED\x00REDLOCK_EUNSUPPORTED\x00REDLOCK_ECLOSED\x00REDLOCK_EEXPIRED\x00REDLOCK_EABANDONED\x00REDLOCK_ECANCELED\x00errorstat_ERRORSTATS_DISABLED\x00REDLOCK_EFORKED\x00c->flags & REDIS_SUBSCRIBED\x00REDLOCK_ETHREAD\x00user: give the credentials once, before the first host, and write a comma in them as %2C\x00too long for a settings file: the limit is 64 KiB\x00host: too long: the limit for all hosts and ports together is 4 KiB\x00REDLOCK_EOTHERDATA\x00EVALSHA\x00set tls-ca to the certificate of its CA\x00***@\x00fail?\x00client: NULL, is it closed?\x00/?\x00\n?\x00?family=\x00&family=\x00host=\x00master_set=\x00voters=\x00/%s=\x00for=\x00redis_cluster=\x00master=\x00user=\x00addr=\x00redis_sentinel=\x00sentinel_username=\x00master_name=\x00service_name=\x00masterName=\x00serviceName=\x00sentinelServiceName=\x00node=\x00/notice=\x00sentinel_password=\x00?password=\x00&password=\x00pid=\x00sentinelMasterId=\x00?db=\x00&db=\x00@=\x00&=\x00?&,;\x00#;\x00%32[^:]:%*[^:]:%lu:\x00localhost:\x00\nevicted_keys:\x00sentinels:\x00\nuptime_in_seconds:\x00_version:\x00sentinel:\x00role:\x00\nmaster_replid:\x00\nrun_id:\x00\ntotal_commands_processed:\x00[::1]:\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:\x00a3fecd40aae7086e8ae51486738f4769d69b31b9\x00expected at most 99\x00abcdefABCDEF:.0123456789\x00e42ae239148c257ad2a338e1985c09a4f6717fc8\x0086d0d3f7f4b526754dc6b2908063617059e52ab8\x00e090d6b7e20d3e314fdd12a455e1b9523b9b4e78\x00not UTF-8 text: save the file as UTF-8\x00bc88963bf812d275baf652d64d4bc3a7ee83f6a7\x00b97f33138464c78e6a1ce8c16f24e789f40a1b26\x00255\x00fe54d0f659128c681085feb49f0d7ddc097b1015\x00b2689f6fec759fd3237627e70dcb9bfbe2af42a4\x00password: write / as %2F, ? as %3F and # as %23\x00cluster-3\x00query: voters must be 1 or 3\x00db: expected a number, as in rediss+sentinel://HOST,HOST,HOST/NAME/2\x00db: expected a number, as in redis+sentinel://HOST,HOST,HOST/NAME/2\x00cluster-2\x00::1\x00af6d6334775f8717ca075ba05944dc9b6e717381\x00local function is_same_run(stored)\n  local stem = string.sub(ARGV[1], 1, 31)\n  return stored == stem .. 'r' or stored == stem .. 'l' or stored == stem .. 'o'\nend\nlocal function is_refused(key, owner)\n  if owner then return not is_same_run(owner) end\n  return redis.pcall('GET', key .. ':revoked:' .. string.sub(ARGV[1], 1, 24)) == ''\nend\nlocal owners, all = {}, true\nfor i, key in ipairs(KEYS) do\n  owners[i] = redis.call('GET', key)\n  if is_refused(key, owners[i]) then return 0 end\n  all = all and owners[i]\nend\nlocal is_done = string.sub(ARGV[1], 32) ~= 'r'\nfor i, key in ipairs(KEYS) do\n  local ms = math.max(redis.call('PTTL', key), all and tonumber(ARGV[2]) or 1)\n  if owners[i] and redis.call('PEXPIRE', key, ms) == 1 and is_done then\n    redis.call('SET', key, ARGV[1], 'PX', ms)\n  end\nend\nreturn all and 1 or -1\x00expected at least 1\x00local owner = redis.call('GET', KEYS[1])\nif not owner then return -1 end\nif owner ~= ARGV[1] then return 0 end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nif ARGV[3] then\nlocal function read_fence(key)\n  local text = redis.pcall('GET', key)\n  if not text then return 0 end\n  if type(text) == 'table' then\n    return not string.find(text.err, 'WRONGTYPE', 1, true) and redis.call('GET', key) or nil\n  end\n  if not string.find(text, '^%d+$') or redis.call('PTTL', key) < 0 then return nil end\n  local is_time = #text == 16 or math.abs(text / 1e6 - redis.call('TIME')[1]) < 172800\n  return is_time and tonumber(text) or nil\nend\n  if read_fence(KEYS[2]) then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end\nend\nreturn 1\x00local all = true\nfor _, key in ipairs(KEYS) do\n  local owner = redis.call('GET', key)\n  if owner and owner ~= ARGV[1] then return 0 end\n  all = all and owner\nend\nif not all then return -1 end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('PEXPIRE', key, ARGV[2]) end\nend\nreturn 1\x00local key, set = KEYS[1], KEYS[2]\nlocal owner = redis.call('GET', key)\nlocal function is_generated(token) return #token == 32 and not string.find(token, '[^g-v]') end\nlocal function has_other_data()\n  local newest = redis.pcall('ZRANGE', set, -1, -1, 'WITHSCORES')\n  if newest.err then\n    return string.find(newest.err, 'WRONGTYPE', 1, true) or redis.call('ZRANGE', set, -1, -1)\n  end\n  if not newest[1] or is_generated(newest[1]) then return false end\n  local set_life, score = redis.call('PTTL', set), tonumber(newest[2]) or 0\n  if set_life < 0 or score < 1e12 then return true end\n  return score % 1 ~= 0.875\n    and (owner ~= 'redlock:shared' or math.abs(set_life - redis.call('PTTL', key)) >= 250)\nend\nlocal function score_of(token, ms) return is_generated(token) and ms or ms - 0.125 end\nlocal refusal = owner and owner ~= 'redlock:shared' and 0 or -1\nif has_other_data() then return refusal end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = math.ceil(redis.call('ZSCORE', set, ARGV[1]) or 0)\nif owner ~= 'redlock:shared' or ends <= now then\n  redis.pcall('ZREM', set, ARGV[1])\n  return refusal\nend\nif ends < now + ARGV[2] then\n  redis.call('ZREMRANGEBYSCORE', set, 0, now)\n  redis.call('ZADD', set, score_of(ARGV[1], now + ARGV[2]), ARGV[1])\nend\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn 1\x006580d30bf1393cff28ef2c68483f1b8935405ac0\x00970f9fddc8ae17283ecfa0bd555b1f2a45bd6240\x00password: write / as %2F, ? as %3F and # as %23; after the hosts, write @ as %40\x00expected at most 500000\x00expected 1 to 86400000\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nlocal owner = redis.call('GET', key)\nlocal function is_queue(queue)\n  local first = redis.pcall('ZRANGE', queue, 0, 0)[1] or ''\n  return #first == 64 and not string.find(string.sub(first, 1, 32), '[^g-v]')\nend\nlocal function read_marker(queue)\n  local value = redis.pcall('GET', queue .. ':on')\n  if not value then return '' end\n  if value ~= '' and not tonumber(value) then return nil end\n  local life, own_life = redis.pcall('PTTL', queue), redis.pcall('PTTL', queue .. ':on')\n  local expires = type(life) == 'number' and math.min(life, own_life) >= 0\n  return expires and math.abs(life - own_life) < 250 and value or nil, tonumber(life)\nend\nlocal function update_marker(queue, marker, value)\n  local life = marker and redis.pcall('PTTL', queue)\n  if life == -2 then\n    redis.pcall('DEL', queue .. ':on')\n  elseif value and type(life) == 'number' and life > 0 then\n    redis.pcall('PSETEX', queue .. ':on', life, value)\n  end\nend\nlocal function is_generated(token) return #token == 32 and not string.find(token, '[^g-v]') end\nlocal function has_other_data()\n  local newest = redis.pcall('ZRANGE', set, -1, -1, 'WITHSCORES')\n  if newest.err then\n    return string.find(newest.err, 'WRONGTYPE', 1, true) or redis.call('ZRANGE', set, -1, -1)\n  end\n  if not newest[1] or is_generated(newest[1]) then return false end\n  local set_life, score = redis.call('PTTL', set), tonumber(newest[2]) or 0\n  if set_life < 0 or score < 1e12 then return true end\n  return score % 1 ~= 0.875\n    and (owner ~= 'redlock:shared' or math.abs(set_life - redis.call('PTTL', key)) >= 250)\nend\nif ARGV[2] and is_queue(line) then\n  local marker = read_marker(line)\n  redis.pcall('ZREM', line, ARGV[2])\n  update_marker(line, marker)\nend\nlocal function remove_reader()\n  if has_other_data() then return 0, true end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\n  redis.call('ZREMRANGEBYSCORE', set, 0, now)\n  local was = redis.call('ZREM', set, ARGV[1])\n  if owner ~= 'redlock:shared' then return was end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\n  return was, last\nend\nlocal was, others = remove_reader()\nif owner == 'redlock:shared' then\n  if others then return was end\nelseif not ARGV[2] or owner ~= ARGV[1] then\n  return owner and 0 or -1\nend\nlocal done = redis.call('DEL', key)\nif redis.pcall('PTTL', line) == -2 then return was end\nif is_queue(line) then\n  local marker, life = read_marker(line)\n  if ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\n  if done == 1 then\nlocal spare, watchers = 500, nil\nlocal function notify(t, letter, ms)\n  local n = redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44),\n    letter and letter .. string.sub(t, 49) .. (ms or '') or '')\n  if type(n) ~= 'number' then return nil end\n  if n == 0 then return false end\n  watchers = watchers or redis.pcall('PUBLISH', 'redlock:wake:000000000000', '')\n  return n ~= watchers\nend\nlocal function stays(t, letter, ms)\n  if notify(t, letter, ms) ~= false then return true end\n  spare = redis.pcall('ZREM', line, t) == 1 and spare - 1 or -1\n  return false\nend\nlocal function alert_next(ms)\n  local live = 0\n  repeat\n    local before = spare\n    for _, t in ipairs(redis.pcall('ZRANGE', line, live, 1)) do\n      if spare > 0 and stays(t, 'n', (live + 1) * ms) then live = live + 1 end\n    end\n  until spare == before\nend\nlocal function pass_on(lock)\n  while spare > 0 do\n    local t = redis.pcall('ZPOPMIN', line)[1]\n    if not t then return end\n    local token, ms = string.sub(t, 1, 32), tonumber(string.sub(t, 45, 48))\n    if (t == ARGV[1] or notify(t, 'y')) and not redis.pcall('PSETEX', lock, ms, token).err then\n      alert_next(ms)\n      return token, ms\n    end\n    spare = spare - 1\n  end\nend\n    if pass_on(KEYS[1]) then done = 2 end\n  end\n  update_marker(line, marker, (marker ~= '' or not life) and '')\nend\nreturn was == 1 and done or 0\x00must be more than 0\x00a whole number above 0\x00it refuses writes without its replicas: bring them back or, if it never fails over to one, run CONFIG SET min-replicas-to-write 0\x00link->connecting.address > 0\x00cluster->names.count == 0\x00seed != 0\x00lists->nodes[0] != 0\x00,|/\x00:\\/\\/\x00:/\x00%cvoter3/\x00valkey://\x00unix://\x00valkeys://\x00; if that port uses TLS, write rediss://\x00name: contains ',', ';' or '|': list all Sentinels before the name, and begin any other node with redis://\x00expected NAME = VALUE, or else a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00URL of node %u: a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00valkey+cluster://\x00valkeys+cluster://\x00rediss+cluster://\x00scheme: expected redis://, rediss://, valkey://, valkeys:// or unix://, or else redis+sentinel:// or redis+cluster://\x00valkey+sentinel://\x00valkeys+sentinel://\x00rediss+sentinel://\x00redis+sentinel://\x00Acquires under way.\x00Connections that were closed or lost.\x001 if the node is connected and answering, and its votes count.\x00Commands sent.\x00Leases handed over within the client.\x00Commands not answered yet.\x00Lock objects.\x00Answers that were errors.\x001 if the node is believed to be able to grant locks.\x00Time from sending a command to receiving its answer.\x00Waits that timed out behind another owner.\x00Leases that the program gave up.\x00Attempts that failed, by reason.\x00Time that those acquires took.\x00Answers that came too late.\x00Leases that ended without a release.\x00Attempts to acquire a lease.\x00Lease extensions, by outcome.\x00Commands not answered in time.\x00Connections that became usable.\x00Leases acquired after a notification from a node.\x00Acquires that had to wait, by waiting method.\x00How long the oldest valid lease has been held.\x00Leases that are valid.\x00Leases acquired.\x00Releases that the node has not confirmed.\x00Releases that a node has not confirmed.\x00Answers, errors included.\x00Verbatim string 4 bytes of content type are missing or incorrectly encoded.\x000123456789abcdefABCDEF:.\x00127.\x00is set, but names no node: expected URL,URL,...\x00redlock-\x00--\x00?&;,\x00-_.:@+,\x00*append*\x00&redlock:wake:*\x00%.*s://***\x00 (old list: %zu of %zu, needs %zu; new list: %zu of %zu, needs %zu)\x00local suffix = string.sub(KEYS[1], #KEYS[1] - ARGV[1] + 1)\nlocal prefix = string.sub(KEYS[1], 1, #KEYS[1] - #suffix - #'redlock:incarnation')\nlocal function lease_id(value)\n  if value == 'redlock:shared' then return 'gggggggggggggggggggggggg' end\n  local is_token = type(value) == 'string' and #value == 32 and not string.find(value, '[^g-v]')\n  return is_token and string.sub(value, 1, 24) or nil\nend\nlocal function read_short(key)\n  local len = redis.pcall('STRLEN', key)\n  if type(len) == 'table' and not string.find(len.err, 'WRONGTYPE', 1, true) then\n    redis.call('STRLEN', key)\n  end\n  return (len == 32 or len == #'redlock:shared') and redis.call('GET', key) or nil\nend\nlocal function is_queue(queue)\n  local first = redis.pcall('ZRANGE', queue, 0, 0)[1] or ''\n  return #first == 64 and not string.find(string.sub(first, 1, 32), '[^g-v]')\nend\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal out, number = {}, 0\nlocal function tell(kind, ms, waiting, id)\n  out[#out + 1] = string.format('%d %s %.0f %d %s\\n', number, kind, ms, waiting, id)\nend\nlocal function count_waiting(line)\n  if not is_queue(line) then return 0 end\n  local rank = redis.pcall('ZRANK', line, redis.call('ZRANGE', line, -1, -1)[1])\n  return type(rank) == 'number' and rank + 1 or 0\nend\nlocal function tell_readers(key, waiting)\n  local set = redis.call('ZRANGE', key .. ':readers', -100, -1, 'WITHSCORES')\n  for i = 1, #set, 2 do\n    local id = lease_id(set[i]) or string.sub(redis.sha1hex(set[i]), 1, 24)\n    if set[i + 1] - now > 0 then tell('r', set[i + 1] - now, waiting, id) end\n  end\nend\nlocal function look(key)\n  local left = redis.call('PTTL', key)\n  if left == -2 then return end\n  local owner = read_short(key)\n  local id = left >= 0 and lease_id(owner)\n  if not id then return tell('o', 0, 0, string.rep('0', 24)) end\n  local waiting = count_waiting(key .. ':line')\n  tell(string.sub(owner, 25) == 'mustquit' and 'x'\n    or string.sub(owner, 27) == 'runiso' and 'v' or 'h', left, waiting, id)\n  if owner == 'redlock:shared' then tell_readers(key, waiting) end\nend\nlocal at = 1\nwhile at <= #ARGV[2] do\n  local len, first = string.match(ARGV[2], '^(%d+) ()', at)\n  at = first + len\n  look(prefix .. string.sub(ARGV[2], first, at - 1) .. suffix)\n  number = number + 1\nend\nreturn table.concat(out)\x00password: missing (user:password@host, or :password@host)\x00port: expected a number from 1 to 65535 (an IPv6 address goes in brackets)\x00 (if the old nodes are gone for good, restart this process with only the new ones)\x00certificate is from an unknown CA (%s)\x00%s (%s, process %s of %s)\x00 (a single remote server)\x00 (all nodes are needed until the restart guard is over)\x00 (to see its type, grant +type to the ACL user)\x00expected exactly one %s (and %% for a percent sign)\x00(null)\x00local suffix = string.sub(KEYS[1], #KEYS[1] - ARGV[1] + 1)\nlocal prefix = string.sub(KEYS[1], 1, #KEYS[1] - #suffix - #'redlock:incarnation')\nlocal function lease_id(value)\n  if value == 'redlock:shared' then return 'gggggggggggggggggggggggg' end\n  local is_token = type(value) == 'string' and #value == 32 and not string.find(value, '[^g-v]')\n  return is_token and string.sub(value, 1, 24) or nil\nend\nlocal function read_short(key)\n  local len = redis.pcall('STRLEN', key)\n  if type(len) == 'table' and not string.find(len.err, 'WRONGTYPE', 1, true) then\n    redis.call('STRLEN', key)\n  end\n  return (len == 32 or len == #'redlock:shared') and redis.call('GET', key) or nil\nend\nlocal function literal(text) return (string.gsub(text, '[%*%?%[%]\\\\]', '\\\\%0')) end\nlocal function scan(count, room)\n  local found = redis.call('SCAN', ARGV[2], 'MATCH', literal(prefix) .. '?*' .. literal(suffix),\n    'COUNT', count)\n  local out = {found[1] .. ' '}\n  for _, key in ipairs(found[2]) do\n    local id = lease_id(read_short(key))\n    if id and redis.call('PTTL', key) >= 0 then\n      local name = string.sub(key, #prefix + 1, #key - #suffix)\n      out[#out + 1], room = id .. #name .. ' ' .. name, room - #name\n      if room < 0 then return nil end\n    end\n  end\n  return table.concat(out)\nend\nreturn scan(1000, 1000000) or scan(10, math.huge)\x00token: not for readers (shared)\x00 (%zu of %zu needed)\x00replaced node, votes in %llu s (its address has passed to a server with other data)\x00!(c->flags & REDIS_IN_CALLBACK)\x00query: sentinel_username or sentinel_password is too long, or has a bad %-escape (write % as %25)\x00user: too long, or a bad %-escape (write % as %25)\x00password: too long, or a bad %-escape (write % as %25)\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function is_allowed(...)\n  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true\nend\nlocal function is_own_record(text)\n  return not text or type(text) == 'string'\n    and (string.find(text, '^%S*:%d+ %d') or string.find(text, '^evicted %S* %d+ %d+ %d+'))\nend\nlocal function find_run_id()\n  local info = is_allowed('INFO') and redis.pcall('INFO', 'server')\n  return type(info) == 'string' and string.match(info, '\\nrun_id:(%w+)')\nend\nlocal function make_up_run_id(identity, stored)\n  local uptime = tonumber(identity)\n  if not uptime then return string.sub(identity, 2) .. '~' end\n  local start = math.max(math.floor(now / 1e6) - uptime, 0)\n  local stored_start = tonumber(string.match(stored, '^(%x+)~$') or '', 16)\n  if stored_start and math.abs(stored_start - start) <= 2 then return stored end\n  return string.format('%08x~', start)\nend\nlocal function identify(stored)\n  if ARGV[1] ~= '' or ARGV[9] == '' then return ARGV[1] end\n  local is_real = string.find(stored, '[^~]$')\n  return find_run_id() or is_real and '' or make_up_run_id(ARGV[9], stored)\nend\nlocal function read_login(old)\n  local login = {run_id = identify(old.run_id or ''), synced = ARGV[2], loaded = ARGV[3],\n    promotion = ARGV[4], database = ARGV[6], evicted = ARGV[7]}\n  login.was_full = string.find(ARGV[8], 'f')\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  if string.find(ARGV[8], 'a') and old.synced == '1' and old.run_id == login.run_id then\n    login.synced, login.unsynced = '1', true\n  end\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function other_data(key)\n  return {err = \"OTHERDATA the key '\" .. key .. \"' holds other data\"}\nend\nlocal function is_other_than_lives(text)\n  if type(text) == 'table' then return string.find(text.err, 'WRONGTYPE', 1, true) end\n  return text and not string.find(text, '^%S* %d+ ')\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if not born and text ~= '' and text ~= 'redlock:trial' then\n    return other_data(KEYS[1])\n  end\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  if is_other_than_lives(text) then return other_data(KEYS[1] .. ':lives') end\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function was_swapped(login, lives)\n  local database = string.match(lives.first or '', '@(%d+)$')\n  return database and database ~= login.database\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id or old.run_id == '' and ARGV[1] == ''\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives) or was_swapped(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then\n    lives.first, lives.recent = login.life .. '@' .. login.database, {}\n  end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    if result.err then login.stale_born = old.born end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function read_evictions(login)\n  local key = KEYS[1] .. ':ran'\n  local text = is_allowed('GET', key) and redis.pcall('GET', key)\n  if type(text) ~= 'string' then text = '' end\n  local process, count, noticed, harmful = string.match(text, '^evicted (%S*) (%d+) (%d+) (%d+)$')\n  if not process then\n    process, count = string.match(text, '^(%S*):%d+' .. string.rep(' %d+', 10) .. ' (%d+)')\n  end\n  local is_counted = process and string.sub(process, 1, 8) == login.process\n  return {count = is_counted and count or '0', noticed = noticed or '0', harmful = harmful or '0'}\nend\nlocal function store_evictions(login, record)\n  local key = KEYS[1] .. ':ran'\n  local text = table.concat(\n    {'evicted', login.process, login.evicted, record.noticed, record.harmful}, ' ')\n  return is_allowed('GET', key) and is_allowed('SET', key, '')\n    and is_own_record(redis.pcall('GET', key)) and not redis.pcall('SET', key, text).err\nend\nlocal function forget_evictions(login)\n  local record = read_evictions(login)\n  if login.evicted ~= '' and (login.evicted ~= record.count or record.noticed ~= '0') then\n    store_evictions(login, {noticed = '0', harmful = '0'})\n  end\nend\nlocal function has_lost_data(login, old, lives, verdict)\n  local evictions = read_evictions(login)\n  local evicted = old.born and (evictions.harmful ~= '0' or evictions.count ~= login.evicted)\n  local reset_now = old.born and not verdict.kept\n  local reset_before = lives.count > #lives.recent\n  local deleted = not old.born and lives.usable and lives.text\n  return reset_now or reset_before or deleted or evicted and login.evicted ~= ''\nend\nlocal longest_lease, backdate_by = ARGV[10], ARGV[11]\nlocal old = read_incarnation()\nif old.err then return old end\nlocal login = read_login(old)\nif old.born and login.run_id == '' then return {old.born, shown, ''} end\nlocal lives = read_lives(old)\nif lives.err then return lives end\nlocal verdict = judge(login, old, lives)\nlocal promoted = promotion_differs(login, lives)\nadd_life(login, old, lives, verdict)\nif old.born and verdict.born + longest_lease <= now then return {'votes', shown, ''} end\nif promoted or has_lost_data(login, old, lives, verdict) then return {'used', shown, ''} end\nif backdate_by == '' then return {'new', shown, ''} end\nforget_evictions(login)\nreturn store(login, old, lives, string.format('%.0f', now - backdate_by))\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nlocal function is_queue(queue)\n  local first = redis.pcall('ZRANGE', queue, 0, 0)[1] or ''\n  return #first == 64 and not string.find(string.sub(first, 1, 32), '[^g-v]')\nend\nlocal function read_marker(queue)\n  local value = redis.pcall('GET', queue .. ':on')\n  if not value then return '' end\n  if value ~= '' and not tonumber(value) then return nil end\n  local life, own_life = redis.pcall('PTTL', queue), redis.pcall('PTTL', queue .. ':on')\n  local expires = type(life) == 'number' and math.min(life, own_life) >= 0\n  return expires and math.abs(life - own_life) < 250 and value or nil, tonumber(life)\nend\nlocal function update_marker(queue, marker, value)\n  local life = marker and redis.pcall('PTTL', queue)\n  if life == -2 then\n    redis.pcall('DEL', queue .. ':on')\n  elseif value and type(life) == 'number' and life > 0 then\n    redis.pcall('PSETEX', queue .. ':on', life, value)\n  end\nend\nlocal owner = redis.pcall('GET', KEYS[1])\nlocal left = redis.call('PTTL', KEYS[1])\nlocal function wait_for_other_type()\n  if not string.find(owner.err, 'WRONGTYPE', 1, true) then return owner end\n  return {0, left == -1 and '-1 0 1' or '-2 0 1'}\nend\nif type(owner) == 'table' then return wait_for_other_type() end\nlocal function is_other_data()\n  if is_queue(line) then return false end\n  local err = redis.pcall('ZRANGE', line, 0, 0).err\n  if err and not string.find(err, 'WRONGTYPE', 1, true) then redis.call('ZRANGE', line, 0, 0) end\n  return redis.call('PTTL', line) ~= -2\nend\nlocal function wait_without_queue()\n  local token = string.sub(ARGV[1], 1, 32)\n  if not owner then\n    redis.call('PSETEX', KEYS[1], string.sub(ARGV[1], 45, 48) + 0, token)\n  elseif owner ~= token and not (true and owner == 'redlock:shared') then\n    return {0, string.format('%.0f 0 1', left)}\n  end\n  return {1, ''}\nend\nif is_other_data() then return wait_without_queue() end\nlocal marker, life = read_marker(line)\nlife = math.max(life or redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nif marker then redis.call('PSETEX', line .. ':on', life, '') end\nlocal spare, watchers = 500, nil\nlocal function notify(t, letter, ms)\n  local n = redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44),\n    letter and letter .. string.sub(t, 49) .. (ms or '') or '')\n  if type(n) ~= 'number' then return nil end\n  if n == 0 then return false end\n  watchers = watchers or redis.pcall('PUBLISH', 'redlock:wake:000000000000', '')\n  return n ~= watchers\nend\nlocal function stays(t, letter, ms)\n  if notify(t, letter, ms) ~= false then return true end\n  spare = redis.pcall('ZREM', line, t) == 1 and spare - 1 or -1\n  return false\nend\nlocal function alert_next(ms)\n  local live = 0\n  repeat\n    local before = spare\n    for _, t in ipairs(redis.pcall('ZRANGE', line, live, 1)) do\n      if spare > 0 and stays(t, 'n', (live + 1) * ms) then live = live + 1 end\n    end\n  until spare == before\nend\nlocal function pass_on(lock)\n  while spare > 0 do\n    local t = redis.pcall('ZPOPMIN', line)[1]\n    if not t then return end\n    local token, ms = string.sub(t, 1, 32), tonumber(string.sub(t, 45, 48))\n    if (t == ARGV[1] or notify(t, 'y')) and not redis.pcall('PSETEX', lock, ms, token).err then\n      alert_next(ms)\n      return token, ms\n    end\n    spare = spare - 1\n  end\nend\nlocal function is_stalled()\n  local since, time = redis.call('ZRANGE', line, 0, 0, 'WITHSCORES')[2], redis.pcall('TIME')\n  return time.err or math.abs(time[1] * 1000000 + time[2] - since) >= 250000\nend\nlocal function sweep()\n  local ahead = tonumber(redis.pcall('ZRANK', line, ARGV[1]))\n  if not ahead or ahead == 0 or not is_stalled() then return ahead end\n  local at, live = ARGV[2] % ahead, 0\n  while live < math.min(2, ahead) and spare > 0 do\n    at = at % ahead\n    if stays(redis.call('ZRANGE', line, at, at)[1]) then\n      at, live = at + 1, live + 1\n    else\n      ahead = ahead - 1\n    end\n  end\n  return ahead\nend\nlocal position = owner and sweep()\nlocal function must_wait(is_foreign)\n  if spare == 0 then return {0, '1 0 0'} end\n  position = position or redis.call('ZRANK', line, ARGV[1]) or 0\n  return {0, string.format('%.0f %d %d', left, position, is_foreign and 1 or 0)}\nend\nlocal function is_generated(token) return #token == 32 and not string.find(token, '[^g-v]') end\nlocal function has_other_data()\n  local newest = redis.pcall('ZRANGE', set, -1, -1, 'WITHSCORES')\n  if newest.err then\n    return string.find(newest.err, 'WRONGTYPE', 1, true) or redis.call('ZRANGE', set, -1, -1)\n  end\n  if not newest[1] or is_generated(newest[1]) then return false end\n  local set_life, score = redis.call('PTTL', set), tonumber(newest[2]) or 0\n  if set_life < 0 or score < 1e12 then return true end\n  return score % 1 ~= 0.875\n    and (owner ~= 'redlock:shared' or math.abs(set_life - redis.call('PTTL', key)) >= 250)\nend\nlocal due = tonumber(marker or '')\nlocal function wait_beside_readers()\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal function is_reader(s) return s and string.sub(s, 57, 57) == 'r' end\nlocal function first_ticket(verify)\n  repeat\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s or not verify or is_reader(s) then return s end\n    if spare > 0 and stays(s, 'n', math.max(1, math.min(left, 9999999))) then return s end\n  until spare <= 0\nend\nlocal function call_readers(own)\n  local longest = 0\n  for _, s in ipairs(redis.pcall('ZRANGE', line, 0, 999)) do\n    if is_reader(s) and (s == own or spare > 0 and stays(s, 'y')) then\n      local token, ms = string.sub(s, 1, 32), string.sub(s, 45, 48) + 0\n      redis.call('ZADD', set, math.max(redis.call('ZSCORE', set, token) or 0, now + ms), token)\n      redis.pcall('ZREM', line, s)\n      longest = math.max(longest, ms)\n    end\n  end\n  if longest > 0 then alert_next(longest) end\nend\n  local overdue = due and due < now\n  local notified = overdue and due % 1 ~= 0 and first_ticket()\n  local first = first_ticket(overdue)\n  if overdue or not due then due = now + left + 1000 end\n  if notified and first == notified and not is_reader(first) then\n    redis.call('ZREM', line, first)\n    first = first_ticket()\n  elseif overdue then\n    due = due + 0.5\n  end\n  update_marker(line, marker, string.format('%.15g', due))\n  if is_reader(first) then\n    call_readers(ARGV[1])\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\n  end\n  if tonumber(redis.call('ZSCORE', set, string.sub(ARGV[1], 1, 32)) or 0) > now then\n    redis.call('ZREM', line, ARGV[1])\n    update_marker(line, marker)\n    return {1, ''}\n  end\n  position = nil\n  return must_wait(true)\nend\nif owner == 'redlock:shared' and not has_other_data() then return wait_beside_readers() end\nif not owner then\n  local token, ms = pass_on(KEYS[1])\n  owner, left = token, ms or left\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  update_marker(line, marker)\n  return {1, ''}\nend\nlocal function is_foreign()\n  return not marker or owner and owner ~= 'redlock:shared'\n    and (#owner ~= 32 or string.find(owner, '[^g-v]'))\nend\nreturn must_wait(is_foreign())\x00local line = KEYS[2]\nlocal function is_queue(queue)\n  local first = redis.pcall('ZRANGE', queue, 0, 0)[1] or ''\n  return #first == 64 and not string.find(string.sub(first, 1, 32), '[^g-v]')\nend\nlocal function read_marker(queue)\n  local value = redis.pcall('GET', queue .. ':on')\n  if not value then return '' end\n  if value ~= '' and not tonumber(value) then return nil end\n  local life, own_life = redis.pcall('PTTL', queue), redis.pcall('PTTL', queue .. ':on')\n  local expires = type(life) == 'number' and math.min(life, own_life) >= 0\n  return expires and math.abs(life - own_life) < 250 and value or nil, tonumber(life)\nend\nlocal function update_marker(queue, marker, value)\n  local life = marker and redis.pcall('PTTL', queue)\n  if life == -2 then\n    redis.pcall('DEL', queue .. ':on')\n  elseif value and type(life) == 'number' and life > 0 then\n    redis.pcall('PSETEX', queue .. ':on', life, value)\n  end\nend\nlocal owner = redis.pcall('GET', KEYS[1])\nlocal left = redis.call('PTTL', KEYS[1])\nlocal function wait_for_other_type()\n  if not string.find(owner.err, 'WRONGTYPE', 1, true) then return owner end\n  return {0, left == -1 and '-1 0 1' or '-2 0 1'}\nend\nif type(owner) == 'table' then return wait_for_other_type() end\nlocal function is_other_data()\n  if is_queue(line) then return false end\n  local err = redis.pcall('ZRANGE', line, 0, 0).err\n  if err and not string.find(err, 'WRONGTYPE', 1, true) then redis.call('ZRANGE', line, 0, 0) end\n  return redis.call('PTTL', line) ~= -2\nend\nlocal function wait_without_queue()\n  local token = string.sub(ARGV[1], 1, 32)\n  if not owner then\n    redis.call('PSETEX', KEYS[1], string.sub(ARGV[1], 45, 48) + 0, token)\n  elseif owner ~= token and not (false and owner == 'redlock:shared') then\n    return {0, string.format('%.0f 0 1', left)}\n  end\n  return {1, ''}\nend\nif is_other_data() then return wait_without_queue() end\nlocal marker, life = read_marker(line)\nlife = math.max(life or redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nif marker then redis.call('PSETEX', line .. ':on', life, '') end\nlocal spare, watchers = 500, nil\nlocal function notify(t, letter, ms)\n  local n = redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44),\n    letter and letter .. string.sub(t, 49) .. (ms or '') or '')\n  if type(n) ~= 'number' then return nil end\n  if n == 0 then return false end\n  watchers = watchers or redis.pcall('PUBLISH', 'redlock:wake:000000000000', '')\n  return n ~= watchers\nend\nlocal function stays(t, letter, ms)\n  if notify(t, letter, ms) ~= false then return true end\n  spare = redis.pcall('ZREM', line, t) == 1 and spare - 1 or -1\n  return false\nend\nlocal function alert_next(ms)\n  local live = 0\n  repeat\n    local before = spare\n    for _, t in ipairs(redis.pcall('ZRANGE', line, live, 1)) do\n      if spare > 0 and stays(t, 'n', (live + 1) * ms) then live = live + 1 end\n    end\n  until spare == before\nend\nlocal function pass_on(lock)\n  while spare > 0 do\n    local t = redis.pcall('ZPOPMIN', line)[1]\n    if not t then return end\n    local token, ms = string.sub(t, 1, 32), tonumber(string.sub(t, 45, 48))\n    if (t == ARGV[1] or notify(t, 'y')) and not redis.pcall('PSETEX', lock, ms, token).err then\n      alert_next(ms)\n      return token, ms\n    end\n    spare = spare - 1\n  end\nend\nlocal function is_stalled()\n  local since, time = redis.call('ZRANGE', line, 0, 0, 'WITHSCORES')[2], redis.pcall('TIME')\n  return time.err or math.abs(time[1] * 1000000 + time[2] - since) >= 250000\nend\nlocal function sweep()\n  local ahead = tonumber(redis.pcall('ZRANK', line, ARGV[1]))\n  if not ahead or ahead == 0 or not is_stalled() then return ahead end\n  local at, live = ARGV[2] % ahead, 0\n  while live < math.min(2, ahead) and spare > 0 do\n    at = at % ahead\n    if stays(redis.call('ZRANGE', line, at, at)[1]) then\n      at, live = at + 1, live + 1\n    else\n      ahead = ahead - 1\n    end\n  end\n  return ahead\nend\nlocal position = owner and sweep()\nlocal function must_wait(is_foreign)\n  if spare == 0 then return {0, '1 0 0'} end\n  position = position or redis.call('ZRANK', line, ARGV[1]) or 0\n  return {0, string.format('%.0f %d %d', left, position, is_foreign and 1 or 0)}\nend\nif not owner then\n  local token, ms = pass_on(KEYS[1])\n  owner, left = token, ms or left\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  update_marker(line, marker)\n  return {1, ''}\nend\nlocal function is_foreign()\n  return not marker or owner and owner ~= 'redlock:shared'\n    and (#owner ~= 32 or string.find(owner, '[^g-v]'))\nend\nreturn must_wait(is_foreign())\x00%s, %s:%d, %s()\x00created by the parent process: create a client after fork() or daemon()\x00its thread exited without calling redlock_mutex_unlock()\x00; %u not shown (see 'redlock status')\x00local function is_queue(queue)\n  local first = redis.pcall('ZRANGE', queue, 0, 0)[1] or ''\n  return #first == 64 and not string.find(string.sub(first, 1, 32), '[^g-v]')\nend\nlocal function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  if string.sub(key, -5) == ':line' and is_queue(key) then\n    return 'redlock:queue', 'queue'\n  end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal out, queue, readers = {}, {}, 0\nlocal function tell(kind, number, ms, token)\n  local ours = #token == 32 and not string.find(token, '[^g-v]')\n  local head = string.sub(token, 1, ours and 16 or math.min(8, math.floor(#token / 2)))\n  out[#out + 1] = string.format('%s %d %.0f %s %s', kind, number, ms,\n    string.sub(redis.sha1hex(token), 1, 8), (string.gsub(head, '[^!-~]', '?')))\nend\nlocal function look(kind, number, key)\n  local owner = owner_of(key)\n  if type(owner) ~= 'string' or owner == 'redlock:queue' then return owner end\n  local line = redis.pcall('ZRANGE', key .. ':line', 0, 999, 'WITHSCORES')\n  if #line > #queue and is_queue(key .. ':line') then queue = line end\n  if owner ~= 'redlock:shared' then tell(kind, number, redis.call('PTTL', key), owner) end\n  return owner\nend\nlocal key = KEYS[1]\nlocal owner = look('h', 0, key)\nif type(owner) == 'table' then return owner end\nif owner == 'redlock:shared' then\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\n  local set = redis.call('ZRANGE', key .. ':readers', 0, 999, 'WITHSCORES')\n  for i = 1, #set, 2 do\n    if set[i + 1] - now > 0 then\n      readers = readers + 1\n      if readers <= 100 then tell('r', 0, set[i + 1] - now, set[i]) end\n    end\n  end\nend\nlocal at = #key - ARGV[1]\nlocal name, tail, permits = string.sub(key, 1, at) .. '#', string.sub(key, at + 1), {}\nfor i = 0, 63 do permits[i + 1] = name .. i .. tail end\nlocal function may_have_permits()\n  local may = redis.acl_check_cmd\n  may = may and select(2, pcall(may, 'EXISTS', unpack(permits))) == true\n  return not may or redis.pcall('EXISTS', unpack(permits)) ~= 0\nend\nif may_have_permits() then\n  for i = 0, 63 do look('p', i, permits[i + 1]) end\nend\nfor i = 1, math.min(#queue, 200), 2 do tell('w', 0, queue[i + 1], string.sub(queue[i], 1, 32)) end\nout[#out + 1] = string.format('n %d %d', readers, #queue / 2)\nreturn table.concat(out, '\\n')\x00expected nodes on both sides of '|'\x00all locks must be in one slot of the Cluster: remove the braces from the key format, or put a fixed hash tag before the name, as in '{locks}%s'\x00grant its ACL user access to the key, or give all clients a key format with a prefix that the user may access, such as 'app:%s'\x00is not a master: its role is '%s'\x00NOPERM this user has no permissions to run the 'hello'\x00'eval'\x00wait for the failover or the migration to finish; if none is under way, run 'redis-cli --cluster check'\x00'accept' or 'refuse'\x00'tell', 'refuse' or 'ignore'\x00the key '%s' is the queue of another lock, so it cannot be locked while clients wait for that one; use a name that does not end in ':line'\x00'on', 'off' or 'durable'\x00'evalsha'\x00host: '[' without ']'\x00host: text after ']'\x00find the holder with 'redlock status NAME'\x00user: missing before '@'\x00name: contains '&' or '=': begin the parameters with '?'\x00,|[]\"'\x00 \t\r\n;|&+\\\"'\x00lock '\x00the '\x00-_.:/[]@%\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:%\x00:@/?#\x00:/?#\x00,/?#\x00&#\x00\"\\x%02x\"\x00\"\\t\"\x00!rlk_is_elsewhere(lock->client) && \"from a thread other than the event loop's\"\x00\"\\r\"\x00\"\\n\"\x00!client->closing.gone && \"this client was already closed\"\x00!(lock->is_permit ? rlk_permit_of(lock)->freed : lock->core.freed) && \"this lock was already freed\"\x00\"\\%c\"\x00\"%c\"\x00\"\\b\"\x00\"\\a\"\x00\\\"\x00=\"\x00} \x00,;| \x000%u \x00%s %u \x00at the announced address \x00 has no \x00 of \x00has the type \x00 and \x00or restarted \x00ERR \x00-----BEGIN \x00MOVED \x00; \x00its user's ACL rule db= does not list database %u: \x00line %u: \x00. Next: \x00no credentials: \x00CLUSTER FORGET on all the others, for each of these IDs: \x00needs %s: \x00lacks the permission %s: \x00warning: \x00, cannot vote: \x00the slot of the locks is unavailable: \x00...': \x00, \x00%llu.%06llu\n\x00%llu\n\x00# HELP redlock_%s %s\n# TYPE redlock_%s %s\n\x00:\n\x00Support for formatting long double values is currently disabled.\nTo enable it, add -lc-printscan-long-double to the link command.\n\x00,;| \n\x00*3\r\n$4\r\nINFO\r\n$11\r\nreplication\r\n$5\r\nstats\r\n\x00*2\r\n$4\r\nINFO\r\n$5\r\nstats\r\n\x00*2\r\n$4\r\nINFO\r\n$6\r\nserver\r\n\x00*2\r\n$4\r\nINFO\r\n$11\r\nreplication\r\n\x00*5\r\n$6\r\nCONFIG\r\n$3\r\nGET\r\n$10\r\nappendonly\r\n$11\r\nappendfsync\r\n$25\r\nno-appendfsync-on-rewrite\r\n\x00+OK\r\n\x00*1\r\n$4\r\nTIME\r\n\x00*3\r\n$6\r\nCONFIG\r\n$3\r\nGET\r\n$8\r\n*append*\r\n\x00 \t\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x05\x00\x00\x00\t\x00\x00\x00\x11\x00\x00\x00\xff\xff\xff\xff\xfd\xff\xff\xff\xfb\xff\xff\xff\xf7\xff\xff\xff\xef\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00-\xa0\x00\x00\x01\x00\x00\x00a\xe5\x00\x00Y\xa3\x00\x00\x00\x00\x00\x00ͦ\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00(\xe5\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x95\xa3\x00\x00\x8c\xf0\x00\x00\x00\x00\x00\x00\x9f\x10\x01\x00\xda&\x01\x00\x00\x00\x00\x00\xfd\xee\x00\x00\xe0'\x01\x00\x00\x00\x00\x00R\x11\x01\x00\x12'\x01\x00\x01\x00\x00\x00!\x00\x00\x00\"\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00/\x00\x00\x000\x00\x00\x001\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00/\x00\x00\x000\x00\x00\x001\x00\x00\x002\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ghijklmnopqrstuv\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00B\x00\x00\x00\xdc\x15\x01\x00A\x00\x00\x00ٵ\x00\x004\x00\x00\x00\x02\xb6\x00\x00A\x00\x00\x00O\xe0\x00\x00\b\x00\x00\x00§\x00\x00\t\x00\x00\x00\x02\x00\x01\x00\v\x00\x00\x00\xad\x9f\x00\x00\v\x00\x00\x00\x88\x9f\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00\xaf\xe5\x00\x00]\xd9\x00\x00\xf1\\\x01\x00\b\x00\x00\x00z\xe6\x00\x00]\xd9\x00\x00#`\x01\x00\x10\x00\x00\x00\x16\xe6\x00\x00]\xd9\x00\x00O]\x01\x00\x18\x00\x00\x00\x9b\xe5\x00\x00]\xd9\x00\x00\xdb^\x01\x00 \x00\x00\x00b\xe6\x00\x00]\xd9\x00\x00_^\x01\x00(\x00\x00\x00\x02\xe6\x00\x00]\xd9\x00\x00\xfa^\x01\x000\x00\x00\x00\xeb\xe5\x00\x00]\xd9\x00\x00\x8c\\\x01\x008\x00\x00\x00k\xa7\x00\x00~\x04\x01\x00&]\x01\x00@\x00\x00\x00ܭ\x00\x00~\x04\x01\x00\xd1_\x01\x00H\x00\x00\x00no such setting: the settings are \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x006\x00\x00\x007\x00\x00\x00\x01\x00\x00\x00out of memory\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the master has changed since the login\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the server has changed since the login\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00another server has answered on the same connection: a proxy has hidden a restart or a failover, or spreads commands over several servers\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00a server with another ID answers at this address\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00out of memory\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the master has changed since the login\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the group has a new master\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer in time\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00its group has not confirmed this master lately\x00\x00\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\xa0\xde\x01\x00.\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer; connecting again\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x01\x00\x00\x00L\x00\x00\x00M\x00\x00\x00WRONGTYPE\x00\x00\x00\xfc\x00\xfb\xf9\xfb\xf7\xfa\xfd\xfa\xef\x00\x00\x00\x00\x00\x00U\x00\x00\x00V\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00e\x00\x00\x00f\x00\x00\x00g\x00\x00\x00o\x00\x00\x00p\x00\x00\x00q\x00\x00\x00r\x00\x00\x00s\x00\x00\x00\xfa\xff\xff\xff\xfb\xff\xff\xff\xfa\xff\xff\xff\x82\x00\x00\x00\x83\x00\x00\x00\x84\x00\x00\x00\x00\x00\x00\x00\x85\x00\x00\x00\x01\x00\x00\x00connection lost: the server answers only on other connections\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too long for a user and a password: each must be shorter than 64 KiB\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00start time unknown: it cannot vote for a fencing token\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\r\x01\x00W%\x01\x00\x9a\x9b\x00\x00\xa5\x9b\x00\x00\x97\xcc\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\t\x00\x00\x00\x1a\x00\x00\x00\v\x00\x00\x00\x1a\x00\x00\x00\x1a\x00\x00\x00\x1a\x00\x00\x00\x19\x00\x00\x00\f\x00\x00\x00\x0e\x00\x00\x00\f\x00\x00\x00\x1a\x00\x00\x00\x0f\x00\x00\x00\r\x00\x00\x00_\xe3\x00\x00_\xe3\x00\x00\x11\xe7\x00\x00C+\x01\x00\xd9\x19\x01\x00\xeb4\x01\x00` \x00\x00\x87\x00\x00\x00\x88\x00\x00\x00\x89\x00\x00\x00\x8a\x00\x00\x00\x8b\x00\x00\x00\x8c\x00\x00\x00\xe1\x17\x00\x00j$\x00\x00_$\x00\x00\x02\xd9\x00\x00\xee9\x01\x00>9\x01\x00\x94\x00\x00\x00\x95\x00\x00\x00\x96\x00\x00\x00\x00\x00\x00\x00\x92\x00\x00\x00\x01\x00\x00\x00cannot send: out of memory, or closing\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x003\xe9\x00\x00\xc9\xd3\x01\x00\x00\x00\x00\x00\xfc\xe4\x00\x00Q\x10\x01\x00\x00\x00\x00\x00\xfc\xe4\x00\x00V\xd9\x00\x00\x01\x00\x00\x00\xfc\xe4\x00\x00\x92\x00\x01\x00\x01\x00\x00\x00\xfc\xe4\x00\x00\xb9\xb5\x00\x00\x01\x00\x00\x00\x02\xd9\x00\x00ٿ\x00\x00\x00\x00\x00\x00\a\x00\x00\x00cannot resolve the name: no answer from DNS yet\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too many connections to list\x00\x00\x00\x00\n\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x82\x00\x00\x00\xad\x00\x00\x00\xae\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*1\r\n$4\r\nPING\r\n\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00z#\x01\x00\x15\x00\x00\x00T+\x01\x00\x17\x00\x00\x00\xb8&\x01\x00\x19\x00\x00\x00-+\x01\x00\x19\x00\x00\x00Z\x1d\x01\x00\x1f\x00\x00\x00\xd6%\x01\x00\x1f\x00\x00\x00\xc5,\x01\x00'\x00\x00\x00D\x1d\x01\x00(\x00\x00\x00\xe1,\x01\x00)\x00\x00\x00\xbf&\x01\x00*\x00\x00\x00Y$\x01\x00+\x00\x00\x00;#\x01\x00/\x00\x00\x00c3\x01\x000\x00\x00\x00E+\x01\x00-\x00\x00\x00\xe1%\x01\x00-\x00\x00\x00\xca%\x01\x00-\x00\x00\x00\xed,\x01\x00,\x00\x00\x00\xf64\x01\x00E\x00\x00\x00\x06\r\x01\x00\x1c\x00\x00\x00\xfb\xe3\x00\x00\x1c\x00\x00\x00\x9c\x06\x01\x00\x13\x00\x00\x00\xb6\xad\x00\x00\x14\x00\x00\x00\n\t\x01\x00\x16\x00\x00\x00%\xa8\x00\x00\x18\x00\x00\x00z\b\x01\x00\x18\x00\x00\x00h\x06\x01\x00.\x00\x00\x00\xbe\x04\x01\x00\x1d\x00\x00\x00\x96\x99\x00\x000\x00\x00\x00\xe3\xde\x00\x00-\x00\x00\x00w\x06\x01\x00-\x00\x00\x00\"\x06\x01\x00-\x00\x00\x00\x12\xca\x00\x00\n\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00#\xe5\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xaf\xf1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\xfc\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb8\xf1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfc\xff\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\xfc\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00 \xa8\x00\x00\xc9\xe4\x00\x00\xb8\xf1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00 \xa8\x00\x00\x00\x00\x00\x00\xfc\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00\x00\x00\x00\x00\xfc\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfc\xff\x00\x00\x00\x00\x00\x00\xb6\x04\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb6\x04\x01\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x92\x9b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\xfd\x15\x01\x00\xb8\xf1\x00\x00\x92\x9b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb6\x04\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb6\x04\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x91\xe7\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1b\xe4\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x92\x9b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\xb8\xf1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x94\xa8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\xa8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xaf\xf1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00#\xe5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb6\x04\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfc\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8c\xf1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\xf1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfd\x15\x01\x00\x9d\xf1\x00\x00\x00\x00\x00\x00 \xa8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb6\x04\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe3\xab\x00\x00\xe3\xab\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb6\x04\x01\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x92\x9b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\xfd\x15\x01\x00\xb8\xf1\x00\x00\x92\x9b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb6\x04\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb6\x04\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x91\xe7\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb6\x04\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfc\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8c\xf1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1b\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb6\x04\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe3\xab\x00\x00\xe3\xab\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\xf1\x00\x00\x1b\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1b\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb6\x04\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfc\xff\x00\x00\x00\x00\x00\x00\x95\xf1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9d\xf1\x00\x00\xfd\x15\x01\x00\x00\x00\x00\x00\xb6\x04\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe3\xab\x00\x00\xe3\xab\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb6\x04\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfc\xff\x00\x00\x00\x00\x00\x00\x9d\xf1\x00\x00\x1b\xe4\x00\x00\x00\x00\x00\x00\xb6\x04\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe3\xab\x00\x00\xe3\xab\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00#\xe5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\xfc\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00\x00\x00\x00\x000\xe2\x00\x00\x11\xe3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00\x00\x00\x00\x00\xfc\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00 \xa8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\xb8\xf1\x00\x00 \xa8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00#\xe5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00#\xe5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000\xe2\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11\xe3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000\xe2\x00\x00\x00\x00\x00\x00\x94\xa8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfc\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb6\x04\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb6\x04\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00#\xe5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb8\xf1\x00\x00 \xa8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00R\xf4\x00\x00\xb2\x19\x01\x00\x00\xe7\x01\x00\x04\x00\x00\x00n=\x01\x00V\x17\x01\x00\x10\xe7\x01\x00\x11\x00\x00\x00\xf5\x8e\x00\x00E\b\x01\x00T\xe7\x01\x00&\x00\x00\x0062\x00\x00\xb1\x1a\x01\x00\xec\xe7\x01\x002\x00\x00\x00/\x04\x00\x00\x03\x16\x01\x00\xb4\xe8\x01\x00\x02\x00\x00\x00\xeb\x17\x00\x00\x168\x01\x00\xbc\xe8\x01\x00\x17\x00\x00\x00E\xc1\x01\x00\xa0\x14\x01\x00\x18\xe9\x01\x00%\x00\x00\x00j\xae\x01\x00\x96\xed\x00\x00\xac\xe9\x01\x00s\x00\x00\x00\xb1\x89\x00\x00D\xed\x00\x00x\xeb\x01\x00\x1e\x00\x00\x00\xe2r\x00\x00\xbf\xed\x00\x00\xf0\xeb\x01\x00\v\x00\x00\x00n@\x01\x00\x8f8\x01\x00\x1c\xec\x01\x00\n\x00\x00\x00_\xcb\x00\x00a\x18\x01\x00D\xec\x01\x00\x1d\x00\x00\x00\xa0t\x00\x00n7\x01\x00\xb8\xec\x01\x00\x84\x00\x00\x00ޑ\x01\x00\xbc8\x01\x00\xc8\xee\x01\x00\xb4\x00\x00\x00\xb7A\x01\x00\xc47\x01\x00\x98\xf1\x01\x00\"\x00\x00\x00jH\x01\x00\x98G\x01\x00 \xf2\x01\x00>\x00\x00\x00\xe5\t\x01\x00\x8a\x18\x01\x00\x18\xf3\x01\x00\t\x00\x00\x00\xecr\x01\x00m\xed\x00\x00<\xf3\x01\x002\x00\x00\x00\xba!\x00\x00f8\x01\x00\x04\xf4\x01\x00\v\x00\x00\x00@\x1c\x00\x00\xc1G\x01\x000\xf4\x01\x00\x1e\x00\x00\x00%:\x01\x00\x89\x19\x01\x00\xa8\xf4\x01\x00\x14\x00\x00\x008\xf3\x00\x00\xfc9\x01\x00\xf8\xf4\x01\x00\f\x00\x00\x00E\xca\x00\x00\xe8\xed\x00\x00(\xf5\x01\x00%\x00\x00\x00?l\x01\x00\xed7\x01\x00\xbc\xf5\x01\x00\x17\x00\x00\x00Xa\x01\x00\xe58\x01\x00\x18\xf6\x01\x00'\x00\x00\x00u$\x00\x00\x7f\x17\x01\x00\xb4\xf6\x01\x00X\x00\x00\x00an error without a message\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00, with args beginning with\x00run the '\x00user_script:\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc4\x00\x00\x00\xc5\x00\x00\x00\xc6\x00\x00\x00\xc7\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00v[\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9dY\x01\x00\x01\x00\x00\x00\x00\x00\x00\x00aY\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00sY\x01\x00\x01\x00\x00\x00\x00\x00\x00\x00kY\x01\x00\x02\x00\x00\x00\x00\x00\x00\x00f\\\x01\x00\x00\x00\x00\x00\x01\x00\x00\x00S\\\x01\x00\x01\x00\x00\x00\x01\x00\x00\x00\x1b\\\x01\x00\x00\x00\x00\x00\x02\x00\x00\x00\xa4[\x01\x00\x01\x00\x00\x00\x02\x00\x00\x00,\\\x01\x00\x00\x00\x00\x00\x01\x00\x00\x00?\\\x01\x00\x01\x00\x00\x00\x01\x00\x00\x00\x7f[\x01\x00\x00\x00\x00\x00\x02\x00\x00\x00\x91[\x01\x00\x01\x00\x00\x00\x02\x00\x00\x00password=\x00\x00\x00\xc9\xd3\x01\x00\x00\x00\x00\x00\x10\x00\x00\x00@\x00\x00\x00 \x00\x00\x00@\x00\x00\x00@\x00\x00\x00\x10\x00\x00\x00@\x00\x00\x00@\x00\x00\x00@\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00expected a duration: 500ms, 10s, 1m30s, 2h, 1d or plain seconds\x00the duration is too long\x00\x00\x00\x00\x00\x00\x00\x00k\xb5\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\xf4\xc9\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00]\x18\x01\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\xde\t\x01\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\xc7\xe4\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\x97\xe1\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00C\xef\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x000\xeb\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00\xf6\xc9\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00\x0e\x18\x01\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\x86\x9b\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00:... (a URL, not a path)\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00password=\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00D)\x01\x00\x80)\x01\x00\xb5\x99\x00\x00c\xff\x00\x00\x1a\xe3\x00\x00\xae\xd8\x00\x00\x0f\xa4\x00\x00H\xa4\x00\x00\xc1\xf1\x00\x00\xea\x9f\x00\x00y\xb5\x00\x00:\x99\x00\x00K\x9e\x00\x00\b5\x01\x00S\xf0\x00\x00\x9d\xff\x00\x00\x85\xe0\x00\x00\xc1(\x01\x00\x17\xb3\x00\x00E\x02\x01\x00\x81\x02\x01\x00\x03\x1e\x01\x00\xe0)\x01\x00}$\x01\x00\xf5\xcb\x01\x00\x91\xb1\x00\x00\xe6\xa6\x00\x00\x02*\x01\x00v*\x01\x00e*\x01\x00,\x16\x01\x00O\x0f\x01\x00\xe6\x98\x00\x00\xf9\xdc\x00\x00\xa6\xb0\x00\x00&\x98\x00\x00\x92\xb2\x00\x00\xdf\x19\x01\x00ţ\x00\x002\xeb\x00\x00#\x96\x00\x00rX\x01\x00\x00\x00\x00\x00\x16\r\x01\x00\xb7)\x01\x00N\r\x01\x00N\r\x01\x00N\r\x01\x00N\r\x01\x00\xbf\x9a\x00\x00\xbf\x9a\x00\x00\xbf\x9a\x00\x00\xbf\x9a\x00\x00\xa2\x9a\x00\x00\x89\xd6\x00\x00\xbc\r\x01\x00K\xb1\x00\x00\xe2\xd7\x00\x00g\xda\x00\x00\xd5\xcc\x01\x00\xbf\x9a\x00\x00\xf0\xb7\x00\x00C\xdc\x00\x00\xe5\xdf\x00\x00\x90\xac\x00\x00\f\xb2\x00\x00\x15\a\x01\x00\xe4\xe7\x00\x00REDLOCK_NODES\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Y\xa9\x00\x00d\xa9\x00\x00\x05\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x007\x01\x01\x00\xda\x1a\x01\x00\x06\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x18\x01\x01\x00$\xa0\x00\x00\x06\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\v\x01\x01\x002\x99\x00\x00\x06\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00&\x01\x01\x00v\x01\x01\x00\a\x00\x00\x00p\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\xb4\x00\x00\xdb\xe4\x00\x00\x01\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00SH\x01\x00\x01\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x06\xb4\x00\x00\xdf\xe4\x00\x00\x02\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\xf1\xb3\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ó\x00\x00T\x9d\x00\x00\x02\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00z\x00\x01\x00\x00\x00\x00\x00\x05\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf3\xf0\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe8\xe3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00;H\x01\x00\x00\x00\x00\x00 \xa1\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe5\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00\x977\x01\x00\x00\x00\x00\x00c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ӳ\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00p\xb3\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x81\xb3\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe0\xb3\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00\x8e\xb3\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9f\xb3\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb0\xb3\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00Z=\x01\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00]\xa7\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00Z=\x01\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb0\x9b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\\\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9f\t\x01\x00\x00\x00\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\xd7\xee\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x8e\xe1\x00\x00@\xed\x00\x00\x91\x03\x01\x00\x00\x00\x00\x00}\x03\x01\x00\xfa\xcd\x01\x00\x16\x05\x01\x00&\x05\x01\x00\x03\x00\x00\x00T\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Է\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00X\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00}\xb0\x00\x00\x95\xb0\x00\x00\x03\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa7\xa0\x00\x00\x85\xf0\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00r\xf0\x00\x00=\xcd\x01\x00e\xb0\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x80\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\b\xea\x00\x00\b\xea\x00\x00\x04\x00\x00\x00|\x00\x00\x00\x04\x00\x00\x00\xb4\xee\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\xee\xe4\x00\x00\x85\xf0\x00\x00x\xf1\x00\x00\x00\x00\x00\x00_\xf1\x00\x00R\xcd\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10'\x00\x00`\xea\x00\x00\x10'\x00\x00\x00\x00\x00\x00\xd0\a\x00\x00\x14\x00\x00\x00\x05\x00\x00\x00\xfa\x00\x00\x002\x00\x00\x00\x88\x13\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\xc3\xc9\x00\x00\x98\xe7\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x87\xde\x00\x00\x03\xb7\x00\x00\x18\xf1\x00\x009\xee\x00\x00@\xed\x00\x00\x8e\xe1\x00\x00HY\x01\x00\x96G\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789ABCDEF\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbd\xf2\x00\x00J\x11\x01\x00=\x10\x01\x00\xd3\xeb\x00\x00\x1b\xca\x00\x00\xb8\x9d\x00\x00Y\x04\x01\x00\xc6\x0f\x01\x00\xed4\x01\x00\x80,\x01\x00\x9f3\x01\x00\x0e4\x01\x00\xe23\x01\x00I\x1d\x01\x00i3\x01\x00~3\x01\x00\xb23\x01\x00\x82\x1d\x01\x00\x8e3\x01\x00p\x1d\x01\x00\xee%\x01\x00U3\x01\x00;\x1d\x01\x00\xc3&\x01\x001+\x01\x00I+\x01\x00\t\x1a\x01\x00#'\x01\x00\xe6\xc0\x01\x00S\xc1\x00\x00\x9e\xc0\x01\x008\xe2\x00\x00\xfc\xaf\x00\x00\x18\x12\x01\x00\x8a\x13\x01\x00\x1e\xf1\x00\x00\x17\x10\x01\x00\x8e\x9d\x00\x00X\xef\x00\x00\xe3\xda\x00\x00A\x9a\x00\x00h\x96\x00\x00\r\xa1\x00\x00\x8e\xe7\x00\x00ƪ\x00\x00\x03\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00s\x03\x01\x00\x03\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00W\x03\x01\x00\x03\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00L\x03\x01\x00\x03\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00c\x03\x01\x00\x03\x00\x00\x00p\x00\x00\x00\x04\x00\x00\x00\xe3\xe4\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\xdf\xe4\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00p\x9d\x00\x00\x01\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\xec\x00\x01\x00\x03\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\xf3\xf0\x00\x00\x03\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\xf2\xe3\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\xfa\xa2\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00\xd7\xe1\x00\x00\x00\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00\xb9\x9b\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\xe0\xe1\x00\x00\x00\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00\u009b\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00a\x9d\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00z\xa7\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00ϛ\x00\x00\x00\x00\x00\x00\\\x00\x00\x00\x04\x00\x00\x00\x9f\t\x01\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\xad\x05\x01\x00\x02\x00\x00\x00T\x00\x00\x00\x04\x00\x00\x00\xe3\xb7\x00\x00\x02\x00\x00\x00X\x00\x00\x00\x01\x00\x00\x005\xb1\x00\x00\x02\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\x1f\xb1\x00\x00\x02\x00\x00\x00\x80\x00\x00\x00\x04\x00\x00\x00\b\xea\x00\x00\x04\x00\x00\x00|\x00\x00\x00\x04\x00\x00\x00u\xb5\x00\x00\x02\x00\x00\x00\x9b\x00\x00\x00\x01\x00\x00\x00͵\x00\x00\x05\x00\x00\x00\x98\x00\x00\x00\x01\x00\x00\x003\b\x01\x00\x05\x00\x00\x00\x99\x00\x00\x00\x01\x00\x00\x00\x80\xe3\x00\x00\x05\x00\x00\x00\x9a\x00\x00\x00\x01\x00\x00\x00\x85\xa3\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\b\x00\x00\x00\xdf\xe4\x00\x00\x01\x00\x00\x00\xa4\x00\x00\x00\x04\x00\x00\x00\x13\xe7\x00\x00\x01\x00\x00\x00\xa8\x00\x00\x00\x04\x00\x00\x00\xbe\x0f\x01\x00\x01\x00\x00\x00\xb0\x00\x00\x00\b\x00\x00\x00\x05\x9c\x00\x00\x02\x00\x00\x00\xb8\x00\x00\x00\x04\x00\x00\x00o\a\x01\x00\x02\x00\x00\x00\xbc\x00\x00\x00\x01\x00\x00\x00o\xe2\x00\x00\x03\x00\x00\x00\xc8\x00\x00\x00\x04\x00\x00\x00\r\x13\x01\x00\x02\x00\x00\x00\xdc\x00\x00\x00\x01\x00\x00\x00B\x10\x01\x00\x02\x00\x00\x00\xe9\x00\x00\x00\x01\x00\x00\x00\x8a\xa3\x00\x00\x01\x00\x00\x00\xf0\x00\x00\x00\b\x00\x00\x00ԭ\x00\x00\x01\x00\x00\x00\xc0\x00\x00\x00\x04\x00\x00\x00\x1f\xf2\x00\x00\x00\x00\x00\x00\xc4\x00\x00\x00\x04\x00\x00\x00\xa8\xeb\x00\x00\x05\x00\x00\x00\b\x01\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00`\x00\x00\x00 \x00\x00\x00@\x00\x00\x00\x80\x00\x00\x00\xc0\x00\x00\x00\xc0\x00\x00\x00\xa0\x00\x00Success\x00Illegal byte sequence\x00Domain error\x00Result not representable\x00Not a tty\x00Permission denied\x00Operation not permitted\x00No such file or directory\x00No such process\x00File exists\x00Value too large for data type\x00No space left on device\x00Out of memory\x00Resource busy\x00Interrupted system call\x00Resource temporarily unavailable\x00Invalid seek\x00Cross-device link\x00Read-only file system\x00Directory not empty\x00Connection reset by peer\x00Operation timed out\x00Connection refused\x00Host is unreachable\x00Address in use\x00Broken pipe\x00I/O error\x00No such device or address\x00No such device\x00Not a directory\x00Is a directory\x00Text file busy\x00Exec format error\x00Invalid argument\x00Argument list too long\x00Symbolic link loop\x00Filename too long\x00Too many open files in system\x00No file descriptors available\x00Bad file descriptor\x00No child process\x00Bad address\x00File too large\x00Too many links\x00No locks available\x00Resource deadlock would occur\x00State not recoverable\x00Previous owner died\x00Operation canceled\x00Function not implemented\x00No message of desired type\x00Identifier removed\x00Link has been severed\x00Protocol error\x00Bad message\x00Not a socket\x00Destination address required\x00Message too large\x00Protocol wrong type for socket\x00Protocol not available\x00Protocol not supported\x00Not supported\x00Address family not supported by protocol\x00Address not available\x00Network is down\x00Network unreachable\x00Connection reset by network\x00Connection aborted\x00No buffer space available\x00Socket is connected\x00Socket not connected\x00Operation already in progress\x00Operation in progress\x00Stale file handle\x00Quota exceeded\x00Multihop attempted\x00Capabilities insufficient\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\x02N\x00\xd6\x01\xe2\x04\xb9\x04\x18\x01\x8e\x05\xed\x02\x16\x04\xf2\x00\x97\x03\x01\x038\x05\xaf\x01\x82\x01O\x03/\x04\x1e\x00\xd4\x05\xa2\x00\x12\x03\x1e\x03\xc2\x01\xde\x03\b\x00\xac\x05\x00\x01d\x02\xf1\x01e\x054\x02\x8c\x02\xcf\x02-\x03L\x04\xe3\x05\x9f\x02\xf8\x04\x1c\x05\b\x05\xb1\x02K\x05\x15\x02x\x00R\x02<\x03\xf1\x03\xe4\x00\xc3\x03}\x04\xcc\x00\xaa\x03y\x05$\x02n\x01m\x03\"\x04\xab\x04D\x00\xfb\x01\xae\x00\x83\x03`\x00\xe5\x01\a\x04\x94\x04^\x04+\x00X\x019\x01\x92\x00\xc2\x05\x9b\x01C\x02F\x01\xf6\x05\x00\x00\x00\x00\x00\x00\x19\x00\n\x00\x19\x19\x19\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\v\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\x11\n\x19\x19\x19\x03\n\a\x00\x01\x1b\t\v\x18\x00\x00\t\x06\v\x00\x00\v\x00\x06\x19\x00\x00\x00\x19\x19\x19\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\n\r\x19\x19\x19\x00\r\x00\x00\x02\x00\t\x0e\x00\x00\x00\t\x00\x0e\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x13\x00\x00\x00\x00\x13\x00\x00\x00\x00\t\f\x00\x00\x00\x00\x00\f\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0f\x00\x00\x00\x04\x0f\x00\x00\x00\x00\t\x10\x00\x00\x00\x00\x00\x10\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11\x00\x00\x00\x00\x11\x00\x00\x00\x00\t\x12\x00\x00\x00\x00\x00\x12\x00\x00\x12\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\x00\x00\x00\x00\x17\x00\x00\x00\x00\t\x14\x00\x00\x00\x00\x00\x14\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15\x00\x00\x00\x00\x15\x00\x00\x00\x00\t\x16\x00\x00\x00\x00\x00\x16\x00\x00\x16\x00\x000123456789ABCDEF\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x03\x04\x05\x06\a\b\t\xff\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x04\a\x03\x06\x05\x00\x00\x00\x00\x00\x00\x00\n\x00\x00\x00d\x00\x00\x00\xe8\x03\x00\x00\x10'\x00\x00\xa0\x86\x01\x00@B\x0f\x00\x80\x96\x98\x00\x00\xe1\xf5\x05\x02\x00\x00\xc0\x03\x00\x00\xc0\x04\x00\x00\xc0\x05\x00\x00\xc0\x06\x00\x00\xc0\a\x00\x00\xc0\b\x00\x00\xc0\t\x00\x00\xc0\n\x00\x00\xc0\v\x00\x00\xc0\f\x00\x00\xc0\r\x00\x00\xc0\x0e\x00\x00\xc0\x0f\x00\x00\xc0\x10\x00\x00\xc0\x11\x00\x00\xc0\x12\x00\x00\xc0\x13\x00\x00\xc0\x14\x00\x00\xc0\x15\x00\x00\xc0\x16\x00\x00\xc0\x17\x00\x00\xc0\x18\x00\x00\xc0\x19\x00\x00\xc0\x1a\x00\x00\xc0\x1b\x00\x00\xc0\x1c\x00\x00\xc0\x1d\x00\x00\xc0\x1e\x00\x00\xc0\x1f\x00\x00\xc0\x00\x00\x00\xb3\x01\x00\x00\xc3\x02\x00\x00\xc3\x03\x00\x00\xc3\x04\x00\x00\xc3\x05\x00\x00\xc3\x06\x00\x00\xc3\a\x00\x00\xc3\b\x00\x00\xc3\t\x00\x00\xc3\n\x00\x00\xc3\v\x00\x00\xc3\f\x00\x00\xc3\r\x00\x00\xd3\x0e\x00\x00\xc3\x0f\x00\x00\xc3\x00\x00\f\xbb\x01\x00\f\xc3\x02\x00\f\xc3\x03\x00\f\xc3\x04\x00\f\xdb\x00\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x03\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\b\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\x0f\x00\x00\x00\x10\x00\x00\x00\x11\x00\x00\x00\x12\x00\x00\x00\x13\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x15\x00\x00\x00\x16\x00\x00\x00\x17\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd8\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xdc\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xda\x00\x00\x00\xd9\x00\x00\x00\x00 \x02\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\x02\x00"
