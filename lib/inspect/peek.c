@@ -17,6 +17,13 @@
 #define OWNER_PERMITS "redlock:permits"
 #define DIGEST_LEN 8
 
+/* The key of one permit on one node. */
+struct permit {
+	int64_t remaining_ms;
+	char digest[DIGEST_LEN]; /* Of the owner token. */
+	bool held;
+};
+
 /* One call of redlock_peek() or redlock_peek_ex(). */
 struct peek {
 	redlock_peek_cb cb;
@@ -25,6 +32,9 @@ struct peek {
 	unsigned pending; /* The searches in progress: one for the lock, and one for permits. */
 	bool is_over;	  /* The callback has been called. */
 	int failure;	  /* Why the search for permits could not start, or 0. */
+	uint64_t slots;	  /* The permits that have a key on any node. */
+	/* Their keys on each node, or NULL while there is none. */
+	struct permit (*keys)[REDLOCK_PERMITS_MAX];
 };
 
 /* ---- The result ------------------------------------------------------------------------------ */
@@ -60,37 +70,18 @@ static void end_search(struct peek *peek, const struct rlk_survey *survey,
 		}
 	}
 	if (peek->pending == 0) {
+		rlk_free(client, peek->keys);
 		rlk_free(client, peek);
 	}
 }
 
 /* ---- Permits --------------------------------------------------------------------------------- */
 
-/* The key of one permit on one node. */
-struct permit {
-	int64_t remaining_ms;
-	char digest[DIGEST_LEN]; /* Of the owner token. */
-	bool held;
-};
-
-/* It may outlive the peek, since late answers refer to it. */
-struct permits {
-	struct peek *peek;
-	struct permit (
-		*keys)[REDLOCK_PERMITS_MAX]; /* For each node, or NULL while there is none. */
-	uint64_t slots;			     /* The permits that have a key on any node. */
-	struct rlk_survey survey; /* Must be last, because it ends in a flexible array. */
-};
-
-static struct permits *permits_of(struct rlk_survey *survey)
-{
-	return RLK_CONTAINER_OF(survey, struct permits, survey);
-}
-
 /* Note a line of holders.lua, if it is about a permit. */
-static void note_line(struct permits *permits, unsigned node, const char *line)
+static void note_line(const struct rlk_survey *survey, unsigned node, const char *line)
 {
-	struct rlk_cluster *cluster = permits->survey.cluster;
+	struct rlk_cluster *cluster = survey->cluster;
+	struct peek *peek = survey->data;
 	char digest[DIGEST_LEN + 1] = "";
 	unsigned slot;
 	int64_t ms;
@@ -99,25 +90,27 @@ static void note_line(struct permits *permits, unsigned node, const char *line)
 	    slot >= REDLOCK_PERMITS_MAX) {
 		return;
 	}
-	if (permits->keys == NULL) {
-		permits->keys = rlk_calloc(cluster->world, cluster->room * sizeof *permits->keys);
+	if (peek->keys == NULL) {
+		peek->keys = rlk_calloc(cluster->world, cluster->room * sizeof *peek->keys);
 	}
-	if (permits->keys == NULL) {
-		permits->peek->failure = REDLOCK_ENOMEM;
+	if (peek->keys == NULL) {
+		peek->failure = REDLOCK_ENOMEM;
 		return;
 	}
-	permits->keys[node][slot] = (struct permit){.remaining_ms = ms < 0 ? -1 : ms, .held = true};
-	memcpy(permits->keys[node][slot].digest, digest, DIGEST_LEN);
-	permits->slots |= UINT64_C(1) << slot;
+	peek->keys[node][slot] = (struct permit){.remaining_ms = ms < 0 ? -1 : ms, .held = true};
+	memcpy(peek->keys[node][slot].digest, digest, DIGEST_LEN);
+	peek->slots |= UINT64_C(1) << slot;
 }
 
 /* Make the survey look as if it had read the key of one permit, so that the rule for any other lock
  * applies. */
-static void select_permit(struct permits *permits, unsigned slot)
+static void select_permit(struct rlk_survey *survey, unsigned slot)
 {
-	for (unsigned i = 0; i < permits->survey.node_count; i++) {
-		struct rlk_finding *finding = &permits->survey.findings[i];
-		const struct permit *key = &permits->keys[i][slot];
+	const struct peek *peek = survey->data;
+
+	for (unsigned i = 0; i < survey->node_count; i++) {
+		struct rlk_finding *finding = &survey->findings[i];
+		const struct permit *key = &peek->keys[i][slot];
 
 		finding->held = key->held;
 		finding->remaining_ms = key->remaining_ms;
@@ -127,20 +120,21 @@ static void select_permit(struct permits *permits, unsigned slot)
 }
 
 /* The time that remains is that of the permit which expires first. */
-static void judge_permits(struct permits *permits, struct rlk_ruling *ruling)
+static void judge_permits(struct rlk_survey *survey, struct rlk_ruling *ruling)
 {
+	const struct peek *peek = survey->data;
 	struct rlk_ruling one;
 
 	*ruling = (struct rlk_ruling){
-		.known = !rlk_holder_may_hold(&permits->survey, 0),
+		.known = !rlk_holder_may_hold(survey, 0),
 		.holder.remaining_ms = -1,
 	};
 	for (unsigned slot = 0; slot < REDLOCK_PERMITS_MAX; slot++) {
-		if ((permits->slots >> slot & 1) == 0) {
+		if ((peek->slots >> slot & 1) == 0) {
 			continue;
 		}
-		select_permit(permits, slot);
-		rlk_holder_judge(&permits->survey, &one);
+		select_permit(survey, slot);
+		rlk_holder_judge(survey, &one);
 		ruling->known = ruling->known && one.known;
 		ruling->holder.held = ruling->holder.held || one.holder.held;
 		if ((uint64_t)one.holder.remaining_ms < (uint64_t)ruling->holder.remaining_ms) {
@@ -156,16 +150,15 @@ static void judge_permits(struct permits *permits, struct rlk_ruling *ruling)
 
 static void on_permits(struct rlk_survey *survey, unsigned node, const struct rlk_answer *answer)
 {
-	struct permits *permits = permits_of(survey);
 	const char *line = answer->kind == RLK_VALUE && !answer->held ? answer->text : NULL;
 	struct rlk_ruling ruling;
 
 	while (line != NULL) {
-		note_line(permits, node, line);
+		note_line(survey, node, line);
 		line = strchr(line, '\n');
 		line = line != NULL ? line + 1 : NULL;
 	}
-	judge_permits(permits, &ruling);
+	judge_permits(survey, &ruling);
 	if (ruling.known) {
 		rlk_survey_settle(survey);
 	}
@@ -176,37 +169,26 @@ static void on_permits_done(struct rlk_survey *survey, bool closed)
 	struct rlk_ruling ruling;
 
 	(void)closed;
-	judge_permits(permits_of(survey), &ruling);
-	end_search(permits_of(survey)->peek, survey, &ruling);
-}
-
-static void free_permits(struct rlk_survey *survey)
-{
-	struct redlock_client *client = survey->cluster->world;
-
-	rlk_free(client, permits_of(survey)->keys);
-	rlk_free(client, permits_of(survey));
+	judge_permits(survey, &ruling);
+	end_search(survey->data, survey, &ruling);
 }
 
 static void find_permits(const struct rlk_query *query, const struct rlk_survey *first)
 {
-	struct redlock_client *client = first->cluster->world;
 	struct peek *peek = query->data;
-	struct permits *permits = rlk_calloc(client, offsetof(struct permits, survey) +
-							     rlk_survey_size(first->cluster));
+	const struct rlk_survey permits = {
+		.look = RLK_LOOK_HOLDERS,
+		.tail_len = rlk_key_tail_len(first->cluster->world),
+		.heard = on_permits,
+		.done = on_permits_done,
+		.data = peek,
+	};
 
-	if (permits == NULL) {
+	if (rlk_survey_spawn(&permits, first->cluster, first->name) != NULL) {
+		peek->pending++;
+	} else {
 		peek->failure = REDLOCK_ENOMEM;
-		return;
 	}
-	peek->pending++;
-	permits->peek = peek;
-	permits->survey.look = RLK_LOOK_HOLDERS;
-	permits->survey.tail_len = rlk_key_tail_len(client);
-	permits->survey.heard = on_permits;
-	permits->survey.done = on_permits_done;
-	permits->survey.gone = free_permits;
-	rlk_survey_start(&permits->survey, first->cluster, rlk_name_hold(first->name));
 }
 
 /* ---- The lock -------------------------------------------------------------------------------- */
