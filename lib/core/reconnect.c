@@ -141,8 +141,8 @@ static void on_interval(struct rlk_timer *timer, uint64_t now_us)
 	}
 	reconnect_by(cluster, now_us);
 	for (i = 0; i < cluster->node_count; i++) {
-		if (cluster->nodes[i].term.group !=
-		    NULL) { /* An idle group is polled less often. */
+		/* An idle group is polled less often. */
+		if (cluster->nodes[i].term.group != NULL) {
 			rlk_term_use(&cluster->nodes[i], now_us);
 		}
 	}
@@ -159,8 +159,7 @@ void rlk_reconnect_search(struct rlk_cluster *cluster, uint64_t asked_us)
 	} else if (!are_all_up(cluster)) {
 		/* A failure during this acquire, or just before it, is recent enough. */
 		rlk_reconnect_and_await(cluster, before_us > old_us ? before_us : old_us);
-		/* The other nodes are due an interval after their failure, not after this moment.
-		 */
+		/* The other nodes are due one interval after their own failure. */
 		for (unsigned i = 0; i < cluster->node_count; i++) {
 			uint64_t due_us = cluster->nodes[i].failed_us + interval_us(cluster);
 

@@ -81,10 +81,13 @@ static size_t make_rows(const struct rlk_census *census, struct rlk_row *rows)
 
 		for (struct rlk_tenant *tenant = entry->tenants; tenant != NULL;
 		     tenant = tenant->next) {
-			if (is_listed(entry, tenant) && rows != NULL) {
+			if (!is_listed(entry, tenant)) {
+				continue;
+			}
+			if (rows != NULL) {
 				fill(&rows[count], entry, tenant);
 			}
-			count += is_listed(entry, tenant);
+			count++;
 		}
 	}
 	return count;

@@ -20,30 +20,26 @@ TABLE = manual.text("docs/operations.md").partition("### Alerts")[2].partition("
 ALARMS = re.findall(r"^\| `(.*?)`.* \|", TABLE, re.MULTILINE)
 # The table is for three servers. The tests have five, and do what the page says for that case.
 ALARMS = [alarm.replace("<= 2", "<= 3") for alarm in ALARMS]
-# Each alarm is found by the start of its expression.
-CAN_VOTE, VOTERS, UNWRITTEN, NO_QUORUM, RUN_NO_QUORUM, LOSSES, RUN_LOST, TIMEOUTS, DEBTS = (
-    next(alarm for alarm in ALARMS if alarm.startswith(start))
-    for start in (
-        "sum without (node) (redlock_node_can_vote)",
-        "redlock_voters",
-        "time() - node_textfile_mtime_seconds",
-        'rate(redlock_refusals_total{reason="no_quorum"}',
-        "redlock_run_no_quorum",
-        "rate(redlock_losses_total",
-        "redlock_run_lost",
-        "rate(redlock_node_timeouts_total",
-        "redlock_node_debts",
-    )
-)
-AGE, MAX_HOLD, WAIT_TIMEOUTS, LONG_WAITS = (
-    next(alarm for alarm in ALARMS if alarm.startswith(start))
-    for start in (
-        "redlock_oldest_lease_age_seconds",
-        "redlock_run_max_hold_reached",
-        "rate(redlock_wait_timeouts_total",
-        "rate(redlock_wait_seconds_total",
-    )
-)
+
+
+def alarm_for(start):
+    """Return the alarm whose expression begins with @start."""
+    return next(alarm for alarm in ALARMS if alarm.startswith(start))
+
+
+CAN_VOTE = alarm_for("sum without (node) (redlock_node_can_vote)")
+VOTERS = alarm_for("redlock_voters")
+UNWRITTEN = alarm_for("time() - node_textfile_mtime_seconds")
+NO_QUORUM = alarm_for('rate(redlock_refusals_total{reason="no_quorum"}')
+RUN_NO_QUORUM = alarm_for("redlock_run_no_quorum")
+LOSSES = alarm_for("rate(redlock_losses_total")
+RUN_LOST = alarm_for("redlock_run_lost")
+TIMEOUTS = alarm_for("rate(redlock_node_timeouts_total")
+DEBTS = alarm_for("redlock_node_debts")
+AGE = alarm_for("redlock_oldest_lease_age_seconds")
+MAX_HOLD = alarm_for("redlock_run_max_hold_reached")
+WAIT_TIMEOUTS = alarm_for("rate(redlock_wait_timeouts_total")
+LONG_WAITS = alarm_for("rate(redlock_wait_seconds_total")
 SAMPLE = re.compile(r'^(\w+(?:\{.*\})?) ([0-9.]+)$', re.MULTILINE)
 CRON_FILE = "redlock_voters.prom"
 pytestmark = pytest.mark.skipif(
