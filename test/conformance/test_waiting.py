@@ -78,6 +78,18 @@ def test_each_client_in_the_queue_gets_its_turn(connect, servers, holder):
     await_release(servers, "job*")
 
 
+def test_dead_waiters_neither_delay_a_live_one_nor_stay_in_the_queue(client, servers, holder):
+    """The wait is shorter than the holder's lease, so a client that sleeps until then fails."""
+    dead = [word for i in range(700) for word in (1, f"{'v' * 32}{'d' * 12}0100{i:016x}")]
+    for server in servers:
+        server.ask("ZADD", "job:line", *dead)
+        server.ask("PEXPIRE", "job:line", 90000)
+    request = client.start_acquire("job", wait=20000)
+    until(lambda: all(server.ask("ZCARD", "job:line") == 1 for server in servers))
+    holder.release()
+    assert request.result().held
+
+
 def test_a_wait_fails_when_its_time_is_over_and_not_before(client, servers, holder):
     client.acquire("connected")
     begin = time.monotonic()
