@@ -3,7 +3,7 @@
  * then releases or dies. The judge requires that:
  *
  *   1. The client gets the lock within a second of when it could have had it without the dead.
- *   2. If the holder stays, later clients remove the dead tickets. */
+ *   2. If the holder stays, the next client removes the dead tickets from a quorum. */
 #include "calm.h"
 #include "core/validity.h"
 
@@ -99,19 +99,23 @@ static void judge_delay(uint64_t free_us)
 	}
 }
 
-/* The dead are ahead of the new client, and so is at most one live client. */
+/* The dead are ahead of the new client, and so is at most one live client. A client repeats its
+ * join only until a quorum is swept, so that a minority cannot keep it busy. */
 static void judge_removal(struct sim_dice *dice)
 {
+	unsigned healthy = 0, swept = 0;
+
 	sim_run(calm.trip_us); /* A client knows the nodes' time only as well as this. */
 	ask(calm_draw_client(dice), 0, false);
 	sim_run(settling_us() + DELAY_MAX_US);
 	for (unsigned i = 0; i < sim->node_count; i++) {
-		unsigned length = (calm.unhealthy >> i & 1) == 0
-					  ? sim_line_length(sim_key(i, sim_slot_name(0)))
-					  : 0;
+		bool is_healthy = (calm.unhealthy >> i & 1) == 0;
 
-		sim_fail_if(length > 2, "node %u keeps %u tickets", i, length);
+		healthy += is_healthy;
+		swept += is_healthy && sim_line_length(sim_key(i, sim_slot_name(0))) <= 2;
 	}
+	sim_fail_if(swept < healthy && swept < rlk_quorum(sim->node_count),
+		    "only %u nodes are rid of their dead tickets", swept);
 }
 
 void calm_play_dead(struct sim_dice *dice)
