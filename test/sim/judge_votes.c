@@ -330,11 +330,12 @@ static struct sim_ledger *ledger_of(const struct sim_lock *lock)
 	return ledger;
 }
 
-/* A lease that was topped up continues the one that sim_votes_extends() has proved. */
+/* A lease that was topped up continues the one that sim_votes_extends() has proved. After a slow
+ * top-up, its first renewal may begin in the same turn, before the judge has seen it. */
 static bool is_new(const struct sim_lock *lock)
 {
 	return lock->seen_until_us == 0 &&
-	       !(lock->core->round.tops_up &&
+	       !((lock->core->round.tops_up || lock->core->holding.has_renewed) &&
 		 sim_client_now(lock->client) < ledger_of(lock)->won_until_us);
 }
 
