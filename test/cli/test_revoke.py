@@ -72,9 +72,8 @@ def test_the_lease_of_a_client_with_a_longer_ttl_is_not_cut_short(nodes, mode):
 
 def test_a_revocation_that_has_reached_one_server_can_be_completed(nodes):
     for server, value in zip(nodes, [TOKEN[:24] + "mustquit", TOKEN, TOKEN]):
-        for name in ("a", "b"):
-            server.ask("SET", name, value, "PXAT", int(time.time()) // 10 * 10000 + 50000)
-        server.ask("EVAL", "redis.call('PEXPIRE', 'b', redis.call('PTTL', 'a'))", 0)
+        script = "for _, key in ipairs(KEYS) do redis.call('SET', key, ARGV[1], 'PX', 50000) end"
+        server.ask("EVAL", script, 2, "a", "b", value)
     assert [lock["name"] for lock in revoke("a")] == ["a", "b"]
     assert values(nodes, "b") == [TOKEN[:24] + "mustquit"] * 3 + [None] * 2
 

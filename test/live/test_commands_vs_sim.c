@@ -117,6 +117,10 @@ static void draw_sequence(struct twin_step steps[STEPS], struct sim_dice dice, b
 	}
 	for (size_t i = 0; i < STEPS; i++) {
 		draw_step(&steps[i], &dice, &theme);
+		/* As in draw_kinds(): a release without a script ignores the queue. */
+		if (native && steps[i].event == TWIN_GETS_DEAD) {
+			steps[i].event = TWIN_IS_ASKED;
+		}
 	}
 }
 
