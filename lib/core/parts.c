@@ -44,6 +44,16 @@ bool rlk_part_next(const struct rlk_name *name, struct rlk_part *part)
 	return true;
 }
 
+struct rlk_part rlk_part_at(const struct rlk_name *name, unsigned index)
+{
+	struct rlk_part part = {0};
+
+	while (rlk_part_next(name, &part) && index > 0) {
+		index--;
+	}
+	return part;
+}
+
 static bool has(const struct rlk_name *name, const struct rlk_part *wanted)
 {
 	struct rlk_part part = {0};

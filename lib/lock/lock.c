@@ -586,18 +586,6 @@ static int create_sorted(struct redlock_lock **out, struct redlock_client *clien
 	return 0;
 }
 
-/* Fencing tokens and readers work with one resource only. */
-static const char *find_bad(size_t count, const struct redlock_lock_options *options)
-{
-	if (count > 1 && options->fence) {
-		return "fence: only with one resource, since each has a fencing token of its own";
-	}
-	if (count > 1 && options->shared) {
-		return "shared: only with one resource";
-	}
-	return NULL;
-}
-
 static int compare(const struct redlock_resource *a, const struct redlock_resource *b)
 {
 	size_t len = a->len < b->len ? a->len : b->len;
@@ -636,11 +624,9 @@ int rlk_plain_create(struct redlock_lock **lock, struct redlock_client *client,
 		     const struct redlock_lock_options *options)
 {
 	struct redlock_resource sorted[REDLOCK_RESOURCES_MAX];
-	const char *bad = find_bad(count, options);
+	const char *bad = count > 1 && options->shared ? "shared: only with one resource"
+						       : sort(sorted, resources, count);
 
-	if (bad == NULL) {
-		bad = sort(sorted, resources, count);
-	}
 	if (bad != NULL) {
 		return rlk_error(options->error, REDLOCK_EINVAL, "%s", bad);
 	}

@@ -60,12 +60,13 @@ static bool reserve_bytes(struct rlk_wire *wire, size_t len)
 /* ---- Which script, and which helper key ------------------------------------------------------ */
 
 /* Several resources are locked together or not at all: each command for them is a script. */
-static enum rlk_script_id script_for_several(enum rlk_op op)
+static enum rlk_script_id script_for_several(const struct rlk_command *command)
 {
-	switch (op) {
+	switch (command->op) {
 	case RLK_OP_ACQUIRE:
 	case RLK_OP_REPAIR:
-		return RLK_SCRIPT_TAKE_ALL;
+	case RLK_OP_ADVANCE:
+		return command->fence != 0 ? RLK_SCRIPT_FENCED : RLK_SCRIPT_TAKE_ALL;
 	case RLK_OP_EXTEND:
 		return RLK_SCRIPT_EXTEND_ALL;
 	case RLK_OP_RELEASE:
@@ -126,7 +127,7 @@ enum rlk_script_id rlk_wire_script(const struct rlk_command *command)
 		return command->several ? RLK_SCRIPT_RUN_RELEASE_ALL : RLK_SCRIPT_RUN_RELEASE;
 	}
 	if (command->several) {
-		return script_for_several(command->op);
+		return script_for_several(command);
 	}
 	if (command->shared) {
 		return script_for_reader(command->op);
@@ -158,7 +159,7 @@ enum rlk_script_id rlk_wire_script(const struct rlk_command *command)
 	return RLK_SCRIPTS;
 }
 
-/* The suffix of the helper key that it wants beside the resource's, or NULL. */
+/* The suffix of the helper key that it wants beside each resource's, or NULL. */
 static const char *rlk_wire_helper(const struct rlk_command *command, enum rlk_script_id id)
 {
 	if (command->shared && id != RLK_SCRIPTS) {
@@ -200,7 +201,7 @@ static size_t decimal(char digits[20], uint64_t n)
 
 struct args {
 	int n;
-	int helper_at; /* This one gets the suffix of a helper key; 0: none does. */
+	uint64_t helpers; /* The set of those that get the suffix of a helper key. */
 	const char *suffix;
 	const char *v[ARGS_MAX];
 	size_t len[ARGS_MAX];
@@ -209,6 +210,12 @@ struct args {
 	char ticket[RLK_TICKET_LEN + 1];
 	char done[RLK_TOKEN_LEN];
 };
+
+static void begin_args(struct args *args)
+{
+	args->n = args->number_count = 0;
+	args->helpers = 0;
+}
 
 static void add(struct args *args, const char *bytes, size_t len)
 {
@@ -268,13 +275,13 @@ static char *bytes(char *at, const char *from, size_t len)
 
 static void put_all(struct rlk_wire *wire, struct args *args)
 {
-	size_t suffix_len = args->helper_at > 0 ? strlen(args->suffix) : 0;
-	size_t most = HEAD_MAX + suffix_len, more;
+	size_t suffix_len = args->helpers != 0 ? strlen(args->suffix) : 0;
+	size_t most = HEAD_MAX, more;
 	char *at;
 	int i;
 
 	for (i = 0; i < args->n; i++) {
-		most += HEAD_MAX + args->len[i] + 2;
+		most += HEAD_MAX + args->len[i] + suffix_len + 2;
 	}
 	wire->len = 0;
 	wire->for_all = false;
@@ -285,7 +292,7 @@ static void put_all(struct rlk_wire *wire, struct args *args)
 	}
 	at = head(wire->bytes, '*', (size_t)args->n);
 	for (i = 0; i < args->n; i++) {
-		more = args->helper_at > 0 && i == args->helper_at ? suffix_len : 0;
+		more = (args->helpers >> i & 1) != 0 ? suffix_len : 0;
 		at = head(at, '$', args->len[i] + more);
 		at = bytes(at, args->v[i], args->len[i]);
 		if (more > 0) {
@@ -313,7 +320,7 @@ void rlk_encode_get(struct rlk_wire *wire, const char *key, const char *suffix)
 	struct args args; /* Too large to be cleared for every check. */
 
 	args.n = 0;
-	args.helper_at = 1;
+	args.helpers = 1U << 1;
 	args.suffix = suffix;
 	add_text(&args, "GET");
 	add_text(&args, key);
@@ -390,7 +397,7 @@ static void add_look_args(struct args *args, const struct rlk_command *command)
 }
 
 static void add_script_args(struct args *args, const struct rlk_command *command,
-			    const struct rlk_wire_node *node)
+			    enum rlk_script_id id, const struct rlk_wire_node *node)
 {
 	if (command->op == RLK_OP_INSPECT) {
 		add_look_args(args, command);
@@ -418,8 +425,12 @@ static void add_script_args(struct args *args, const struct rlk_command *command
 		add_number(args, command->longest_ms);
 		return;
 	}
-	if (rlk_wire_script(command) == RLK_SCRIPT_CONFIRM) {
+	if (id == RLK_SCRIPT_CONFIRM) {
 		add_ticket(args, command);
+		return;
+	}
+	if (id == RLK_SCRIPT_TAKE_ALL) {
+		add_text(args, command->op == RLK_OP_REPAIR ? "1" : "0");
 		return;
 	}
 	if (command->op == RLK_OP_EXTEND) {
@@ -449,41 +460,18 @@ static void add_script_args(struct args *args, const struct rlk_command *command
 
 static void add_keys(struct args *args, const struct rlk_command *command, enum rlk_script_id id)
 {
-	const char *suffix = rlk_wire_helper(command, id);
-
-	add_number(args, 1U + (suffix != NULL));
-	add(args, command->name->bytes, command->name->len);
-	if (suffix != NULL) {
-		args->helper_at = args->n;
-		args->suffix = suffix;
-		add(args, command->name->bytes, command->name->len);
-	}
-}
-
-/* Every key is looked at before one is set, so all of them go to one script. */
-static void encode_several(struct rlk_wire *wire, const struct rlk_command *command,
-			   enum rlk_script_id id, bool by_digest)
-{
+	unsigned count = rlk_part_count(command->name);
 	struct rlk_part part = {0};
-	struct args args = {0};
 
-	add_script(&args, id, by_digest);
-	add_number(&args, command->name->several);
+	args->suffix = rlk_wire_helper(command, id);
+	add_number(args, args->suffix != NULL ? 2 * count : count);
 	while (rlk_part_next(command->name, &part)) {
-		add(&args, part.bytes, part.len);
+		add(args, part.bytes, part.len);
+		if (args->suffix != NULL) {
+			args->helpers |= UINT64_C(1) << args->n;
+			add(args, part.bytes, part.len);
+		}
 	}
-	add_token(&args, command);
-	if (command->stays) {
-		add_number(&args, RLK_TTL_UNCHANGED);
-	} else if (command->op != RLK_OP_RELEASE) {
-		add_number(&args, command->ttl_ms);
-	}
-	if (id == RLK_SCRIPT_TAKE_ALL) {
-		add_text(&args, command->op == RLK_OP_REPAIR ? "1" : "0");
-	} else if (id == RLK_SCRIPT_REVOKE) {
-		add_number(&args, command->longest_ms);
-	}
-	put_all(wire, &args);
 }
 
 /* Does a hash tag precede the name in this key, so that all locks share its slot? */
@@ -503,7 +491,7 @@ static bool shares_slot(const char *incarnation_key)
 static void encode_trial(struct rlk_wire *wire, const char *key)
 {
 	bool names_new_key = shares_slot(key);
-	struct args args = {.helper_at = names_new_key, .suffix = TRIAL_SUFFIX};
+	struct args args = {.helpers = (uint64_t)names_new_key << 1, .suffix = TRIAL_SUFFIX};
 
 	add_text(&args, "SET");
 	add_text(&args, key);
@@ -546,18 +534,16 @@ enum rlk_script_id rlk_encode(struct rlk_wire *wire, const struct rlk_command *c
 	struct args args;
 
 	assert(id != RLK_SCRIPTS || !command->several); /* Nothing else is asked of several. */
-	if (command->several) {
-		encode_several(wire, command, id, by_digest);
-	} else if (command->op == RLK_OP_TRY) {
+	if (command->op == RLK_OP_TRY) {
 		encode_trial(wire, node->incarnation_key);
 	} else {
-		args.n = args.helper_at = args.number_count = 0;
+		begin_args(&args);
 		if (id == RLK_SCRIPTS) {
 			add_plain(&args, command);
 		} else {
 			add_script(&args, id, by_digest);
 			add_keys(&args, command, id);
-			add_script_args(&args, command, node);
+			add_script_args(&args, command, id, node);
 		}
 		put_all(wire, &args);
 	}
@@ -636,7 +622,7 @@ bool rlk_encode_native(struct rlk_wire *wire, const struct rlk_command *command)
 	    (rlk_is_vote(command->op) && command->fence != 0)) {
 		return false;
 	}
-	args.n = args.helper_at = args.number_count = 0;
+	begin_args(&args);
 	add_text(&args, only_reads ? "GET" : "SET");
 	add(&args, command->name->bytes, command->name->len);
 	if (!only_reads) {

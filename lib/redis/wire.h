@@ -16,7 +16,7 @@
 /* Servers count in doubles. */
 #define RLK_WIRE_NUMBER_END (UINT64_C(1) << 53)
 /* EVAL, the script and the number of keys; the keys; token, TTL and one more word. */
-#define RLK_WIRE_ARGS_MAX (3 + RLK_PARTS_MAX + 3)
+#define RLK_WIRE_ARGS_MAX (3 + 2 * RLK_PARTS_MAX + 7)
 #define RLK_LINE_SUFFIX ":line"
 /* The queue outlives the key by this time, within which its waiting clients come back. */
 #define RLK_LINE_LIFE_MS 30000

@@ -32,6 +32,8 @@ const struct twin_kind twin_kinds[TWIN_KINDS] = {
 	 .ops = {VOTES, RLK_OP_JOIN}},
 	{"queued, fenced", .queued = true, .fenced = true, .op_count = 5,
 	 .ops = {VOTES, RLK_OP_JOIN}},
+	{"several, fenced", .several = true, .fenced = true, .op_count = 5,
+	 .ops = {VOTES, RLK_OP_ADVANCE}},
 	{"job", .is_job = true, .op_count = 4,
 	 .ops = {RLK_OP_ACQUIRE, RLK_OP_EXTEND, RLK_OP_RELEASE, RLK_OP_REVOKE}},
 	{"job, several", .is_job = true, .several = true, .op_count = 4,

@@ -168,7 +168,7 @@ static void draw_token(struct chaos_slot *slot, struct sim_dice *dice)
 						   (unsigned)dice_roll(dice));
 }
 
-/* Law of the API: neither fencing tokens nor readers where there are several resources. */
+/* Law of the API: no readers where there are several resources. */
 static void draw_config(struct chaos_slot *slot, bool fences, bool own_tokens)
 {
 	struct sim_dice *dice = &chaos->dice;
@@ -179,7 +179,7 @@ static void draw_config(struct chaos_slot *slot, bool fences, bool own_tokens)
 		.ttl_ms = PICK(dice, ttl_ms, ttl_ms, ttl_ms, ttl_ms, ttl_ms - ttl_ms / 4,
 			       ttl_ms - ttl_ms / 4, sim->config.max_ttl_ms),
 		.auto_renew = dice_chance(dice, 50),
-		.fence = fences && one && dice_chance(dice, 80),
+		.fence = fences && dice_chance(dice, 80),
 		.max_hold_ms = dice_chance(dice, 20) ? dice_between(dice, 20, 4 * ttl_ms) : 0,
 	};
 	slot->config.scope = (uint8_t)((sim->seed + slot->index) % (REDLOCK_SCOPE_KEEPS + 1));

@@ -41,7 +41,7 @@ struct sim_resource *sim_resource(const char *name)
 
 static void check_fence(const struct sim_lock *lock)
 {
-	uint64_t fence = lock->core->attempt->fence, *last = &lock->about[0]->last_fence;
+	uint64_t fence = lock->core->attempt->fence;
 
 	if (fence == 0) {
 		/* An adoption knows only the owner token. */
@@ -50,11 +50,15 @@ static void check_fence(const struct sim_lock *lock)
 			    lock->resource);
 		return;
 	}
-	sim_fail_if(fence <= *last,
-		    "client %u won %s with fencing token %" PRIu64 " after %" PRIu64,
-		    lock->client->index, lock->resource, fence, *last);
+	for (unsigned i = 0; i < lock->about_count; i++) {
+		struct sim_resource *about = lock->about[i];
+
+		sim_fail_if(fence <= about->last_fence,
+			    "client %u won %s with fencing token %" PRIu64 " after %" PRIu64,
+			    lock->client->index, about->name, fence, about->last_fence);
+		about->last_fence = fence;
+	}
 	sim->tally.fences++;
-	*last = fence;
 }
 
 static void check_keys(const struct sim_lock *lock)

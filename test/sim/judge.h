@@ -14,10 +14,10 @@ void sim_nodes_released(struct sim_server *server, const struct sim_command *com
  * have forgotten them. */
 uint32_t sim_places_with(const struct sim_lock *lock, uint32_t servers);
 void sim_nodes_counted(const struct sim_lock *lock);
-/* A fenced command was granted where @stored was the last token. Returns its own if that is a new
- * high there, or else 0. */
+/* A fenced command was granted where @stored has the last token of each resource. Returns its own
+ * if that is a new high for all of them, or else 0. */
 uint64_t sim_nodes_fenced(struct sim_server *server, const struct sim_command *command,
-			  uint64_t stored);
+			  const uint64_t *stored);
 void sim_nodes_set(const struct sim_conn *conn, const struct sim_command *command);
 /* A node reserves a key for the first client in the queue. */
 void sim_nodes_kept(const struct sim_server *server, const struct sim_place *place);

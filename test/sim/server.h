@@ -264,6 +264,9 @@ bool sim_key_is_mark_of(const struct sim_key *key, const char *token, size_t len
 /* server_set.c: set the key, if it may be. */
 void sim_server_set(struct sim_server *server, struct sim_key *key,
 		    const struct sim_command *command, struct rlk_answer *answer);
+/* RLK_SCRIPT_FENCED. @keys has one key for each resource of the command. */
+void sim_server_set_fenced(const struct sim_server *server, struct sim_key *const *keys,
+			   const struct sim_command *command, struct rlk_answer *answer);
 
 /* server_native.c: without scripts. */
 void sim_native_execute(const struct sim_server *server, struct sim_key *key,

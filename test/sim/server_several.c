@@ -123,7 +123,12 @@ void sim_several_execute(struct sim_server *server, const struct sim_command *co
 	switch (command->op) {
 	case RLK_OP_ACQUIRE:
 	case RLK_OP_REPAIR:
-		take(server, &keys, command, answer);
+	case RLK_OP_ADVANCE:
+		if (command->fence != 0) {
+			sim_server_set_fenced(server, keys.at, command, answer);
+		} else {
+			take(server, &keys, command, answer);
+		}
 		break;
 	case RLK_OP_EXTEND:
 		extend(&keys, command, answer);

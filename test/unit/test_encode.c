@@ -106,6 +106,7 @@ static void expect_words(const char *wanted)
 /* ---- With scripts ---------------------------------------------------------------------------- */
 
 #define ALONE RLK_SCRIPTS
+#define FENCES "4 a a:fence bc bc:fence"
 #define FENCE "500 123 77 60000000 86400000"
 
 static const struct {
@@ -140,6 +141,10 @@ static const struct {
 	{RLK_OP_REPAIR, SEVERAL, RLK_SCRIPT_TAKE_ALL, "2 a bc t?k 500 1"},
 	{RLK_OP_EXTEND, SEVERAL, RLK_SCRIPT_EXTEND_ALL, "2 a bc t?k 500"},
 	{RLK_OP_RELEASE, SEVERAL, RLK_SCRIPT_RELEASE_ALL, "2 a bc t?k"},
+	{RLK_OP_ACQUIRE, SEVERAL | FENCED, RLK_SCRIPT_FENCED, FENCES " t?k " FENCE " 0"},
+	{RLK_OP_ADVANCE, SEVERAL | FENCED, RLK_SCRIPT_FENCED, FENCES " t?k " FENCE " 2"},
+	{RLK_OP_EXTEND, SEVERAL | FENCED, RLK_SCRIPT_EXTEND_ALL, FENCES " t?k 500 86400000"},
+	{RLK_OP_RELEASE, SEVERAL | FENCED, RLK_SCRIPT_RELEASE_ALL, "2 a bc t?k"},
 };
 
 static void expect_command(size_t i, bool loaded)

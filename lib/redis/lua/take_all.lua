@@ -6,12 +6,14 @@
 -- Returns  {1, ''}    granted
 --          {0, pttl}  held; pttl is the longest among the held keys
 
+--#include parts/longer.lua
+
 -- Check every key before setting any. PTTL is -2 for a missing key, and -1 for one without a TTL.
 local left
 for _, key in ipairs(KEYS) do
   local ms = redis.call('PTTL', key)
   if ms ~= -2 and (ARGV[3] == '0' or redis.call('GET', key) ~= ARGV[1]) then
-    left = (ms < 0 or left == -1) and -1 or math.max(left or 0, ms)
+    left = longer(left, ms)
   end
 end
 if left then return {0, string.format('%.0f', left)} end
