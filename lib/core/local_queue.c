@@ -18,6 +18,7 @@
  * one ticket on the nodes, and leaves only one behind if its process crashes. */
 #include "local_queue.h"
 
+#include "gather.h"
 #include "lock_parts.h"
 #include "validity.h"
 
@@ -129,6 +130,10 @@ struct rlk_lock *rlk_local_queue_succeed(struct rlk_lock *lock, uint64_t now_us)
 
 	if (name->keeper != lock || heir == NULL || has_token_of_its_own(lock) ||
 	    has_token_of_its_own(heir) || is_spent(heir, now_us)) {
+		return NULL;
+	}
+	/* A lock on several resources meets this queue only on the nodes. */
+	if (rlk_gather_wants(lock->cluster, name)) {
 		return NULL;
 	}
 	/* Whoever was given the token could adopt or release the next waiter's lease with it. */

@@ -4,9 +4,13 @@
 
 #include "cluster.h"
 
+/* In a ticket, the index of one of several resources is stored above this bit of the number. */
+#define RLK_TICKET_PART_AT 28
+
 /* A notification from a node. */
 struct rlk_notification {
 	bool yours;	    /* True if the key is reserved for us, false if we are only next. */
+	uint8_t part;	    /* Which of the lock's resources it is about. */
 	uint32_t name, seq; /* The low bits of the name's hash, and our ticket number. */
 	uint32_t in_ms;	    /* If we are next, when to check again unless notified first. */
 };

@@ -67,6 +67,8 @@ static enum rlk_script_id script_for_several(const struct rlk_command *command)
 	case RLK_OP_REPAIR:
 	case RLK_OP_ADVANCE:
 		return command->fence != 0 ? RLK_SCRIPT_FENCED : RLK_SCRIPT_TAKE_ALL;
+	case RLK_OP_JOIN:
+		return RLK_SCRIPT_JOIN_ALL;
 	case RLK_OP_EXTEND:
 		return RLK_SCRIPT_EXTEND_ALL;
 	case RLK_OP_RELEASE:
@@ -168,7 +170,7 @@ static const char *rlk_wire_helper(const struct rlk_command *command, enum rlk_s
 	if (id == RLK_SCRIPT_JOIN || id == RLK_SCRIPT_CONFIRM || id == RLK_SCRIPT_INSPECT) {
 		return RLK_LINE_SUFFIX;
 	}
-	return command->fence != 0 && command->op != RLK_OP_RELEASE ? RLK_FENCE_SUFFIX : NULL;
+	return command->fence != 0 && rlk_is_vote(command->op) ? RLK_FENCE_SUFFIX : NULL;
 }
 
 /* ---- Arguments ------------------------------------------------------------------------------- */
@@ -407,6 +409,9 @@ static void add_script_args(struct args *args, const struct rlk_command *command
 		add_ticket(args, command);
 		add_number(args, command->ticket.since_us);
 		add_number(args, RLK_LINE_LIFE_MS);
+		if (command->several) {
+			add_number(args, command->ticket.only);
+		}
 		return;
 	}
 	add_token(args, command);
@@ -430,7 +435,8 @@ static void add_script_args(struct args *args, const struct rlk_command *command
 		return;
 	}
 	if (id == RLK_SCRIPT_TAKE_ALL) {
-		add_text(args, command->op == RLK_OP_REPAIR ? "1" : "0");
+		add_text(args,
+			 command->op == RLK_OP_REPAIR || command->ticket.seq != 0 ? "1" : "0");
 		return;
 	}
 	if (command->op == RLK_OP_EXTEND) {

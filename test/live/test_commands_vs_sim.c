@@ -261,7 +261,8 @@ START_TEST(whatever_another_program_keeps_there_is_another_owners)
 				      : command.op != RLK_OP_JOIN || answer.remaining_ms > left_ms);
 		freeReplyObject(reply);
 		ck_assert_int_eq(server_number(twin.server, "EXISTS " NAME), 1);
-		ck_assert_int_eq(server_number(twin.server, "EXISTS " OTHER), 0);
+		ck_assert_int_eq(server_number(twin.server, "EXISTS " OTHER),
+				 command.several && command.op == RLK_OP_JOIN);
 		/* No client would delete this queue, if its own died. */
 		ck_assert(_i > 0 || server_has(twin.server, NAME ":line", NULL));
 	}

@@ -34,6 +34,8 @@ const struct twin_kind twin_kinds[TWIN_KINDS] = {
 	 .ops = {VOTES, RLK_OP_JOIN}},
 	{"several, fenced", .several = true, .fenced = true, .op_count = 5,
 	 .ops = {VOTES, RLK_OP_ADVANCE}},
+	{"queued, several", .queued = true, .several = true, .op_count = 5,
+	 .ops = {VOTES, RLK_OP_JOIN}},
 	{"job", .is_job = true, .op_count = 4,
 	 .ops = {RLK_OP_ACQUIRE, RLK_OP_EXTEND, RLK_OP_RELEASE, RLK_OP_REVOKE}},
 	{"job, several", .is_job = true, .several = true, .op_count = 4,
@@ -46,6 +48,9 @@ static const char *const tokens[TWIN_OWNERS] = {"ghghghghghghghghghghghghghghghg
 						"klklklklklklklklklklklklklklklkl",
 						"mnmnmnmnmnmnmnmnmnmnmnmnmnmnmnmn", TWIN_READERS};
 static const char *const waiting_readers[TWIN_WAITERS] = {TWIN_WAITING_READERS};
+static const char *const waiting_for_all[TWIN_WAITERS] = {"gigigigigigigigigigigigigigigigi",
+							  "kmkmkmkmkmkmkmkmkmkmkmkmkmkmkmkm",
+							  "momomomomomomomomomomomomomomomo"};
 /* As which they are notified. */
 static const char *const callers[TWIN_OWNERS] = {"0123456789a0", "0123456789a1", "0123456789a2"};
 
@@ -190,6 +195,9 @@ struct rlk_command twin_command(const struct twin_kind *kind, enum rlk_op op, un
 		.ticket = {TWIN_WAITERS - owner, kind->queued ? owner + 1 : 0, 9000},
 	};
 
+	if (kind->several && kind->queued) {
+		command.token = waiting_for_all[owner];
+	}
 	command = kind->is_job ? for_job(command, owner) : command;
 	if (op == RLK_OP_REVOKE) {
 		rlk_token_mark_write(mark, command.token_len == RLK_TOKEN_LEN

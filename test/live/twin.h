@@ -22,7 +22,7 @@ struct twin_kind {
 	enum rlk_op ops[5];
 };
 
-#define TWIN_KINDS 13
+#define TWIN_KINDS 14
 extern const struct twin_kind twin_kinds[TWIN_KINDS];
 extern const char *const twin_names[TWIN_NAMES];
 

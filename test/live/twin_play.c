@@ -116,6 +116,7 @@ static bool are_alike(const struct rlk_answer *a, const struct rlk_answer *b, en
 			 left_alike(a, b)));
 	}
 	return a->passed == b->passed && a->foreign == b->foreign && a->rank == b->rank &&
+	       a->reserved == b->reserved && a->shared == b->shared && a->part == b->part &&
 	       twin_is_near((int64_t)a->fence / 1000, (int64_t)b->fence / 1000) &&
 	       (a->kind == RLK_YES || left_alike(a, b));
 }
@@ -132,11 +133,13 @@ static bool was_notified(struct sim_queue *calls, const char *text)
 	}
 	expected = &calls->first->call;
 	told.yours = text[0] == 'y';
-	ck_assert_int_ge(sscanf(text + 1, "%8" SCNx32 "%*1[0r]%7" SCNx32 "%" SCNu32, &told.name,
+	ck_assert_int_ge(sscanf(text + 1, "%8" SCNx32 "%*1[01r]%7" SCNx32 "%" SCNu32, &told.name,
 				&told.seq, &told.in_ms),
 			 2);
-	alike = told.yours == expected->yours && told.name == expected->name &&
-		told.seq == expected->seq && twin_is_near(told.in_ms, expected->in_ms);
+	told.part = text[9] == '1';
+	alike = told.yours == expected->yours && told.part == expected->part &&
+		told.name == expected->name && told.seq == expected->seq &&
+		twin_is_near(told.in_ms, expected->in_ms);
 	if (!alike) {
 		return twin_differs("the server notifies '%s', the simulated node '%c%08" PRIx32
 				    "%08" PRIx32 "%" PRIu32 "'",
@@ -222,7 +225,11 @@ static bool answer_alike(const struct twin_step *step, bool native)
 
 	command.ttl_ms = TWIN_TTL_MS + step->ttl * TWIN_AGE_MS;
 	command.longest_ms = TWIN_TTL_MS + 2 * TWIN_AGE_MS;
+	if (kind->several && kind->fenced) {
+		(void)remembered(twin_names[1 - step->name]);
+	}
 	command.fence = kind->fenced ? fence_of(step, twin_names[step->name]) : 0;
+	command.ticket.only = (uint8_t)(kind->several ? step->beside : 0);
 	sim_command_fill(&asked, &command, step->owner);
 	asked.fence += kind->fenced ? twin.aged_us : 0;
 	asked.born_us = born_us + twin.aged_us;

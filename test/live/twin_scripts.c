@@ -19,6 +19,7 @@ static const struct {
 	[RLK_SCRIPT_JOIN] = {.comparison = TWIN_COMMANDS},
 	[RLK_SCRIPT_CONFIRM] = {.comparison = TWIN_COMMANDS},
 	[RLK_SCRIPT_TAKE_ALL] = {.comparison = TWIN_COMMANDS},
+	[RLK_SCRIPT_JOIN_ALL] = {.comparison = TWIN_COMMANDS},
 	[RLK_SCRIPT_EXTEND_ALL] = {.comparison = TWIN_COMMANDS},
 	[RLK_SCRIPT_RELEASE_ALL] = {.comparison = TWIN_COMMANDS},
 	[RLK_SCRIPT_SHARE] = {.comparison = TWIN_COMMANDS},

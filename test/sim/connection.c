@@ -386,7 +386,7 @@ void sim_command_fill(struct sim_command *to, const struct rlk_command *command,
 {
 	to->op = command->op;
 	to->name_len = 0;
-	to->part_count = 0;
+	to->part_count = to->part = 0;
 	to->token_len = command->token_len;
 	to->ttl_ms = command->ttl_ms;
 	to->longest_ms = command->longest_ms;

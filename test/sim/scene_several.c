@@ -150,25 +150,12 @@ TEST(a_client_that_waits_for_one_of_them_is_notified_when_all_are_released)
 	ck_assert_int_eq(holder->status[RLK_RELEASED], REDLOCK_OK);
 }
 
-TEST(a_client_that_waits_for_several_waits_in_pauses)
-{
-	struct sim_lock *holder, *waiter;
-
-	scene(5);
-	holder = scene_holding(lock_on(alice, SAVINGS));
-	waiter = scene_waiting(lock_for(bob, CASH, SAVINGS));
-	sim_run(1 * S);
-	ck_assert_int_eq(waiter->core->way, REDLOCK_WAY_PAUSES);
-	ck_assert_uint_eq(scene_asked_in_all(RLK_OP_JOIN), 0);
-	scene_let_go(holder);
-	ck_assert_uint_le(scene_until_had_us(waiter), 600 * MS);
-}
-
 TEST(a_pause_for_several_is_no_longer_than_the_last_of_them_is_held)
 {
 	uint64_t us;
 
 	scene_new(5);
+	sim->config.in_pauses = true;
 	sim->config.retry_min_ms = sim->config.retry_max_ms = 60000;
 	scene_enter();
 	scene_holding(sim_lock_new(alice, CASH, &(struct rlk_lock_config){.ttl_ms = 1000}));
@@ -187,7 +174,7 @@ TEST(locks_of_one_client_for_the_same_resources_form_a_queue)
 	other = scene_waiting(lock_for(alice, CASH, LOAN));
 	sim_run(70 * MS);
 	ck_assert_int_eq(second->core->state, RLK_QUEUED);
-	ck_assert_int_eq(other->core->state, RLK_PAUSING);
+	ck_assert_int_eq(other->core->state, RLK_WAITING);
 	scene_let_go(first);
 	ck_assert(sim_held(second)); /* The nodes were not asked. */
 	scene_let_go(second);

@@ -7,6 +7,7 @@ struct sim_place {
 	char token[RLK_TOKEN_LEN];
 	unsigned caller; /* Index of its client. */
 	uint32_t name;
+	uint8_t part; /* Which of its lock's resources it is for. */
 	struct rlk_ticket ticket;
 	uint64_t joined_us; /* By the world's time. */
 	uint32_t ttl_ms;    /* Of what it wants. */
@@ -240,6 +241,7 @@ struct sim_command {
 	struct rlk_ticket ticket;
 	unsigned caller;
 	uint32_t hash;
+	uint8_t part;			      /* Set by sim_command_part(). */
 	unsigned part_count;		      /* 0: it is about the one resource above. */
 	struct sim_part parts[SIM_PARTS_MAX]; /* Else these are named, one after the other. */
 	bool stray;			      /* It came when its connection had ended. */

@@ -105,6 +105,7 @@ static void add(struct sim_key *key, const struct sim_command *command)
 	struct sim_place place = {
 		.caller = command->caller,
 		.name = command->hash,
+		.part = command->part,
 		.ticket = command->ticket,
 		.joined_us = sim->now_us,
 		.ttl_ms = command->ttl_ms,
@@ -131,6 +132,7 @@ static bool call(const struct sim_server *server, const struct sim_place *place,
 	}
 	words = *what;
 	words.name = place->name;
+	words.part = place->part;
 	words.seq = place->ticket.seq;
 	return sim_ear_call(server->index, place->caller, &words);
 }

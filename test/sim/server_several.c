@@ -16,6 +16,7 @@ const struct sim_command *sim_command_part(const struct sim_command *command, un
 	}
 	*one = *command;
 	one->part_count = 0;
+	one->part = (uint8_t)part;
 	one->name_len = command->parts[part].len;
 	memcpy(one->name, command->parts[part].name, one->name_len);
 	return one;
@@ -44,9 +45,11 @@ static void find_keys(struct sim_server *server, const struct sim_command *comma
 	}
 }
 
-static bool is_in_the_way(const struct keys *keys, unsigned i, enum rlk_op op)
+static bool is_in_the_way(const struct keys *keys, unsigned i, const struct sim_command *command)
 {
-	return keys->left_ms[i] > 0 && (op == RLK_OP_ACQUIRE || !keys->ours[i]);
+	bool may_be_ours = command->op == RLK_OP_REPAIR || command->ticket.seq != 0;
+
+	return keys->left_ms[i] > 0 && !(may_be_ours && keys->ours[i]);
 }
 
 /* RLK_SCRIPT_TAKE_ALL. */
@@ -57,7 +60,7 @@ static void take(const struct sim_server *server, const struct keys *keys,
 
 	answer->kind = RLK_YES;
 	for (i = 0; i < keys->count; i++) {
-		if (is_in_the_way(keys, i, command->op)) {
+		if (is_in_the_way(keys, i, command)) {
 			answer->kind = RLK_NO;
 			if ((int64_t)keys->left_ms[i] > answer->remaining_ms) {
 				answer->remaining_ms = (int64_t)keys->left_ms[i];
@@ -102,6 +105,10 @@ static void release(struct sim_server *server, const struct keys *keys,
 
 	answer->kind = RLK_YES;
 	for (i = 0; i < keys->count; i++) {
+		if (command->ticket.seq != 0) {
+			sim_line_leave(keys->at[i], command->token);
+			sim_line_reset_marker(keys->at[i]);
+		}
 		if (!keys->ours[i]) {
 			answer->kind = RLK_NO;
 		} else if (sim_line_release(server, keys->at[i],
@@ -112,6 +119,43 @@ static void release(struct sim_server *server, const struct keys *keys,
 		}
 	}
 	answer->passed = answer->passed && answer->kind == RLK_YES;
+}
+
+static void note_place(struct rlk_answer *worst, const struct rlk_answer *place)
+{
+	worst->kind = RLK_NO;
+	if (place->remaining_ms > worst->remaining_ms) {
+		worst->remaining_ms = place->remaining_ms;
+	}
+	worst->rank = place->rank > worst->rank ? place->rank : worst->rank;
+	worst->foreign |= place->foreign;
+}
+
+/* RLK_SCRIPT_JOIN_ALL. */
+static void join(struct sim_server *server, const struct keys *keys,
+		 const struct sim_command *command, struct rlk_answer *answer)
+{
+	unsigned reserved = 0, shared = 0;
+	struct sim_command one;
+
+	answer->kind = RLK_YES;
+	for (unsigned i = 0; i < keys->count; i++) {
+		struct rlk_answer place = {0};
+
+		if (command->ticket.only != 0 && command->ticket.only != i + 1) {
+			continue;
+		}
+		sim_line_join(server, keys->at[i], sim_command_part(command, i, &one), &place);
+		if (place.kind == RLK_YES) {
+			reserved |= 1U << i;
+		} else {
+			note_place(answer, &place);
+			shared |= (unsigned)(keys->left_ms[i] > 0 && sim_key_is_shared(keys->at[i]))
+				  << i;
+		}
+	}
+	answer->reserved = (uint16_t)(answer->kind == RLK_NO ? reserved : 0);
+	answer->shared = (uint16_t)shared;
 }
 
 void sim_several_execute(struct sim_server *server, const struct sim_command *command,
@@ -129,6 +173,9 @@ void sim_several_execute(struct sim_server *server, const struct sim_command *co
 		} else {
 			take(server, &keys, command, answer);
 		}
+		break;
+	case RLK_OP_JOIN:
+		join(server, &keys, command, answer);
 		break;
 	case RLK_OP_EXTEND:
 		extend(&keys, command, answer);

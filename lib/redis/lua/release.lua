@@ -18,5 +18,6 @@ if redis.pcall('PTTL', line) == -2 then return done end
 
 --#include parts/own_queue.lua
 --#define LOCK_KEY KEYS[1]
+--#define OWN_TICKET ARGV[2]
 --#include parts/finish_release.lua
 return done

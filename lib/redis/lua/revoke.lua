@@ -18,6 +18,7 @@ local function delete_record(key, note, left)
   local line, done = key .. ':line', redis.call('DEL', key)
   redis.pcall('SET', note, '', 'NX', 'PX', left + 1)
   --#define LOCK_KEY key
+  --#define OWN_TICKET nil
   --#include parts/finish_release.lua
   return done
 end

@@ -41,5 +41,6 @@ end
 local done = redis.call('DEL', key)
 if redis.pcall('PTTL', line) == -2 then return was end
 --#define LOCK_KEY KEYS[1]
+--#define OWN_TICKET ARGV[2]
 --#include parts/finish_release.lua
 return was == 1 and done or 0

@@ -1,8 +1,8 @@
--- Acquire several locks, or none of them. Each key must be free; in a repair, it may also have the
--- caller's token.
+-- Acquire several locks, or none of them. Each key must be free. In a repair, or if the caller has
+-- waited in the queues, it may also have the caller's token.
 --
 -- KEYS     the locks
--- ARGV     1 owner token, 2 TTL in ms, 3 '0' to acquire or '1' to repair
+-- ARGV     1 owner token, 2 TTL in ms, 3 '1' to accept keys with that token, or else '0'
 -- Returns  {1, ''}    granted
 --          {0, pttl}  held; pttl is the longest among the held keys
 

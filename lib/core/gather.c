@@ -1,0 +1,171 @@
+/* gather.c - how a lock on several resources collects their reservations.
+ *
+ * The lock has a ticket in the queue of each resource, and confirms when a node has reserved them
+ * all (node_queue.c). Until then it keeps the resources that become free, but only as reservations.
+ * Two rules prevent deadlocks:
+ *
+ *   1. It *requeues* at short intervals, which passes each reserved key to the oldest ticket. So if
+ *      two such locks have each other's resources, the older one soon gets them all.
+ *   2. When its *patience* is over, it *parks*: it gives up its reservations, and waits only for
+ * one resource that is in its way. That resource's holder may be waiting for one of the others.
+ *
+ *                   patience is over
+ *        in all   ------------------->   parked, in one
+ *        queues   <-------------------   queue
+ *                 that one is reserved
+ *
+ * The lock keeps its time of arrival throughout, so it returns to the front of the queues.
+ *
+ * It parks on its resources in turn, and therefore comes to rest on any that stays held. Once in
+ * each round it is more patient. That outlasts most holders, and delays one resource more than the
+ * others, so that even long and regular holds come to end at about the same time.
+ *
+ * docs/model/several.pml checks the rules. */
+#include "gather.h"
+
+#include "hash.h"
+#include "parts.h"
+#include "validity.h"
+#include "votes.h"
+
+/* The manual promises these two limits. */
+#define PATIENCE_US 100000
+#define LONG_PATIENCE_US 1000000
+#define REQUEUE_US 10000
+
+/* ---- Other locks of this client -------------------------------------------------------------- */
+
+#define SLOTS(cluster) (sizeof(cluster)->gathered / sizeof(cluster)->gathered[0])
+
+static void count(const struct rlk_lock *lock, uint32_t change)
+{
+	struct rlk_cluster *cluster = lock->cluster;
+	struct rlk_part part = {0};
+
+	while (rlk_is_several(lock->name) && rlk_part_next(lock->name, &part)) {
+		uint64_t hash = rlk_hash(cluster->names_seed, part.bytes, part.len);
+
+		cluster->gathered[hash % SLOTS(cluster)] += change;
+	}
+}
+
+void rlk_gather_begin(struct rlk_lock *lock)
+{
+	count(lock, 1);
+}
+
+void rlk_gather_end(struct rlk_lock *lock)
+{
+	count(lock, UINT32_MAX);
+}
+
+bool rlk_gather_wants(const struct rlk_cluster *cluster, const struct rlk_name *name)
+{
+	return !rlk_is_several(name) && cluster->gathered[name->hash % SLOTS(cluster)] != 0;
+}
+
+/* ---- Reservations ---------------------------------------------------------------------------- */
+
+void rlk_gather_join(struct rlk_lock *lock)
+{
+	struct rlk_gathering *gathering = &lock->acquiring.gathering;
+
+	gathering->shared = 0;
+	lock->attempt->ticket.only = gathering->is_parked ? gathering->last : 0;
+}
+
+static uint32_t wanted(const struct rlk_lock *lock)
+{
+	unsigned only = lock->attempt->ticket.only;
+
+	return only != 0 ? UINT32_C(1) << (only - 1)
+			 : (UINT32_C(1) << rlk_part_count(lock->name)) - 1;
+}
+
+/* A ticket obstructs too while readers hold its resource, because later readers wait behind it. */
+bool rlk_gather_obstructs(const struct rlk_lock *lock)
+{
+	uint32_t parts = lock->acquiring.gathering.shared;
+
+	for (unsigned i = 0; i < lock->cluster->node_count; i++) {
+		parts |= lock->attempt->claims[i].reserved;
+	}
+	return parts != 0 && rlk_is_several(lock->name) && !lock->acquiring.gathering.is_parked;
+}
+
+/* The interval lets the other nodes catch up, and ends well before the reservation does. */
+static void plan_requeue(struct rlk_lock *lock)
+{
+	struct rlk_gathering *gathering = &lock->acquiring.gathering;
+	uint64_t now_us = rlk_now(lock->cluster), keep_us = rlk_us(lock->attempt->ticket.keep_ms);
+	uint64_t pause_us = REQUEUE_US + 2 * rlk_nodes_rtt_us(lock->cluster);
+	uint64_t at_us = rlk_later(now_us, pause_us < keep_us / 2 ? pause_us : keep_us / 2);
+
+	/* If an earlier try has ended without parking, the lock had lost all its reservations. */
+	if (gathering->until_us == 0 || now_us >= rlk_later(gathering->until_us, keep_us)) {
+		gathering->until_us =
+			rlk_later(now_us, gathering->is_patient ? LONG_PATIENCE_US : PATIENCE_US);
+	}
+	if (gathering->until_us > now_us && gathering->until_us < at_us) {
+		at_us = gathering->until_us;
+	}
+	if (at_us < lock->alarm.at_us) {
+		rlk_lock_wake_at(lock, at_us);
+	}
+}
+
+bool rlk_gather_note(struct rlk_lock *lock, unsigned node, uint16_t reserved, uint16_t shared)
+{
+	struct rlk_claim *claim = &lock->attempt->claims[node];
+
+	claim->reserved |= (uint16_t)(reserved & wanted(lock));
+	lock->acquiring.gathering.shared |= shared;
+	if (rlk_gather_obstructs(lock)) {
+		plan_requeue(lock);
+	}
+	return claim->reserved == wanted(lock);
+}
+
+/* ---- Parking --------------------------------------------------------------------------------- */
+
+/* Returns the resources that no quorum has reserved, or all of them if the quorums merely differ.
+ */
+static uint32_t in_the_way(const struct rlk_lock *lock)
+{
+	uint32_t parts = 0;
+
+	for (unsigned part = 0; part < lock->name->several; part++) {
+		uint32_t nodes = 0;
+
+		for (unsigned i = 0; i < lock->cluster->node_count; i++) {
+			nodes |= (uint32_t)(lock->attempt->claims[i].reserved >> part & 1) << i;
+		}
+		parts |= (uint32_t)!rlk_lists_agree(&lock->cluster->lists, nodes) << part;
+	}
+	return parts != 0 ? parts : wanted(lock);
+}
+
+void rlk_gather_park(struct rlk_lock *lock)
+{
+	struct rlk_gathering *gathering = &lock->acquiring.gathering;
+	uint32_t parts = in_the_way(lock), written = parts & ~(uint32_t)gathering->shared;
+	unsigned part = gathering->last;
+
+	/* A ticket for a resource that writers hold stands in nobody's way. */
+	parts = written != 0 ? written : parts;
+	while ((parts >> part % RLK_PARTS_MAX & 1) == 0) {
+		part++;
+	}
+	*gathering = (struct rlk_gathering){
+		.last = (uint8_t)(part % RLK_PARTS_MAX + 1),
+		.is_parked = true,
+		.is_patient = gathering->last == 0 || part >= RLK_PARTS_MAX,
+	};
+	rlk_trace(lock->cluster, "giving way: waiting only for resource %u", gathering->last);
+}
+
+void rlk_gather_resume(struct rlk_lock *lock)
+{
+	lock->acquiring.gathering.is_parked = false;
+	rlk_trace(lock->cluster, "waiting for all resources again");
+}
