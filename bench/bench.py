@@ -45,6 +45,7 @@ from testbed import (
     BENCH, BUILD, CLUSTER, ROOT, Failure, Testbed, add_tls_ports, given_testbed, local_testbed,
     restart_guard,
 )  # fmt: skip
+from transfers import transfers
 
 CONDITIONS = {
     "healthy": "all healthy",
@@ -431,6 +432,7 @@ TABLES: dict[str, tuple[Callable[..., None], str]] = {
     "steps": (steps, "Renewal and handover"),
     "contend": (contend, "Many clients, one lock"),
     "saturation": (saturation, "Saturated locks and semaphores"),
+    "transfers": (transfers, "Locks on several names"),
     "growth": (growth, "Many locks in one client"),
     "peers": (peers, "Other libraries"),
     "etcd": (etcd, "etcd"),
@@ -444,7 +446,8 @@ TABLES: dict[str, tuple[Callable[..., None], str]] = {
     "traffic": (traffic, "Polling and broadcasts"),
 }
 MODES = {
-    each.__name__: each for each in (summary, load, tls, steps, contend, growth, peers, python)
+    each.__name__: each
+    for each in (summary, load, tls, steps, contend, transfers, growth, peers, python)
 }
 GROUP_MODES = {each.__name__: each for each in (groups, shards, failover, traffic, resharding)}
 

@@ -14,6 +14,7 @@ without persistence on this machine. An option whose description begins with a m
 mode."""
 MAY_HOLD_PASSWORD = re.compile(r"://|@|password=", re.IGNORECASE)
 RATE_MAX = 1_000_000  # As in c/workload.h.
+HOLD_MAX_MS = 10_000  # As in c/main.c.
 RATE_MODES = "summary", "load", "tls"
 GROUP_MODES = "groups", "shards", "failover", "traffic", "resharding"
 RATE_IN_FLIGHT = "1024"
@@ -22,6 +23,12 @@ RATE_IN_FLIGHT = "1024"
 def positive(text: str) -> int:
     if not text.isdecimal() or int(text) == 0:
         raise argparse.ArgumentTypeError("expected a positive integer")
+    return int(text)
+
+
+def milliseconds(text: str) -> int:
+    if not text.isdecimal() or int(text) > HOLD_MAX_MS:
+        raise argparse.ArgumentTypeError(f"expected 0 to {HOLD_MAX_MS} milliseconds")
     return int(text)
 
 
@@ -98,8 +105,16 @@ def make_parser(modes: Collection[str], tables: Collection[str],
     add("--condition", type=lambda text: text.split(","), metavar="LIST",
         help=f"load, steps: server conditions, any of {','.join(conditions)}")  # fmt: skip
     add("--cycles", type=positive, metavar="N", help="growth: number of cycles per turn")
-    add("--processes", type=numbers, metavar="LIST", help="contend: numbers of processes")
-    add("--waiters", type=numbers, metavar="LIST", help="contend, python: numbers of waiters")
+    add("--processes", type=numbers, metavar="LIST", help="contend, transfers: numbers of processes")
+    add("--waiters", type=numbers, metavar="LIST",
+        help="contend, transfers, python: numbers of waiters")  # fmt: skip
+    add("--accounts", type=positive, default=5, metavar="N",
+        help="transfers: number of accounts (default: 5)")  # fmt: skip
+    add("--names", type=positive, default=2, metavar="N",
+        help="transfers: number of accounts in each transfer (default: 2)")  # fmt: skip
+    add("--hold", type=milliseconds, default=5, metavar="MS",
+        help="transfers: how long each lock is held (default: 5)")  # fmt: skip
+    add("--unfenced", action="store_true", help="transfers: do not use fencing tokens")
     add("--waiting", action="store_true", help="python: measure many tasks waiting for one lock")
     return parser
 
@@ -146,6 +161,8 @@ def parse(modes: Collection[str], tables: Collection[str],
                      "and give --nodes their rediss:// URLs")  # fmt: skip
     if (args.cluster or nodes is not None) and args.mode in GROUP_MODES:
         parser.error(f"{args.mode} starts its own servers; to measure yours, leave out the mode")
+    if args.names > args.accounts:
+        parser.error("--names cannot exceed --accounts")
     if args.rate and args.mode not in RATE_MODES:
         parser.error(f"--rate works with the modes {', '.join(RATE_MODES)}")
     if args.rate and not args.in_flight:

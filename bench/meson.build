@@ -8,6 +8,7 @@ redlock_bench = executable(
 	'c/baseline_setup.c',
 	'c/child_process.c',
 	'c/contend.c',
+	'c/contend_accounts.c',
 	'c/contend_library.c',
 	'c/contend_polling.c',
 	'c/contend_waiters.c',

@@ -28,10 +28,23 @@ static double jain_index(const uint32_t *grants, uint32_t count)
 	return squares > 0 ? sum * sum / (squares * count) : 0;
 }
 
+static void print_turns(const struct contend_shared *shared, const struct plan *plan)
+{
+	uint32_t i;
+
+	printf("\"turns\": [");
+	for (i = 0; i < plan->waiters; i++) {
+		printf("%s%" PRIu32, i > 0 ? ", " : "", shared->grants[i]);
+	}
+	printf("], ");
+}
+
 static void print(const struct contend_shared *shared, const struct plan *plan)
 {
 	static struct contend_process sum;
 	uint64_t overlaps = atomic_load(&shared->overlaps);
+	uint64_t stale = atomic_load(&shared->stale_tokens);
+	const char *worst = stale ? "A FENCING TOKEN DID NOT INCREASE" : sum.first_error;
 	uint32_t i;
 
 	for (i = 0; i < plan->processes; i++) {
@@ -50,9 +63,11 @@ static void print(const struct contend_shared *shared, const struct plan *plan)
 	}
 	/* Two holders at once are worse than any error. */
 	printf("{\"errors\": %" PRIu64 ", \"first_error\": \"%s\", \"cycles\": %" PRIu64
-	       ", \"overlaps\": %" PRIu64 ", \"figures\": {",
-	       overlaps + sum.errors, overlaps ? "TWO HELD THE LOCK AT ONCE" : sum.first_error,
-	       sum.wait.count, overlaps);
+	       ", \"overlaps\": %" PRIu64 ", \"stale_tokens\": %" PRIu64 ", ",
+	       overlaps + stale + sum.errors, overlaps ? "TWO HELD THE LOCK AT ONCE" : worst,
+	       sum.wait.count, overlaps, stale);
+	print_turns(shared, plan);
+	printf("\"figures\": {");
 	driver_print_percentiles("wait", &sum.wait);
 	driver_print_percentiles("handover", &sum.handover);
 	printf("\"wait_max_us\": %.6g, \"in_use\": %.6g, ", (double)sum.wait_max_ns / 1e3,

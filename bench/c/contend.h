@@ -19,6 +19,11 @@ struct contend_process {
 	char why[WHY_MAX];
 };
 
+struct contend_account {
+	atomic_uint holders;
+	atomic_ullong token; /* The fencing token of the last holder. */
+};
+
 /* Memory of all processes. */
 struct contend_shared {
 	atomic_uint ready;
@@ -26,7 +31,9 @@ struct contend_shared {
 	/* The resource itself: it has room for one writer, all readers, or one holder per permit.
 	 */
 	atomic_uint inside;
+	struct contend_account accounts[ACCOUNTS_MAX]; /* In its place, if the plan has accounts. */
 	atomic_ullong overlaps;
+	atomic_ullong stale_tokens;
 	/* When it was released while others wanted it; 0: it was not. */
 	atomic_ullong released_ns;
 	atomic_uint wanting;
@@ -46,6 +53,8 @@ struct contend_part {
 
 /** Each for child_fork(): @shared is a contend_shared, @data a contend_part. */
 bool contend_library(void *shared, void *data);
+/** The library, with requests for some of several accounts. */
+bool contend_accounts(void *shared, void *data);
 /** Bare sockets: SET to all nodes every 5 ms, half more or less, undone without a quorum. */
 bool contend_polling(void *shared, void *data);
 
@@ -110,5 +119,15 @@ bool waiters_are_done(const struct waiters *waiters);
 
 /** Evenly drawn. */
 uint64_t waiters_draw(struct waiters *waiters, uint64_t low, uint64_t high);
+
+/* ---- Waiters that use the library ------------------------------------------------------------ */
+
+struct session;
+
+/** Begin, and run the session's loop until the waiters are done. */
+void contend_run(struct waiters *waiters, struct session *session);
+
+/** To be called after a waiter has left or given up. */
+void contend_stop_if_done(const struct waiters *waiters, struct session *session);
 
 #endif

@@ -17,13 +17,12 @@ struct library_waiters {
 	struct waiters waiters;
 	struct session session;
 	struct handle handles[WAITERS_MAX];
-	uv_poll_t clock;
 };
 
-static void stop_if_done(struct library_waiters *library)
+void contend_stop_if_done(const struct waiters *waiters, struct session *session)
 {
-	if (waiters_are_done(&library->waiters)) {
-		uv_stop(&library->session.loop);
+	if (waiters_are_done(waiters)) {
+		uv_stop(&session->loop);
 	}
 }
 
@@ -39,7 +38,7 @@ static void acquired(const struct handle *handle, int status)
 		}
 		waiters_gave_up(waiters, handle->who);
 	}
-	stop_if_done(handle->library);
+	contend_stop_if_done(waiters, &handle->library->session);
 }
 
 static void released(const struct handle *handle, int status)
@@ -50,7 +49,7 @@ static void released(const struct handle *handle, int status)
 		waiters_failed(waiters, "release", redlock_status_name(status));
 	}
 	waiters_left(waiters, handle->who);
-	stop_if_done(handle->library);
+	contend_stop_if_done(waiters, &handle->library->session);
 }
 
 static void completed(const struct handle *handle, int status)
@@ -98,27 +97,36 @@ static void stop(void *owner, uint32_t who)
 
 /* ---- A process ------------------------------------------------------------------------------- */
 
-static void on_clock(uv_poll_t *clock, int status, int events)
+struct clock {
+	uv_poll_t poll;
+	struct waiters *waiters;
+	struct session *session;
+};
+
+static void on_clock(uv_poll_t *poll, int status, int events)
 {
-	struct library_waiters *library = clock->data;
+	struct clock *clock = poll->data;
 
 	(void)status;
 	(void)events;
-	waiters_ring(&library->waiters);
-	stop_if_done(library);
+	waiters_ring(clock->waiters);
+	contend_stop_if_done(clock->waiters, clock->session);
 }
 
-static void run(struct library_waiters *library)
+void contend_run(struct waiters *waiters, struct session *session)
 {
-	uv_poll_init(&library->session.loop, &library->clock, library->waiters.clock);
-	library->clock.data = library;
-	uv_poll_start(&library->clock, UV_READABLE, on_clock);
-	waiters_begin(&library->waiters);
-	uv_run(&library->session.loop, UV_RUN_DEFAULT);
-	if (!session_settle(&library->session)) {
-		waiters_failed(&library->waiters, "drain", "a node does not answer");
+	static struct clock clock; /* It is still closing when this returns. */
+
+	clock = (struct clock){.waiters = waiters, .session = session};
+	uv_poll_init(&session->loop, &clock.poll, waiters->clock);
+	clock.poll.data = &clock;
+	uv_poll_start(&clock.poll, UV_READABLE, on_clock);
+	waiters_begin(waiters);
+	uv_run(&session->loop, UV_RUN_DEFAULT);
+	if (!session_settle(session)) {
+		waiters_failed(waiters, "drain", "a node does not answer");
 	}
-	uv_close((uv_handle_t *)&library->clock, NULL);
+	uv_close((uv_handle_t *)&clock.poll, NULL);
 }
 
 static int open_handle(struct library_waiters *library, uint32_t who)
@@ -153,7 +161,7 @@ bool contend_library(void *shared, void *data)
 			return false;
 		}
 	}
-	run(&library);
+	contend_run(&library.waiters, &library.session);
 	for (i = 0; i < part->count; i++) {
 		redlock_lock_free(library.handles[i].lock);
 	}

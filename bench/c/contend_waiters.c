@@ -135,6 +135,9 @@ static void end_wait(struct waiters *waiters, uint32_t who, uint64_t now)
 /* How much room a holder takes. All readers fit into the room of one writer. */
 static uint32_t room_of(const struct waiters *waiters, uint32_t who)
 {
+	if (waiters->part->plan->accounts > 0) {
+		return 0; /* contend_accounts.c counts the holders of each account. */
+	}
 	return waiters->part->first + who < waiters->part->plan->readers ? 1 : WAITERS_MAX;
 }
 

@@ -14,11 +14,20 @@
 #define RATE_MAX 1000000 /* An hour of it fits into one bucket of a histogram. */
 #define PROCESSES_MAX 128
 #define WAITERS_MAX 512
+#define ACCOUNTS_MAX 1000
+#define NAMES_MAX 8
 #define WHY_MAX 256
 
 /* Names of the resources; all of one length, and the contenders never meet. */
 #define RESOURCE_NAME_FORMAT "bench:%c:%07u"
 #define RESOURCE_NAME_MAX 24
+
+/* Which accounts a waiter requests. */
+enum pattern {
+	PATTERN_RANDOM, /* Others each time. */
+	PATTERN_RING,	/* Waiter n: account n and those that follow it. */
+	PATTERN_BESIDE	/* The first waiter as in the ring; each other one only account n. */
+};
 
 struct plan {
 	const char *const *urls; /* As for redlock_client_new(). They may contain passwords. */
@@ -48,6 +57,11 @@ struct plan {
 	uint32_t fence;	    /* 1: the lock has fencing tokens. */
 	uint32_t readers;   /* This many of the locks are readers. */
 	uint32_t two_names; /* 1: each lock also covers a second resource. */
+	/* Of those that want some of several accounts. */
+	uint32_t accounts; /* 0: there is only the one resource. */
+	uint32_t names;	   /* Accounts per request. */
+	uint32_t pattern;
+	uint32_t sorted; /* 1: a lock for each name, instead of one for all. For PATTERN_RANDOM. */
 };
 
 /* How one contender is opened, put under load and closed. open() returns NULL with the reason in
