@@ -21,11 +21,14 @@ import minority
 import project
 import results_page
 import saturation
+import transfers
 from compare_libraries import play_script, scripts
 from contended_lock import hand_overs_us
 from relay import delayed_urls
 from tables import beside, compared, with_ratio
-from testbed import BENCH, Figures, Testbed, add_tls_ports, certificates, converse, local_testbed
+from testbed import (
+    BENCH, Failure, Figures, Testbed, add_tls_ports, certificates, converse, local_testbed,
+)  # fmt: skip
 
 Testbed.__test__ = False  # Because of its name, pytest would take it for a class of tests.
 pytestmark = pytest.mark.skipif(project.has("sanitizers"), reason="a sanitizer build has no proxy")
@@ -121,6 +124,24 @@ def test_two_holders_at_once_are_seen(testbed):
     command = [BENCH, "polling", *testbed.urls, "ttl_ms=100"]
     told = converse([*command, "hold_ms=500", "waiters=8", "ms=2000"], {})
     assert told["first_error"] == "TWO HELD THE LOCK AT ONCE", told
+
+
+def test_transfers_are_compared_with_sorted_single_locks() -> None:
+    said = bench("transfers", "--quick", "--seconds", "0.5", "--waiters", "6")
+    assert said.returncode == 0 and "errors" not in said.stderr
+    assert len(documented(said)) == 3
+    free, _, random = tables(said.stdout)
+    assert [row[0] for row in free[1:]] == ["plain", "fenced"]
+    assert all(row[3] and row[4] for row in random[1:]), random
+
+
+def test_two_holders_of_an_account_are_seen(testbed: Testbed) -> None:
+    """The clients keep their locks for longer than the lease. Only pairs share an account."""
+    ring = {"pattern": transfers.RING, "accounts": 3, "processes": 3, "waiters": 3}
+    late = {"ttl_ms": 200, "hold_ms": 1000}
+    assert not transfers.play(testbed, 1, ring | late | {"names": 1})["overlaps"]
+    with pytest.raises(Failure, match="TWO HELD THE LOCK AT ONCE"):
+        transfers.play(testbed, 1, ring | late | {"names": 2})
 
 
 def test_a_hand_over_begins_with_the_first_release_that_a_worker_waited_for():

@@ -6,18 +6,17 @@ import itertools
 from typing import Any
 
 from saturation import backdate
-from tables import Length, Rows, add, compared, digits, in_turns, micros, print_table, whole
+from tables import Length, Rows, add, compared, digits, in_turns, micros, print_table
 from testbed import BENCH, Failure, Figures, Testbed, converse
 
 RANDOM, RING, BESIDE = range(3)  # As in c/workload.h.
 WRITERS_PER_NAME = 2
 PROCESSES, WAITERS = "3", "24"
-FREE_SECONDS = 0.5
 Numbers = dict[str, int]
 
 
 def play(testbed: Testbed, seconds: float, numbers: Numbers) -> dict[str, Any]:
-    """Run waiters that request accounts without a pause. Fails if the locks did not protect them."""
+    """Run waiters that request accounts without a pause. Fails if a lock did not protect one."""
     common = {
         "think_min_ms": 0, "think_max_ms": 0, "node_timeout_ms": 500, "ms": int(1000 * seconds),
         "ramp_ms": int(100 * seconds), "absent": len(testbed.nodes) - len(testbed.available),
@@ -33,8 +32,7 @@ def play(testbed: Testbed, seconds: float, numbers: Numbers) -> dict[str, Any]:
 
 
 def free_locks(args: argparse.Namespace, testbed: Testbed, fence: int) -> None:
-    length = Length(args, 5, FREE_SECONDS)
-    length.seconds = min(length.seconds, FREE_SECONDS)
+    length = Length(args, 5, 0.5)
     kinds = ["plain", "fenced"][:1 + fence]
     found: Rows = {}
     for kind, names in in_turns(length, [[(kind, "1"), (kind, "2")] for kind in kinds]):
@@ -101,13 +99,14 @@ def random_transfers(
     rows = []
     for place in places:
         one, each = (found[(*place, way)] for way in ways)
+        rates = compared(one["handovers_per_s"], each["handovers_per_s"], digits)
         rows += [
             [*place, "wait p50", *compared(one["wait_p50_us"], each["wait_p50_us"])],
             ["", "", "wait p99", *compared(one["wait_p99_us"], each["wait_p99_us"])],
             ["", "", "longest wait", longest_wait(one), longest_wait(each), ""],
-            ["", "", "transfers/s", *compared(one["handovers_per_s"], each["handovers_per_s"], whole)],
+            ["", "", "transfers/s", *rates],
         ]
-    print_table(["Processes", "Waiters", "Figure", "one lock", "sorted single locks", "ratio"], rows)
+    print_table(["Processes", "Waiters", "Figure", "one lock", "sorted locks", "ratio"], rows)
 
 
 def transfers(args: argparse.Namespace, testbed: Testbed) -> None:
