@@ -105,7 +105,8 @@ def make_parser(modes: Collection[str], tables: Collection[str],
     add("--condition", type=lambda text: text.split(","), metavar="LIST",
         help=f"load, steps: server conditions, any of {','.join(conditions)}")  # fmt: skip
     add("--cycles", type=positive, metavar="N", help="growth: number of cycles per turn")
-    add("--processes", type=numbers, metavar="LIST", help="contend, transfers: numbers of processes")
+    add("--processes", type=numbers, metavar="LIST",
+        help="contend, transfers: numbers of processes")  # fmt: skip
     add("--waiters", type=numbers, metavar="LIST",
         help="contend, transfers, python: numbers of waiters")  # fmt: skip
     add("--accounts", type=positive, default=5, metavar="N",

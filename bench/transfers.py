@@ -39,10 +39,11 @@ def free_locks(args: argparse.Namespace, testbed: Testbed, fence: int) -> None:
         if testbed.servers:
             backdate(testbed)
         numbers = {"fence": kinds.index(kind), "two_names": int(names) - 1}
-        add(found, (kind, names), testbed.play("ours", ms=int(1000 * length.seconds), **numbers))
+        figures = testbed.play("ours", "healthy", ms=int(1000 * length.seconds), **numbers)
+        add(found, (kind, names), figures)
     length.record("transfers_free", ("lock", "names"), found)
     print_table(["Free lock", "acquire p50, two names", "one name", "ratio"], [
-        [kind, *compared(*(found[kind, names]["acquire_p50_us"] for names in "21"))]
+        [kind, *compared(found[kind, "2"]["acquire_p50_us"], found[kind, "1"]["acquire_p50_us"])]
         for kind in kinds
     ])  # fmt: skip
 
