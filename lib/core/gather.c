@@ -2,12 +2,14 @@
  *
  * The lock has a ticket in the queue of each resource, and confirms when a node has reserved them
  * all (node_queue.c). Until then it keeps the resources that become free, but only as reservations.
- * Two rules prevent deadlocks:
+ * These rules prevent deadlocks:
  *
  *   1. It *requeues* at short intervals, which passes each reserved key to the oldest ticket. So if
  *      two such locks have each other's resources, the older one soon gets them all.
  *   2. When its *patience* is over, it *parks*: it gives up its reservations, and waits only for
- * one resource that is in its way. That resource's holder may be waiting for one of the others.
+ *      one resource that is in its way, whose holder may be waiting for one of the others.
+ *   3. It parks on its resources in turn, and therefore comes to rest on any that stays held.
+ *   4. It does not rest on one that readers hold, because later readers wait behind its ticket.
  *
  *                   patience is over
  *        in all   ------------------->   parked, in one
@@ -16,9 +18,10 @@
  *
  * The lock keeps its time of arrival throughout, so it returns to the front of the queues.
  *
- * It parks on its resources in turn, and therefore comes to rest on any that stays held. Once in
- * each round it is more patient. That outlasts most holders, and delays one resource more than the
- * others, so that even long and regular holds come to end at about the same time.
+ * Once in each turn through its resources it is more patient. That outlasts most holders. It also
+ * delays one resource more than the others, so that long holds of equal length come to end at about
+ * the same time. Other lengths could cancel that effect, so later tries are long or short by
+ * chance.
  *
  * docs/model/several.pml checks the rules. */
 #include "gather.h"
@@ -32,6 +35,7 @@
 #define PATIENCE_US 100000
 #define LONG_PATIENCE_US 1000000
 #define REQUEUE_US 10000
+#define REGULAR_TRIES 8
 
 /* ---- Other locks of this client -------------------------------------------------------------- */
 
@@ -114,14 +118,28 @@ static void plan_requeue(struct rlk_lock *lock)
 	}
 }
 
+/* The time grows with the wait, so that the lock outlasts a stream of slow readers. */
+static void plan_resume(struct rlk_lock *lock)
+{
+	uint64_t now_us = rlk_now(lock->cluster), for_us = now_us - lock->asked_us;
+	uint64_t most_us = rlk_us(lock->cluster->config.max_ttl_ms);
+
+	for_us = for_us < most_us ? for_us : most_us;
+	lock->acquiring.gathering.until_us =
+		rlk_later(now_us, for_us > LONG_PATIENCE_US ? for_us : LONG_PATIENCE_US);
+}
+
 bool rlk_gather_note(struct rlk_lock *lock, unsigned node, uint16_t reserved, uint16_t shared)
 {
+	struct rlk_gathering *gathering = &lock->acquiring.gathering;
 	struct rlk_claim *claim = &lock->attempt->claims[node];
 
 	claim->reserved |= (uint16_t)(reserved & wanted(lock));
-	lock->acquiring.gathering.shared |= shared;
+	gathering->shared |= shared;
 	if (rlk_gather_obstructs(lock)) {
 		plan_requeue(lock);
+	} else if (gathering->is_parked && shared != 0 && gathering->until_us == 0) {
+		plan_resume(lock);
 	}
 	return claim->reserved == wanted(lock);
 }
@@ -148,24 +166,37 @@ static uint32_t in_the_way(const struct rlk_lock *lock)
 void rlk_gather_park(struct rlk_lock *lock)
 {
 	struct rlk_gathering *gathering = &lock->acquiring.gathering;
-	uint32_t parts = in_the_way(lock), written = parts & ~(uint32_t)gathering->shared;
+	uint32_t parts = in_the_way(lock);
 	unsigned part = gathering->last;
 
-	/* A ticket for a resource that writers hold stands in nobody's way. */
-	parts = written != 0 ? written : parts;
 	while ((parts >> part % RLK_PARTS_MAX & 1) == 0) {
 		part++;
 	}
-	*gathering = (struct rlk_gathering){
-		.last = (uint8_t)(part % RLK_PARTS_MAX + 1),
-		.is_parked = true,
-		.is_patient = gathering->last == 0 || part >= RLK_PARTS_MAX,
-	};
+	if (gathering->tries < REGULAR_TRIES) {
+		gathering->is_patient = gathering->tries == 0 || part >= RLK_PARTS_MAX;
+		gathering->tries++;
+	} else {
+		gathering->is_patient = rlk_random(&lock->cluster->random) >> 63 != 0;
+	}
+	gathering->last = (uint8_t)(part % RLK_PARTS_MAX + 1);
+	gathering->is_parked = true;
+	gathering->until_us = 0;
 	rlk_trace(lock->cluster, "giving way: waiting only for resource %u", gathering->last);
 }
 
-void rlk_gather_resume(struct rlk_lock *lock)
+uint64_t rlk_gather_parked_until_us(const struct rlk_lock *lock)
 {
-	lock->acquiring.gathering.is_parked = false;
+	const struct rlk_gathering *gathering = &lock->acquiring.gathering;
+
+	return gathering->is_parked && gathering->shared != 0 ? gathering->until_us : RLK_NEVER;
+}
+
+void rlk_gather_resume(struct rlk_lock *lock, bool is_reserved)
+{
+	struct rlk_gathering *gathering = &lock->acquiring.gathering;
+
+	gathering->is_parked = false;
+	gathering->is_patient &= is_reserved;
+	gathering->until_us = 0;
 	rlk_trace(lock->cluster, "waiting for all resources again");
 }

@@ -20,7 +20,9 @@ bool rlk_gather_note(struct rlk_lock *lock, unsigned node, uint16_t reserved, ui
 bool rlk_gather_obstructs(const struct rlk_lock *lock);
 /* Let the next ticket be for only one resource, which is in the way. */
 void rlk_gather_park(struct rlk_lock *lock);
-/* That resource is reserved: wait for all of them again. */
-void rlk_gather_resume(struct rlk_lock *lock);
+/* Returns when a parked lock must resume although that resource is still held, or RLK_NEVER. */
+uint64_t rlk_gather_parked_until_us(const struct rlk_lock *lock);
+/* Let the next join be for all resources again. @is_reserved: the lock has the one it parked on. */
+void rlk_gather_resume(struct rlk_lock *lock, bool is_reserved);
 
 #endif

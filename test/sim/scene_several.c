@@ -150,6 +150,155 @@ TEST(a_client_that_waits_for_one_of_them_is_notified_when_all_are_released)
 	ck_assert_int_eq(holder->status[RLK_RELEASED], REDLOCK_OK);
 }
 
+static struct sim_lock *fenced_for(struct sim_client *client, const char *const *names,
+				   unsigned count)
+{
+	return sim_lock_new_all(client, names, count,
+				&(struct rlk_lock_config){.ttl_ms = 10000, .fence = true});
+}
+
+static uint64_t fence_of(struct sim_lock *lock)
+{
+	uint64_t fence = sim_fence(scene_holding(lock));
+
+	ck_assert_int_eq(sim_released(lock), REDLOCK_OK);
+	sim_run(5 * MS);
+	return fence;
+}
+
+/* Alice's clock is ahead, so Bob's own proposals are too low. */
+TEST(one_fencing_token_is_above_those_of_each_name_and_below_their_next_ones)
+{
+	static const char *const both[] = {CASH, SAVINGS};
+
+	for (unsigned i = 0; i < 2; i++) {
+		uint64_t before, fence;
+
+		scene(3);
+		alice->wall.base_us += 30 * S;
+		before = fence_of(fenced_for(alice, &both[i], 1));
+		fence = fence_of(fenced_for(bob, both, 2));
+		ck_assert_uint_gt(fence, before);
+		ck_assert_uint_gt(fence_of(fenced_for(scene_client(), &both[1 - i], 1)), fence);
+	}
+}
+
+TEST(a_free_lock_on_several_gets_its_fencing_token_in_one_round)
+{
+	scene(5);
+	ck_assert_uint_ne(
+		sim_fence(scene_holding(fenced_for(alice, (const char *[]){CASH, SAVINGS}, 2))), 0);
+	ck_assert_uint_eq(scene_asked_anything(), 5);
+}
+
+TEST(a_waiter_for_several_is_served_in_the_order_of_arrival)
+{
+	struct sim_lock *holder = alice_has_cash_and_savings(), *waiters[4];
+
+	for (unsigned i = 0; i < COUNT(waiters); i++) {
+		struct sim_client *client = scene_client();
+
+		waiters[i] = scene_waiting(i % 2 ? lock_for(client, CASH, SAVINGS)
+						 : lock_on(client, i == 0 ? CASH : SAVINGS));
+		sim_run(300 * MS);
+	}
+	for (unsigned i = 0; i < COUNT(waiters); i++) {
+		scene_let_go(holder);
+		holder = waiters[i];
+		ck_assert_uint_le(scene_until_had_us(holder), 8 * MS);
+		sim_run(50 * MS);
+	}
+}
+
+TEST(a_waiter_gives_a_free_name_up_after_100_ms_and_is_quiet_until_the_other_is_released)
+{
+	struct sim_lock *holder, *waiter, *other;
+	unsigned asked;
+	uint64_t us;
+
+	scene(5);
+	holder = scene_holding(lock_on(alice, SAVINGS));
+	waiter = scene_waiting(lock_for(bob, CASH, SAVINGS));
+	scene_until(keys_of(CASH) == 5);
+	other = scene_waiting(lock_on(alice, CASH));
+	us = scene_until_had_us(other);
+	ck_assert_uint_ge(us, 95 * MS);
+	ck_assert_uint_le(us, 110 * MS);
+	scene_let_go(other);
+	sim_run(200 * MS);
+	asked = scene_asked_anything();
+	sim_run(5 * S);
+	ck_assert_uint_eq(scene_asked_anything(), asked);
+	ck_assert_uint_eq(keys_of(CASH), 0);
+	scene_let_go(holder);
+	ck_assert_uint_le(scene_until_had_us(waiter), 6 * MS);
+}
+
+TEST(the_older_of_two_waiters_that_have_each_others_names_gets_both)
+{
+	struct sim_lock *holder, *older, *younger;
+
+	scene(5);
+	holder = scene_holding(lock_on(alice, SAVINGS));
+	older = scene_waiting(lock_for(bob, CASH, SAVINGS));
+	sim_run(1 * S);
+	younger = scene_waiting(lock_for(scene_client(), CASH, SAVINGS));
+	scene_until(keys_of(CASH) == 5);
+	sim_run(5 * MS);
+	scene_let_go(holder);
+	ck_assert_uint_le(scene_until_had_us(older), 20 * MS);
+	scene_let_go(older);
+	ck_assert_uint_le(scene_until_had_us(younger), 6 * MS);
+}
+
+/* Without the waiter, both programs would finish: the second can read beside the first. */
+TEST(a_waiter_that_has_parked_behind_a_reader_does_not_hold_up_other_readers_for_ever)
+{
+	const struct rlk_lock_config reads = {.ttl_ms = 10000, .shared = true, .auto_renew = true};
+	struct sim_client *carol;
+
+	scene(3);
+	carol = scene_client();
+	scene_holding(sim_lock_new(alice, CASH, &reads));
+	scene_waiting(lock_for(bob, CASH, SAVINGS));
+	sim_run(500 * MS);
+	scene_holding(lock_on(carol, SAVINGS));
+	scene_waiting(lock_on(alice, SAVINGS));
+	ck_assert_uint_le(scene_until_had_us(scene_waiting(sim_lock_new(carol, CASH, &reads))),
+			  1500 * MS);
+}
+
+TEST(a_name_is_not_handed_over_past_a_lock_of_the_same_client_on_several)
+{
+	struct sim_lock *holder, *several, *next;
+
+	scene(3);
+	holder = scene_holding(lock_on(alice, CASH));
+	several = scene_waiting(lock_for(alice, CASH, SAVINGS));
+	sim_run(50 * MS);
+	next = scene_waiting(lock_on(alice, CASH));
+	scene_let_go(holder);
+	ck_assert_uint_le(scene_until_had_us(several), 20 * MS);
+	scene_let_go(several);
+	scene_until_had_us(next);
+	scene_waiting(holder);
+	scene_let_go(next);
+	ck_assert(sim_held(holder));
+}
+
+TEST(a_waiter_for_several_that_gives_up_leaves_no_ticket_and_no_reservation)
+{
+	for (uint64_t wait_ms = 50; wait_ms < 1000; wait_ms *= 10) {
+		scene(5);
+		scene_holding(scene_lock(alice));
+		ck_assert_int_eq(sim_acquired(lock_for(bob, CASH, JOB), wait_ms),
+				 REDLOCK_ETIMEDOUT);
+		sim_run(5 * MS);
+		ck_assert_uint_ne(scene_asked_in_all(RLK_OP_JOIN), 0);
+		ck_assert_uint_eq(keys_of(CASH) + scene_tickets(), 0);
+	}
+}
+
 TEST(a_pause_for_several_is_no_longer_than_the_last_of_them_is_held)
 {
 	uint64_t us;
