@@ -97,21 +97,20 @@ bool rlk_gather_obstructs(const struct rlk_lock *lock)
 	return parts != 0 && rlk_is_several(lock->name) && !lock->acquiring.gathering.is_parked;
 }
 
-/* The interval lets the other nodes catch up, and ends well before the reservation does. */
+/* The pause lets the other nodes catch up, and ends well before the reservation does. The lock
+ * parks only after a whole pause, or it could take its own resources for those in its way. */
 static void plan_requeue(struct rlk_lock *lock)
 {
 	struct rlk_gathering *gathering = &lock->acquiring.gathering;
 	uint64_t now_us = rlk_now(lock->cluster), keep_us = rlk_us(lock->attempt->ticket.keep_ms);
-	uint64_t pause_us = REQUEUE_US + 2 * rlk_nodes_rtt_us(lock->cluster);
-	uint64_t at_us = rlk_later(now_us, pause_us < keep_us / 2 ? pause_us : keep_us / 2);
+	uint64_t patience_us = gathering->is_patient ? LONG_PATIENCE_US : PATIENCE_US;
+	uint64_t pause_us = REQUEUE_US + 2 * rlk_nodes_rtt_us(lock->cluster), at_us;
 
+	pause_us = pause_us < keep_us / 2 ? pause_us : keep_us / 2;
+	at_us = rlk_later(now_us, pause_us);
 	/* If an earlier try has ended without parking, the lock had lost all its reservations. */
 	if (gathering->until_us == 0 || now_us >= rlk_later(gathering->until_us, keep_us)) {
-		gathering->until_us =
-			rlk_later(now_us, gathering->is_patient ? LONG_PATIENCE_US : PATIENCE_US);
-	}
-	if (gathering->until_us > now_us && gathering->until_us < at_us) {
-		at_us = gathering->until_us;
+		gathering->until_us = rlk_later(now_us, rlk_until(patience_us, pause_us));
 	}
 	if (at_us < lock->alarm.at_us) {
 		rlk_lock_wake_at(lock, at_us);

@@ -398,6 +398,21 @@ static void add_look_args(struct args *args, const struct rlk_command *command)
 	}
 }
 
+static void add_fence_args(struct args *args, const struct rlk_command *command,
+			   const struct rlk_wire_node *node)
+{
+	add_number(args, command->fence);
+	add_number(args, node->floor_from_us != NULL && *node->floor_from_us > node->born_us
+				 ? *node->floor_from_us
+				 : node->born_us);
+	add_number(args, RLK_FENCE_DELTA_US);
+	add_number(args, RLK_FENCE_TTL_MS);
+	add_text(args, command->op == RLK_OP_REPAIR    ? "1"
+		       : command->op == RLK_OP_ADVANCE ? "2"
+		       : command->supplied	       ? "3"
+						       : "0");
+}
+
 static void add_script_args(struct args *args, const struct rlk_command *command,
 			    enum rlk_script_id id, const struct rlk_wire_node *node)
 {
@@ -452,16 +467,7 @@ static void add_script_args(struct args *args, const struct rlk_command *command
 		}
 		return;
 	}
-	add_number(args, command->fence);
-	add_number(args, node->floor_from_us != NULL && *node->floor_from_us > node->born_us
-				 ? *node->floor_from_us
-				 : node->born_us);
-	add_number(args, RLK_FENCE_DELTA_US);
-	add_number(args, RLK_FENCE_TTL_MS);
-	add_text(args, command->op == RLK_OP_REPAIR    ? "1"
-		       : command->op == RLK_OP_ADVANCE ? "2"
-		       : command->supplied	       ? "3"
-						       : "0");
+	add_fence_args(args, command, node);
 }
 
 static void add_keys(struct args *args, const struct rlk_command *command, enum rlk_script_id id)

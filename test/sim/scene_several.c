@@ -222,7 +222,7 @@ TEST(a_waiter_gives_a_free_name_up_after_100_ms_and_is_quiet_until_the_other_is_
 	scene_until(keys_of(CASH) == 5);
 	other = scene_waiting(lock_on(alice, CASH));
 	us = scene_until_had_us(other);
-	ck_assert_uint_ge(us, 95 * MS);
+	ck_assert_uint_ge(us, 80 * MS);
 	ck_assert_uint_le(us, 110 * MS);
 	scene_let_go(other);
 	sim_run(200 * MS);

@@ -11,7 +11,7 @@
 --#include parts/own_queue.lua
 --#include parts/ticket_for.lua
 
--- Returns 2 if the key was deleted and passed on, and otherwise @done, which is 1 if it was deleted.
+-- Returns 2 if the key was passed on, and otherwise @done, which is 1 if it was deleted.
 local function finish(key, done, ticket)
   local line = key .. ':line'
   if redis.pcall('PTTL', line) == -2 then return done end
