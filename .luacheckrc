@@ -17,14 +17,13 @@ max_cyclomatic_complexity = 10
 local function allow(name, complexity, ignore)
   files['build/lua/' .. name .. '.lua'] = {max_cyclomatic_complexity = complexity, ignore = ignore}
 end
-allow('fenced', 17)
+allow('fenced', 16)
 allow('find_locks', 14)
 allow('release', 14)
-allow('release_all', 18)
+allow('release_all', 13)
 allow('run_extend', 13)
 allow('run_release', 16, {'122'})
-allow('run_release_all', 20, {'122'})
+allow('run_release_all', 15, {'122'})
 allow('share', 19)
 allow('shared_join', 14)
 allow('shared_release', 18)
-allow('take_all', 12)

@@ -8,6 +8,11 @@
 
 --#include parts/own_fence.lua
 
+local function extend(key, fence)
+  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('PEXPIRE', key, ARGV[2]) end
+  if fence and read_fence(fence) then redis.call('PEXPIRE', fence, ARGV[3]) end
+end
+
 -- Check every key before extending any.
 local all, step = true, ARGV[3] and 2 or 1
 for i = 1, #KEYS, step do
@@ -17,9 +22,5 @@ for i = 1, #KEYS, step do
 end
 if not all then return -1 end
 
-for i = 1, #KEYS, step do
-  local key = KEYS[i]
-  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('PEXPIRE', key, ARGV[2]) end
-  if ARGV[3] and read_fence(KEYS[i + 1]) then redis.call('PEXPIRE', KEYS[i + 1], ARGV[3]) end
-end
+for i = 1, #KEYS, step do extend(KEYS[i], ARGV[3] and KEYS[i + 1]) end
 return 1

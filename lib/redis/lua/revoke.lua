@@ -9,18 +9,16 @@
 
 --#include parts/lease_id.lua
 --#include parts/own_queue.lua
+--#include parts/finish_key.lua
 
 local id = lease_id(ARGV[1])
 local count, longest = 0, 0
 
 -- The machine that ran the job would restore its record, so a note tells it not to.
 local function delete_record(key, note, left)
-  local line, done = key .. ':line', redis.call('DEL', key)
+  local done = redis.call('DEL', key)
   redis.pcall('SET', note, '', 'NX', 'PX', left + 1)
-  --#define LOCK_KEY key
-  --#define OWN_TICKET nil
-  --#include parts/finish_release.lua
-  return done
+  return finish(key, done)
 end
 
 for _, key in ipairs(KEYS) do
