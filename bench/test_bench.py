@@ -127,7 +127,7 @@ def test_two_holders_at_once_are_seen(testbed):
 
 
 def test_transfers_are_compared_with_sorted_single_locks() -> None:
-    said = bench("transfers", "--quick", "--seconds", "0.5", "--waiters", "6")
+    said = bench("transfers", "--quick", "--seconds", "1", "--waiters", "6")
     assert said.returncode == 0 and "errors" not in said.stderr
     assert len(documented(said)) == 3
     free, _, random = tables(said.stdout)

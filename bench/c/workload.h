@@ -14,7 +14,7 @@
 #define RATE_MAX 1000000 /* An hour of it fits into one bucket of a histogram. */
 #define PROCESSES_MAX 128
 #define WAITERS_MAX 512
-#define ACCOUNTS_MAX 1000
+#define ACCOUNTS_MAX PROCESSES_MAX /* A ring has a process for each. */
 #define NAMES_MAX 8
 #define WHY_MAX 256
 
