@@ -7,7 +7,7 @@ install_data('../README.md', '../CHANGELOG.md', '../LICENSE', '../SECURITY.md',
 foreach name : ['README.md', 'async.c', 'billing.service', 'epoll.c',
   'kubernetes/job.yaml', 'kubernetes/nodes.yaml', 'many.c', 'nightly.cpp', 'nodejs/report.mjs',
   'oversell.c', 'python/accounts.py', 'python/nightly.py', 'python/transfer.py', 'redlock.conf',
-  'server.c', 'service.c', 'shards.c', 'threads.c']
+  'server.c', 'service.c', 'shards.c', 'threads.c', 'transfer.c']
   install_data('../examples' / name, rename: name, install_dir: home / 'examples')
 endforeach
 

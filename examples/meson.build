@@ -57,6 +57,14 @@ shards = executable(
 )
 
 example_programs = [oversell, async, example_server, epoll, many, threads, service, shards]
+if sqlite_dep.found()
+	example_programs += executable(
+		'transfer',
+		'transfer.c',
+		c_args: c_args_warn,
+		dependencies: [redlock_dep, sqlite_dep],
+	)
+endif
 if have_cpp
 	example_programs += executable(
 		'nightly',

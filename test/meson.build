@@ -21,6 +21,7 @@ configure_file(input: 'support/project.json.in', output: 'project.json', configu
   'bindings': have_bindings.to_int(),
   'nodejs': have_nodejs.to_int(),
   'go': have_go.to_int(),
+  'sqlite': sqlite_dep.found().to_int(),
   'sanitizers': (get_option('b_sanitize') != 'none').to_int(),
 })
 

@@ -7,7 +7,7 @@ import pytest
 
 from example_support import needs_pkg_config
 from processes import Program, shell
-from project import BUILD, ROOT, pkg_config_path
+from project import BUILD, ROOT, has, pkg_config_path
 
 SOURCES = sorted([*ROOT.glob("examples/*.c"), *ROOT.glob("examples/*.cpp")])
 
@@ -22,6 +22,8 @@ def build_command(source):
 def test_the_program_is_built_and_prints_its_usage(source, place, monkeypatch):
     if source.suffix == ".cpp" and not shutil.which("c++"):
         pytest.skip("needs c++")
+    if "sqlite3" in build_command(source) and not has("sqlite"):
+        pytest.skip("needs SQLite")
     shutil.copy(source, ".")
     for name in "CFLAGS", "CXXFLAGS":
         monkeypatch.delenv(name, raising=False)

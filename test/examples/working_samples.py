@@ -1,7 +1,8 @@
 """The samples that do work under a lock, and how to build each with a real job in it.
 
 Where a sample marks the place for the reader's work, its copy runs the program ./step. The leaders,
-server.c, service.c and oversell.c carry on after a failure, so they have tests of their own.
+server.c, service.c and oversell.c carry on after a failure, and transfer.c lets its database
+decide, so they have tests of their own.
 """
 
 import re

@@ -30,6 +30,7 @@ def disabled_parts():
         "test/cluster/*.py": not has("sanitizers"),
         "test/conformance/*": has("bindings") and server,
         "test/examples/*": options["examples"] != "disabled" and has("cli") and server,
+        "test/examples/test_bank*": has("sqlite"),
         "test/go/*": has("go") and has("cli") and server,
         "test/groups/*": has("cli") and server,
         "test/live/tls/*": has("tls") and shutil.which("openssl"),

@@ -68,6 +68,12 @@ missing_check()
 	pkg-config --exists 'check >= 0.15' 2>/dev/null || echo check
 }
 
+# For examples/transfer.c, which a build without SQLite leaves out.
+missing_sqlite()
+{
+	pkg-config --exists sqlite3 2>/dev/null || echo libsqlite3-dev
+}
+
 # The same for a build and its tests.
 missing_packages()
 {

@@ -36,6 +36,7 @@ build_suites()
 	local suite options=()
 	install_missing
 	for suite in "${@%% *}"; do
+		[ "$suite" != examples ] || install_listed missing_sqlite
 		case $suite in
 		nodejs | conformance | released | groups | examples)
 			nodejs_prepare

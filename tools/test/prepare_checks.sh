@@ -28,6 +28,7 @@ install_missing
 install_programs gcc=gcc g++=g++ cmake=cmake git=git mandoc=mandoc abidiff=abigail-tools zsh=zsh \
 	fish=fish sudo=sudo make=make script=bsdutils
 install_listed missing_frameworks
+install_listed missing_sqlite
 nodejs_prepare
 have promtool || unpack_packages prometheus
 have promtool || unpack_packages promtool # Newer releases have a package for it.
