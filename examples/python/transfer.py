@@ -1,13 +1,14 @@
 #!/usr/bin/env python3
-"""transfer.py - works on several accounts at once, however busy each of them is.
+"""transfer.py - works on several accounts at once, under one fenced lock on all of them.
 
     REDLOCK_NODES=redis://a,redis://b,redis://c ./transfer.py NAME...
 
-A single lock on several names polls, so it can starve. This program instead waits in the queue of
-one name after another. It cannot deadlock as long as all programs take the names in the same order.
+The lock waits for its turn however busy the accounts are, and the order of the names does not
+matter. Its fencing token is greater than every earlier token of each account. Store the token in
+all the accounts before you read them, and write only if all of them still have it, as ../transfer.c
+does in SQLite.
 """
 
-import contextlib
 import sys
 from typing import List
 
@@ -15,11 +16,9 @@ import redlock
 
 
 def transfer(client: redlock.Client, names: List[str]) -> None:
-    with contextlib.ExitStack() as stack:
-        locks = [stack.enter_context(client.lock(name)) for name in sorted(set(names))]
-        # An earlier lease may have been lost during the wait for a later one.
-        if all(lock.held for lock in locks):
-            print("working on", *names, flush=True)
+    # A lock must not list a name twice.
+    with client.lock(list(set(names)), fence=True) as lock:
+        print("working on", *names, "with fencing token", lock.fence, flush=True)
 
 
 with redlock.Client() as nodes:

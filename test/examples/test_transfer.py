@@ -1,16 +1,14 @@
-"""examples/python/transfer.py neither starves nor deadlocks, and works only under all its
-locks."""
+"""examples/python/transfer.py gets its turn at busy names, with a token that fences them all."""
 
 import sys
-import time
 
 import pytest
 
-from processes import Program, until
+from example_support import has_waiter
+from processes import Program, hold, redlock, until
 from project import ROOT
 
 PYTHON = ["env", f"PYTHONPATH={ROOT}/python", sys.executable, "-B"]
-DEFAULT_TTL_S = 10
 BUSY = """
 import sys, time, redlock
 with redlock.Client() as client:
@@ -39,14 +37,26 @@ def test_it_gets_busy_names_in_whichever_order_they_are_given(servers):
         assert program.wait().code == 0 and "working" in program.out
 
 
-def test_it_does_not_work_if_it_lost_a_lease_while_it_waited(servers):
-    def ask_all(*words):
-        return [server.ask(*words) for server in servers]
+def fence_of(name):
+    return int(redlock("run --fence -c 'echo $REDLOCK_FENCE'", name).out)
 
-    ask_all("SET", "account:d", "another owner")
-    program = transfer("d", "c")
-    until(lambda: all(ask_all("EXISTS", "account:d:line")))
-    ask_all("SET", "account:c", "another owner")
-    time.sleep(DEFAULT_TTL_S)  # By then it has failed to renew, or its lease has expired.
-    ask_all("DEL", "account:d")
-    assert (program.wait().code, program.out) == (1, "") and "Lost" in program.err
+
+def test_its_token_lies_between_the_earlier_and_the_later_ones_of_each_account(servers):
+    names = ["account:a", "account:b"]
+    earlier = max(map(fence_of, names))
+    program = transfer("a", "b").wait()
+    text, _, fence = program.out.rpartition(" ")
+    assert (program.code, text) == (0, "working on account:a account:b with fencing token")
+    for name in names:
+        assert sum(server.ask("GET", f"{name}:fence") == fence.strip() for server in servers) >= 3
+    assert earlier < int(fence) < min(map(fence_of, names))
+
+
+def test_it_lets_others_use_one_account_while_it_waits_for_another(servers):
+    holder = hold("account:b --")
+    program = transfer("a", "b")
+    until(lambda: has_waiter("account:b"))
+    assert redlock("run account:a true").code == 0
+    assert (program.code, program.out) == (None, "")
+    holder.end()
+    assert program.wait().code == 0 and "working" in program.out
