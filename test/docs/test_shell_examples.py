@@ -18,6 +18,8 @@ from servers import program
 HAS_REVOKE = "redlock revoke" in manual.text("docs/troubleshooting.md")
 only_current = pytest.mark.skipif(not HAS_REVOKE, reason="this manual has no `redlock revoke`")
 only_released = pytest.mark.skipif(HAS_REVOKE, reason="this manual uses `redlock revoke` instead")
+# The manual of 1.0.1 has no fencing token for several names.
+HAS_FENCED_NAMES = "transfer.c" in manual.text("docs/recipes.md")
 # A page, a text that identifies its example, and what that example prints exactly once.
 EXAMPLES = [
     ("recipes.md", "--once 10s", [" runs the job"]),
@@ -46,6 +48,16 @@ def test_a_shell_example_prints_what_its_page_describes(urls, page, containing, 
     printed = run("sh", "-c", manual.block(f"docs/{page}", "sh", containing=containing))
     for text in wanted:
         assert printed.count(text) == 1
+
+
+@pytest.mark.skipif(not HAS_FENCED_NAMES, reason="this manual does not fence several names")
+def test_the_token_of_several_names_is_above_the_earlier_ones_of_each(urls):
+    earlier = [
+        int(run("redlock", "run", "--fence", "-c", "echo $REDLOCK_FENCE", f"account:{name}"))
+        for name in ("alice", "bob")
+    ]
+    printed = run("sh", "-c", manual.block("docs/recipes.md", "sh", containing="--fence --also"))
+    assert int(printed.removeprefix("token ")) > max(earlier)
 
 
 @pytest.mark.parametrize("containing", ["--permits", "migrate.sh", "--shared"])
