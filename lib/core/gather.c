@@ -86,15 +86,23 @@ static uint32_t wanted(const struct rlk_lock *lock)
 			 : (UINT32_C(1) << rlk_part_count(lock->name)) - 1;
 }
 
-/* A ticket obstructs too while readers hold its resource, because later readers wait behind it. */
-bool rlk_gather_obstructs(const struct rlk_lock *lock)
+static uint32_t reserved_anywhere(const struct rlk_lock *lock)
 {
-	uint32_t parts = lock->acquiring.gathering.shared;
+	uint32_t parts = 0;
 
 	for (unsigned i = 0; i < lock->cluster->node_count; i++) {
 		parts |= lock->attempt->claims[i].reserved;
 	}
-	return parts != 0 && rlk_is_several(lock->name) && !lock->acquiring.gathering.is_parked;
+	return parts;
+}
+
+/* A ticket obstructs too while readers hold its resource, because later readers wait behind it. */
+bool rlk_gather_obstructs(const struct rlk_lock *lock)
+{
+	const struct rlk_gathering *gathering = &lock->acquiring.gathering;
+
+	return rlk_is_several(lock->name) && !gathering->is_parked &&
+	       (reserved_anywhere(lock) | gathering->shared) != 0;
 }
 
 /* The pause lets the other nodes catch up, and ends well before the reservation does. The lock
@@ -145,8 +153,7 @@ bool rlk_gather_note(struct rlk_lock *lock, unsigned node, uint16_t reserved, ui
 
 /* ---- Parking --------------------------------------------------------------------------------- */
 
-/* Returns the resources that no quorum has reserved, or all of them if the quorums merely differ.
- */
+/* Returns the resources that no quorum has reserved. */
 static uint32_t in_the_way(const struct rlk_lock *lock)
 {
 	uint32_t parts = 0;
@@ -159,7 +166,12 @@ static uint32_t in_the_way(const struct rlk_lock *lock)
 		}
 		parts |= (uint32_t)!rlk_lists_agree(&lock->cluster->lists, nodes) << part;
 	}
-	return parts != 0 ? parts : wanted(lock);
+	return parts;
+}
+
+bool rlk_gather_has_minority(const struct rlk_lock *lock)
+{
+	return (reserved_anywhere(lock) & in_the_way(lock)) != 0;
 }
 
 void rlk_gather_park(struct rlk_lock *lock)
@@ -168,6 +180,7 @@ void rlk_gather_park(struct rlk_lock *lock)
 	uint32_t parts = in_the_way(lock);
 	unsigned part = gathering->last;
 
+	parts = parts != 0 ? parts : wanted(lock); /* The quorums merely differ. */
 	while ((parts >> part % RLK_PARTS_MAX & 1) == 0) {
 		part++;
 	}

@@ -18,6 +18,8 @@ bool rlk_gather_note(struct rlk_lock *lock, unsigned node, uint16_t reserved, ui
 /* Returns true if the lock keeps others from a resource while it lacks another. It must then
  * requeue when its alarm rings. */
 bool rlk_gather_obstructs(const struct rlk_lock *lock);
+/* Returns true if a resource is reserved on some nodes, but not on a quorum. */
+bool rlk_gather_has_minority(const struct rlk_lock *lock);
 /* Let the next ticket be for only one resource, which is in the way. */
 void rlk_gather_park(struct rlk_lock *lock);
 /* Returns when a parked lock must resume although that resource is still held, or RLK_NEVER. */
