@@ -99,6 +99,10 @@ void calm_play_crowd(struct sim_dice *dice);
 #define CALM_DEAD_EVERY 25
 void calm_play_dead(struct sim_dice *dice);
 
+/* calm_several.c: locks on several names wait in the queues, beside other locks. */
+#define CALM_SEVERAL_EVERY 25
+void calm_play_several(struct sim_dice *dice);
+
 /* calm_worker.c */
 void calm_worker_start(struct calm_worker *worker);
 
