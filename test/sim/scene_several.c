@@ -251,6 +251,23 @@ TEST(the_older_of_two_waiters_that_have_each_others_names_gets_both)
 	ck_assert_uint_le(scene_until_had_us(younger), 6 * MS);
 }
 
+/* The other owner has a lease on two nodes. On the third, it has yet to confirm its reservation, or
+ * it has no key. */
+TEST(a_waiter_gives_way_early_only_if_it_has_a_key_that_the_holder_may_need)
+{
+	for (uint32_t third_ms = 0; third_ms <= 90; third_ms += 90) {
+		struct sim_lock *waiter;
+
+		scene(3);
+		scene_taken(0, 2, 5000);
+		scene_taken(2, 3, third_ms);
+		waiter = scene_waiting(lock_for(bob, CASH, JOB));
+		sim_run(60 * MS);
+		ck_assert_int_eq(waiter->core->state, RLK_WAITING);
+		ck_assert_uint_eq(keys_of(CASH), third_ms > 0 ? 3 : 0);
+	}
+}
+
 /* Without the waiter, both programs would finish: the second can read beside the first. */
 TEST(a_waiter_that_has_parked_behind_a_reader_does_not_hold_up_other_readers_for_ever)
 {
