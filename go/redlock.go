@@ -236,7 +236,8 @@ func (client *Client) Lock(ctx context.Context, resource string, options *Option
 	return client.LockAll(ctx, []string{resource}, options)
 }
 
-// LockAll is like Lock, but takes up to 16 resources in any order. It acquires either all of them or none.
+// LockAll is like Lock, but takes up to 16 resources in any order. It acquires either all of them or none. With
+// Options.Fence, one fencing token is valid for all of them.
 func (client *Client) LockAll(ctx context.Context, resources []string, options *Options) (*Lock, error) {
 	defer runtime.KeepAlive(client)
 	return newLock(client.engine, resources, options).begin(ctx)

@@ -70,10 +70,6 @@ static int check(struct args *args)
 	if (beside_once != NULL) {
 		return out_usage("run", "%s", beside_once);
 	}
-	if (args->run.fence && args->run.also_count > 0) {
-		return out_usage("run", "--fence and --also cannot be combined, because a fencing "
-					"token belongs to a single lock");
-	}
 	if (args->run.shared && args->run.fence) {
 		return out_usage("run", "--shared and --fence cannot be combined");
 	}

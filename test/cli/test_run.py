@@ -228,6 +228,17 @@ def test_a_command_runs_under_all_the_names_or_not_at_all(nodes):
     assert count(nodes, "cash") == 0
 
 
+def test_one_fencing_token_serves_all_the_names(nodes):
+    def fence(names):
+        return int(redlock(f"run --fence {names} printenv REDLOCK_FENCE").out)
+
+    # The token is ahead of the clock, which would otherwise put them in order by itself.
+    ahead = int((time.time() + 30) * 1_000_000)
+    for node in nodes:
+        node.ask("SET", "savings:fence", ahead, "PX", 86400000)
+    assert ahead < fence("--also savings cash") < fence("cash")
+
+
 def test_shared_runs_run_together_and_no_other_beside_them(nodes):
     reader = hold("--shared shelf")
     assert redlock("run --shared -n shelf true").code == 0

@@ -80,7 +80,6 @@ SLIPS = [
     ("run --also a:fence a true", "--also: must not end in :fence"),
     ("run --also", "--also: needs a value"),
     ("run" + 16 * " --also b", "--also: can be given at most 15 times"),
-    ("run --also b --fence a true", "--fence and --also"),
     ("run --also b --permits=2 a true", "--permits and --also"),
     ("lock", "missing argument: expected NAME"),
     ("lock a b", "too many arguments"),

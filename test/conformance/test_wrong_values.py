@@ -121,7 +121,7 @@ def test_a_permit_has_fewer_options_than_a_lock(client, assert_named):
 
 def test_several_names_have_fewer_options_than_one(client, assert_named, family):
     # In C, a semaphore has a parameter for one name only.
-    for name, value in [("fence", True), ("shared", True)] + [("permits", 2)] * (family != "c"):
+    for name, value in [("shared", True)] + [("permits", 2)] * (family != "c"):
         assert_named(invalid(client.acquire, ["a", "b"], **{name: value}), name)
 
 
