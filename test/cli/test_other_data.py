@@ -47,6 +47,7 @@ def use(name: str, options: str, nodes: list[Server]) -> int:
     ("--shared", "SADD job:readers alice"),
     ("--fence", "SET job:fence 250"),
     ("--fence", "HSET job:fence height 2"),
+    ("--fence --also other", "HSET other:fence height 2"),
 ])
 def test_a_lock_that_needs_the_key_is_refused(
     nodes: list[Server], options: str, command: str, expires: bool
@@ -67,6 +68,7 @@ def test_a_lock_that_needs_the_key_is_refused(
     ("", ["SET job:line:on '' EX 3600"]),
     ("--shared", [f"SET job:line:on {SOON_MS} EX 3600"]),
     ("--fence", ["SET job:line:on yes"]),
+    ("--fence --also other", ["ZADD other:line 1 apples 2 pears"]),
 ])
 def test_locks_work_beside_data_in_the_keys_of_the_queue(
     nodes: list[Server], options: str, commands: list[str]

@@ -26,6 +26,7 @@ import project
 from free_ports import free_ports
 from groups import Cluster, SentinelGroup
 from processes import PATIENCE_S, Program, read, until
+from queues import await_waiters
 from servers import DURABLE, INCARNATION, Server, running
 
 MAX_TTL_S = 4
@@ -456,6 +457,49 @@ def test_an_overdue_writer_of_a_release_keeps_its_place(
     short.end()
     assert writer.wait().code == late.wait().code == 0
     assert read("log").split() == ["writer", "reader"]
+
+
+# ---- Locks on several names ----------------------------------------------------------------------
+
+
+def test_fencing_tokens_of_several_names_are_in_order_with_those_of_the_release(
+    release: Version, nodes: list[Server]
+) -> None:
+    def fence(version: Version, names: str) -> int:
+        return int(call(version, f"run --fence {names} printenv REDLOCK_FENCE").out)
+
+    # The tokens are ahead of the clock, which would otherwise put them in order by itself.
+    ahead = int((time.time() + 30) * 1_000_000)
+    for server in nodes:
+        server.ask("SET", "b:fence", ahead, "PX", 86400000)
+    before, both = fence(release, "b"), fence(CURRENT, "--also b --also c a")
+    assert ahead < before < both < min(fence(release, "a"), fence(release, "c"))
+
+
+@pytest.mark.parametrize("held", ["b", "--shared b", "--also b c"])
+def test_a_waiter_for_several_names_gets_its_turn_after_a_holder_of_the_release(
+    release: Version, nodes: list[Server], held: str
+) -> None:
+    holder = hold(release.command, "--ttl=60s", *held.split())
+    until(lambda: all(server.ask("EXISTS", "b") for server in nodes))
+    job = ["sh", "-c", "echo both >>log"]
+    waiters = [Program(*CURRENT.command, "run", "--fence", "--also", "b", "a", *job)]
+    await_waiters(nodes, "b", 1)
+    assert call(release, "run a true").code == 0
+    waiters.append(Program(*release.command, "run", "b", "sh", "-c", "echo later >>log"))
+    await_waiters(nodes, "b", 2)
+    assert not read("log")
+    holder.end()
+    assert [waiter.wait().code for waiter in waiters] == [0, 0]
+    assert read("log").split() == ["both", "later"]
+
+
+def test_a_fenced_lock_on_several_names_excludes_every_kind_of_the_release(
+    release: Version, urls: list[str]
+) -> None:
+    hold(CURRENT.command, "--fence", "--also", "b", "a")
+    for wanted in "a", "--fence b", "--shared b", "--also b c":
+        assert call(release, f"run -n {wanted} true").code == 75
 
 
 # ---- The command, and early votes ----------------------------------------------------------------

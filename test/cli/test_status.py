@@ -24,6 +24,14 @@ def test_one_command_shows_the_holders_of_every_kind(nodes):
     assert "sleep" not in result.out + nodes[0].ask("CLIENT", "LIST")
 
 
+def test_a_waiter_for_several_names_is_shown_at_the_name_that_is_held(nodes):
+    holder, waiter = hold("savings"), start("run --also savings cash true")
+    until(lambda: "waiting: 1 in the queue\n" in redlock("status savings").out)
+    until(lambda: "cash: free\n" in redlock("status cash").out)
+    holder.end()
+    assert waiter.wait().code == 0
+
+
 def test_the_holder_is_named_on_servers_with_many_connections(nodes):
     tool = hold("job")
     with contextlib.ExitStack() as connections:

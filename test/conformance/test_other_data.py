@@ -21,20 +21,22 @@ def state(servers: list[Server], key: str) -> list[object]:
     return [server.ask("EVAL", script, 1, key) for server in servers]
 
 
-@pytest.mark.parametrize("option, command", [
-    ("shared", ("ZADD", "book:7:readers", 1700000000, "alice")),
-    ("fence", ("SET", "book:7:fence", 250)),
+@pytest.mark.parametrize("names, option, command", [
+    (["book:7"], "shared", ("ZADD", "book:7:readers", 1700000000, "alice")),
+    (["book:7"], "fence", ("SET", "book:7:fence", 250)),
+    (["book:6", "book:7", "book:8"], "fence", ("SET", "book:7:fence", 250)),
 ])
 def test_a_lock_that_needs_a_key_with_other_data_fails_and_names_it(
-    client: Client, servers: list[Server], option: str, command: tuple[str, ...]
+    client: Client, servers: list[Server], names: list[str], option: str, command: tuple[str, ...]
 ) -> None:
     plant(servers, *command)
     before = state(servers, command[1])
     with fails("EOTHERDATA") as caught:
-        client.acquire("book:7", **{option: True})
+        client.acquire(names, **{option: True})
     assert f"the key '{command[1]}' holds other data" in caught.value.text
     assert "Next: give all clients a key format" in caught.value.text
-    client.acquire("book:7").release()
+    assert all(server.ask("KEYS", "book:*") == [command[1]] for server in servers)
+    client.acquire(names).release()
     client.close()
     assert state(servers, command[1]) == before
 

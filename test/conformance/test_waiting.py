@@ -19,6 +19,10 @@ def holder(rival, servers):
     return lock
 
 
+each_number_of_names = pytest.mark.parametrize(
+    "name", ["job", ["job", "job too"]], ids=["one name", "two names"])
+
+
 def await_queue(servers, length):
     until(lambda: sum(server.ask("ZCARD", "job:line") >= length for server in servers) >= 2)
 
@@ -90,13 +94,15 @@ def test_dead_waiters_neither_delay_a_live_one_nor_stay_in_the_queue(client, ser
     assert request.result().held
 
 
-def test_a_wait_fails_when_its_time_is_over_and_not_before(client, servers, holder):
+@each_number_of_names
+def test_a_wait_fails_when_its_time_is_over_and_not_before(client, servers, holder, name):
     client.acquire("connected")
     begin = time.monotonic()
     with fails("ETIMEDOUT") as caught:
-        client.acquire("job", wait=1000)
+        client.acquire(name, wait=1000)
     assert time.monotonic() - begin >= 0.99
     assert "held" in caught.value.text
+    await_release(servers, "job:line", "job too*")
     holder.release()
     await_release(servers, "job*")
 
@@ -109,14 +115,16 @@ def test_a_wait_reports_again_and_again_why_it_lasts(client, holder, family):
     assert "job" in why.text or family == "c"
 
 
-@pytest.mark.parametrize("name", ["job", ["job", "job too"]], ids=["one name", "two names"])
+@each_number_of_names
 def test_a_wait_can_be_cancelled(client, servers, holder, name):
     request = client.start_acquire(name, renew=True)
     await_waits(client, 1)
+    await_queue(servers, 1)
     request.subject.cancel()
     with fails("ECANCELED"):
         request.result()
     await_waits(client, 0)
+    await_release(servers, "job:line", "job too*")
     holder.extend()
     holder.release()
     await_release(servers, "job*")
@@ -129,11 +137,13 @@ def test_cancelling_a_wait_that_is_over_leaves_the_lock_alone(client):
     assert lock.held and not lock.events("alarm")
 
 
-def test_waits_that_end_at_any_moment_leave_nothing(client, connect, servers):
-    clients = client, connect(), client
+@each_number_of_names
+def test_waits_that_end_at_any_moment_leave_nothing(client, connect, servers, name):
+    askers = (client, "job"), (connect(), name), (client, name)
     for turn in range(60):
         wait = 1 + turn % 5 if turn % 3 == 0 else None
-        requests = [each.start_acquire("job", ttl=60000, renew=True, wait=wait) for each in clients]
+        requests = [
+            each.start_acquire(wanted, ttl=60000, renew=True, wait=wait) for each, wanted in askers]
         time.sleep(turn % 20 / 5000)
         for request in requests if wait is None else []:
             request.subject.start("cancel")

@@ -27,7 +27,8 @@ def on_new_host(network, group):
 
 
 def assert_all_kinds_of_lock_work(commands):
-    for number, kind in enumerate(["", "--fence", "--shared", "--also second", "--permits 2"]):
+    kinds = ["", "--fence", "--shared", "--also second", "--fence --also third", "--permits 2"]
+    for number, kind in enumerate(kinds):
         assert commands.run(f"run -w 5s {kind} kind{number} true").code == 0
 
 

@@ -1,12 +1,14 @@
 """Every kind of lock works through a group, for a user with only the documented permissions."""
 
 import re
+import time
 
 import pytest
 
 import manual
 from groups import TAGS, Cluster, SentinelGroup
 from processes import hold, redlock, start, until
+from queues import arrivals
 from servers import INCARNATION, Server
 
 ACL = manual.block("docs/operations.md", containing="ACL SETUSER lock")
@@ -38,10 +40,14 @@ def group(servers, place, monkeypatch):
     return servers
 
 
-def on_each_voter(group, command, name):
+def voters(group, name):
+    """The master and the key of a name, for each voter."""
     keys = [prefix + name for prefix in group.prefixes]
-    masters = [group.master(key) if group.kind == "cluster" else group.master() for key in keys]
-    return {master.ask(command, key) for master, key in zip(masters, keys)}
+    return [(group.master(key) if group.kind == "cluster" else group.master(), key) for key in keys]
+
+
+def on_each_voter(group, command, name):
+    return {master.ask(command, key) for master, key in voters(group, name)}
 
 
 @pytest.mark.parametrize(
@@ -52,6 +58,7 @@ def on_each_voter(group, command, name):
         ("--fence fenced", "--fence fenced", "fenced"),
         ("--shared read", "read", "read"),
         ("--also second first", "second", "second"),
+        ("--fence --also to{1} from{2}", "--fence to{1}", "to{1}"),
         ("--permits 1 pool", "--permits 1 pool", "pool#0"),
         ("--node-may-change checked", "checked", "checked"),
     ],
@@ -64,12 +71,25 @@ def test_a_lock_excludes_others_until_it_is_released(group, holder, rival, key):
     assert redlock(f"run -w 5s {rival} true").code == 0
 
 
-def test_waiting_clients_are_served_in_order(group, place):
+def test_one_fencing_token_serves_names_with_different_hash_tags(group):
+    def fence(names):
+        return int(redlock(f"run -w 5s --fence {names} printenv REDLOCK_FENCE").out)
+
+    # The token is ahead of the clock, which would otherwise put them in order by itself.
+    ahead = int((time.time() + 30) * 1_000_000)
+    for master, key in voters(group, "b{2}:fence"):
+        master.ask("SET", key, ahead, "PX", 86400000)
+    assert ahead < fence("--also b{2} a{1}") < fence("a{1}")
+
+
+@pytest.mark.parametrize("second", ["", "--fence --also other{1}"], ids=["one name", "two names"])
+def test_waiting_clients_are_served_in_order(group, place, second):
     holder, waiting = hold("queue"), []
     until(lambda: on_each_voter(group, "EXISTS", "queue") == {1})
-    for number in range(1, 5):
-        waiting.append(start(f"run -w 25s queue sh -c 'echo {number} >>order; sleep 0.2'"))
-        until(lambda: on_each_voter(group, "ZCARD", "queue:line") == {number})
+    for number, options in enumerate(["", second, "", ""], 1):
+        job = f"echo {number} >>order; sleep 0.2"
+        waiting.append(start(f"run -w 25s {options} queue sh -c", job))
+        until(lambda: all(arrivals(*each) == number for each in voters(group, "queue")))
     holder.end()
     assert [each.wait().code for each in waiting] == [0] * 4
     assert (place / "order").read_text().split() == list("1234")

@@ -123,7 +123,7 @@ void draw_shape(struct shape *shape, unsigned id)
 	options->max_hold_ms = !world.calm && one_in(4) ? 5 + draw(20) : 0;
 	options->quorum_wait_ms = !world.calm && one_in(8) ? 1 : 0;
 	options->auto_renew = one_in(2);
-	options->fence = kind == FENCED;
+	options->fence = kind == FENCED || (kind == SEVERAL && one_in(2));
 	options->shared = kind == READER;
 	options->permits = kind == PERMIT ? permits : 0;
 	options->unless_held = kind == UNLESS_HELD;

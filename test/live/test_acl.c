@@ -85,11 +85,17 @@ static bool one_is_in_line(void *data)
 	return look()->in_line == 1;
 }
 
-static void wait_in_line(struct redlock_lock *holder, struct redlock_client *other)
+/* Wait with a fenced lock on @count names. */
+static void wait_in_line(struct redlock_lock *holder, struct redlock_client *other, size_t count)
 {
-	struct redlock_lock *waiter = rig_fenced_lock(other);
+	static const struct redlock_resource names[] = {{NAME, REDLOCK_TEXT}, {"b", 1}};
+	struct redlock_lock_options options;
+	struct redlock_lock *waiter;
 	struct outcome outcome = {0};
 
+	redlock_lock_options_init(&options);
+	options.fence = true;
+	ck_assert_int_eq(redlock_lock_new_all(&waiter, other, names, count, &options), REDLOCK_OK);
 	ck_assert_int_eq(acquire_sync(&rig.loop, waiter, 0, NULL), REDLOCK_EHELD);
 	ck_assert_int_eq(redlock_acquire(waiter, REDLOCK_WAIT_FOREVER, outcome_take, &outcome),
 			 REDLOCK_OK);
@@ -139,7 +145,9 @@ RIG_TEST(the_rights_of_the_paper_are_enough_for_all_there_is_to_do, rig_paper)
 	ck_assert_int_eq(extend_sync(&rig.loop, lock, NULL), REDLOCK_OK);
 	ck_assert(look()->answered);
 	ck_assert_str_eq(look()->lacks, "");
-	wait_in_line(lock, other);
+	wait_in_line(lock, other, 1);
+	rig_acquire_brief(lock);
+	wait_in_line(lock, other, 2);
 	redlock_lock_free(lock);
 	lock = rig_lock(NAME);
 	for (size_t i = 0; i < 2; i++) { /* With the text of each script, and by its digest. */

@@ -300,6 +300,19 @@ START_TEST(trouble_is_thrown_with_its_status_and_words)
 }
 END_TEST
 
+START_TEST(a_lock_on_several_names_has_one_fencing_token)
+{
+	redlock::client nodes = opened();
+	redlock::lock_options fenced;
+
+	fenced.fence = true;
+	const uint64_t before = redlock::unique_lock(nodes, "from", fenced).fence();
+	const uint64_t both = redlock::unique_lock(nodes, {"to", "from"}, fenced).fence();
+	ck_assert_uint_gt(both, before);
+	ck_assert_uint_gt(redlock::unique_lock(nodes, "to", fenced).fence(), both);
+}
+END_TEST
+
 START_TEST(a_lock_tells_its_name_and_so_does_each_error)
 {
 	redlock::client nodes = opened();
@@ -390,6 +403,7 @@ int main()
 	tcase_add_test(tcase, several_are_had_at_once_or_none);
 	tcase_add_test(tcase, readers_hold_together_and_a_writer_alone);
 	tcase_add_test(tcase, trouble_is_thrown_with_its_status_and_words);
+	tcase_add_test(tcase, a_lock_on_several_names_has_one_fencing_token);
 	tcase_add_test(tcase, a_lock_tells_its_name_and_so_does_each_error);
 	tcase_add_test(tcase, a_wait_is_cancelled_by_another_thread);
 	return rig_run(suite);

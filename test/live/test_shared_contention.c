@@ -61,7 +61,7 @@ static void on_left(struct redlock_lock *lock, int status, const struct redlock_
 		    void *data)
 {
 	struct user *user = data;
-	bool writes = !kinds[user->kind].reads && kinds[user->kind].count == 1;
+	bool writes = !kinds[user->kind].reads;
 
 	(void)lock, (void)report;
 	ck_assert_msg(status == REDLOCK_OK, "%s", redlock_status_name(status));
@@ -106,7 +106,7 @@ static void begin(struct user *user, size_t kind, struct redlock_client *client)
 			 REDLOCK_OK);
 	ck_assert_int_eq(uv_timer_init(&rig.loop, &user->stay), 0);
 	user->stay.data = user;
-	writers_left += !kinds[kind].reads && kinds[kind].count == 1;
+	writers_left += !kinds[kind].reads;
 	want(user);
 }
 
