@@ -41,15 +41,19 @@
 
 #define SLOTS(cluster) (sizeof(cluster)->gathered / sizeof(cluster)->gathered[0])
 
+static uint32_t *count_of(struct rlk_cluster *cluster, struct rlk_part part)
+{
+	uint64_t hash = rlk_hash(cluster->names_seed, part.bytes, part.len);
+
+	return &cluster->gathered[hash % SLOTS(cluster)];
+}
+
 static void count(const struct rlk_lock *lock, uint32_t change)
 {
-	struct rlk_cluster *cluster = lock->cluster;
 	struct rlk_part part = {0};
 
 	while (rlk_is_several(lock->name) && rlk_part_next(lock->name, &part)) {
-		uint64_t hash = rlk_hash(cluster->names_seed, part.bytes, part.len);
-
-		cluster->gathered[hash % SLOTS(cluster)] += change;
+		*count_of(lock->cluster, part) += change;
 	}
 }
 
@@ -66,6 +70,13 @@ void rlk_gather_end(struct rlk_lock *lock)
 bool rlk_gather_wants(const struct rlk_cluster *cluster, const struct rlk_name *name)
 {
 	return !rlk_is_several(name) && cluster->gathered[name->hash % SLOTS(cluster)] != 0;
+}
+
+uint32_t rlk_gather_crowd(const struct rlk_lock *lock)
+{
+	unsigned only = lock->attempt->ticket.only;
+
+	return only != 0 ? *count_of(lock->cluster, rlk_part_at(lock->name, only - 1)) : 0;
 }
 
 /* ---- Reservations ---------------------------------------------------------------------------- */

@@ -9,6 +9,8 @@ void rlk_gather_begin(struct rlk_lock *lock);
 void rlk_gather_end(struct rlk_lock *lock);
 /* Returns true if a lock of this client on several resources may be waiting for this single one. */
 bool rlk_gather_wants(const struct rlk_cluster *cluster, const struct rlk_name *name);
+/* Returns about how many such locks wait for the resource that @lock is parked on, or else 0. */
+uint32_t rlk_gather_crowd(const struct rlk_lock *lock);
 
 /* Call before the lock joins the queues of all nodes. */
 void rlk_gather_join(struct rlk_lock *lock);

@@ -1,4 +1,5 @@
 /* scene_several.c - locks for several resources: all or none, and each of them excludes. */
+#include "core/gather.h"
 #include "scene.h"
 
 #define CASH "accounts:1"
@@ -301,6 +302,30 @@ TEST(a_name_is_not_handed_over_past_a_lock_of_the_same_client_on_several)
 	scene_waiting(holder);
 	scene_let_go(next);
 	ck_assert(sim_held(holder));
+}
+
+/* A node has room for few names, so the waiter is counted again in place of other locks. */
+TEST(a_crowd_of_one_client_far_back_in_a_queue_shares_the_polling)
+{
+	for (unsigned others = 0; others <= 1000; others += 1000) {
+		struct sim_lock *waiter;
+		unsigned joins;
+
+		scene(3);
+		scene_holding(scene_lock(alice));
+		sim_line_plant(JOB, 200, false, RLK_NEVER);
+		sim_run(5 * MS);
+		waiter = scene_waiting(lock_for(bob, CASH, JOB));
+		for (unsigned i = 0; i < others; i++) {
+			rlk_gather_begin(waiter->core);
+		}
+		sim_run(1 * S);
+		joins = scene_asked_in_all(RLK_OP_JOIN);
+		sim_run(6 * S);
+		joins = (scene_asked_in_all(RLK_OP_JOIN) - joins) / sim->node_count;
+		ck_assert_uint_ge(joins, others == 0 ? 9 : 1);
+		ck_assert_uint_le(joins, others == 0 ? 20 : 3);
+	}
 }
 
 TEST(a_waiter_for_several_that_gives_up_leaves_no_ticket_and_no_reservation)
