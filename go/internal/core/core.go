@@ -24,7 +24,7 @@ func New(v0 Xhost, v1 Xwasi_snapshot_preview1) *Module {
 	m._wasi_snapshot_preview1 = v1
 	m.t0 = make([]any, 223)
 	m.memory = make([]byte, 0x80000)
-	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._read_witness, m._on_handle_closed, m._on_drained, _on_timer, m.fn137, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._prepare_node, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._check_node, m._review_node, m._exchange, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._describe, m._heard, m._on_patience, m._on_node_alarm, m._on_step_over, m._on_tick, m._gone, m._done, m.fn411, fn509, m.fn553, m._on_alarm, m._on_interval, m._heard_remaining, m._on_serve, m.fn616, m._on_answer, m._on_throttle_alarm, m.fn650, m._leave_attempt, m._abandon_attempt, m.fn657, m._free_spawned, m.fn662, m.fn663, m.fn683, m._free_look, m._on_survey_done, m._on_survey_answer, m._on_permits_done, m._on_permits, m._on_lock_done, m._find_permits, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._on_event, m._on_freed, m._on_never_free, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._create_slot, m._park_seat, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_verdict, m._on_scanned, m._on_both, m._on_replication, m._on_run_id, m._on_uptime, m._on_time, m._on_stats, m._on_config, m._on_incarnation, m._on_lookups_answered, m.fn814, m._on_vanished, m._rlk_witness_resolved, m._rlk_target_of, m._on_ready, m.fn820, m._rlk_link_heard_list, m._on_exchanged, m._rlk_witness_ask, m._rlk_witness_hang_up, m._rlk_witness_forget, m._rlk_group_explain, m._rlk_group_warn, m._warn_of_url, m._on_nodes, m._on_written, m._on_role, m._on_read, m._on_retry, m._on_long_reply, m._on_reply, m._target_of, m.fn915, m.fn916, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_status, m._on_closed, m._on_ttl, m.fn963, m._on_type, m._on_found, m.fn982, m.fn988, m._on_pong, m.fn989, m.fn991, m._on_hello, m._on_auth, m._on_select, m._on_first_info, m._on_info, m._on_sections, m.fn1000, m._on_tag_shard, m._blame, m._compare, m.fn1034, m.fn1035, m._on_lives, m.fn1053, m.fn1049, m.fn1050, m._on_enrolled, m._finish_by_script, m._on_greeted, m._on_subscribed, m.fn1105, m.fn1098, m.fn1099, m.fn1102, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn1197, m.fn1199, m._on_changed, m._on_peeked, m.fn1212, m.fn1213, m.fn1214, m.fn1216, m.fn1217, m.fn1218, m._strcmp, m.fn1282, m.fn1313, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
+	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._read_witness, m._on_handle_closed, m._on_drained, _on_timer, m.fn137, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._prepare_node, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._check_node, m._review_node, m._exchange, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._describe, m._heard, m._on_patience, m._on_node_alarm, m._on_step_over, m._on_tick, m._gone, m._done, m.fn411, fn509, m.fn553, m._on_alarm, m._on_interval, m._heard_remaining, m._on_serve, m.fn616, m._on_answer, m._on_throttle_alarm, m.fn650, m._leave_attempt, m._abandon_attempt, m.fn657, m._free_spawned, m.fn662, m.fn663, m.fn683, m._free_look, m._on_survey_done, m._on_survey_answer, m._on_permits_done, m._on_permits, m._on_lock_done, m._find_permits, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._on_event, m._on_freed, m._on_never_free, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._create_slot, m._park_seat, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_verdict, m._on_scanned, m._on_both, m._on_replication, m._on_run_id, m._on_uptime, m._on_time, m._on_stats, m._on_config, m._on_incarnation, m._on_lookups_answered, m.fn814, m._on_vanished, m._rlk_witness_resolved, m._rlk_target_of, m._on_ready, m.fn820, m._rlk_link_heard_list, m._on_exchanged, m._rlk_witness_ask, m._rlk_witness_hang_up, m._rlk_witness_forget, m._rlk_group_explain, m._rlk_group_warn, m._warn_of_url, m._on_nodes, m._on_written, m._on_role, m._on_read, m._on_retry, m._on_long_reply, m._on_reply, m._target_of, m.fn914, m.fn915, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_status, m._on_closed, m._on_ttl, m.fn962, m._on_type, m._on_found, m.fn981, m.fn987, m._on_pong, m.fn988, m.fn990, m._on_hello, m._on_auth, m._on_select, m._on_first_info, m._on_info, m._on_sections, m.fn999, m._on_tag_shard, m._blame, m._compare, m.fn1033, m.fn1034, m._on_lives, m.fn1052, m.fn1048, m.fn1049, m._on_enrolled, m._finish_by_script, m._on_greeted, m._on_subscribed, m.fn1104, m.fn1097, m.fn1098, m.fn1101, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn1196, m.fn1198, m._on_changed, m._on_peeked, m.fn1211, m.fn1212, m.fn1213, m.fn1215, m.fn1216, m.fn1217, m._strcmp, m.fn1281, m.fn1312, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
 	table_init(m.t0, m.elements[0], i32(1), 0, len(m.elements[0]))
 	m.elements[0] = nil
 	memory_init(m.memory, data0, uint32(i32(1024)), 0, len(data0))
@@ -82057,6 +82057,8 @@ l0:
 func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 	var v3 int32
 	var v4 int64
+	var v5, v6, v7, v8, v9 int32
+	var v10 int64
 	mem := m.memory
 	store64(mem, uint32(v2), uint64(i64(0)))
 	store64(mem, uint64(uint32(v2))+32, uint64(i64(0)))
@@ -82099,7 +82101,8 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 		case 0, 2, 9:
 			switch v3 + i32(-2) {
 			case 2:
-				goto l10
+				store32(mem, uint32(v2), uint32(i32(1)))
+				goto l7
 			default:
 				goto l9
 			case 0:
@@ -82133,49 +82136,53 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 					goto l12
 				}
 				{
-					t8 := int32(load32(mem, uint64(uint32(v1))+36))
-					switch t8 + i32(-2) {
-					default:
-						goto l12
-					case 0:
+					{
+						t8 := int32(load32(mem, uint64(uint32(v1))+36))
+						v0 = t8
+						if v0 != i32(2) {
+							goto l13
+						}
 						t9 := int32(load32(mem, uint64(uint32(v1))+40))
 						v1 = t9
-						goto l15
-					case 2:
-						t10 := int32(load32(mem, uint64(uint32(v1))+40))
-						t11 := v2
-						v1 = t10
-						t12 := int32(load32(mem, uint64(uint32(v1))+8))
-						v0 = t12
-						t13 := int64(load64(mem, uint64(uint32(v0))+8))
-						v4 = t13
-						store16(mem, uint64(uint32(t11))+10, uint16(v4))
-						t14 := int32(load32(mem, uint32(v0)))
-						if t14 != i32(3) {
-							goto l12
-						}
-						if uint64(v4) > uint64(i64(0xffff)) {
-							goto l12
-						}
-						t15 := int32(load32(mem, uint64(uint32(v1))+12))
-						t16 := v2
-						v0 = t15
-						t17 := int64(load64(mem, uint64(uint32(v0))+8))
-						v4 = t17
-						store16(mem, uint64(uint32(t16))+12, uint16(v4))
-						t18 := int32(load32(mem, uint32(v0)))
-						if t18 != i32(3) {
-							goto l12
-						}
-						if uint64(v4) > uint64(i64(0xffff)) {
-							goto l12
-						}
+						goto l14
+					}
+				l13:
+					if v0 != i32(4) {
+						goto l12
+					}
+					t10 := int32(load32(mem, uint64(uint32(v1))+40))
+					t11 := v2
+					v1 = t10
+					t12 := int32(load32(mem, uint64(uint32(v1))+8))
+					v3 = t12
+					t13 := int64(load64(mem, uint64(uint32(v3))+8))
+					v4 = t13
+					store16(mem, uint64(uint32(t11))+10, uint16(v4))
+					t14 := int32(load32(mem, uint32(v3)))
+					if t14 != i32(3) {
+						goto l12
+					}
+					if uint64(v4) > uint64(i64(0xffff)) {
+						goto l12
+					}
+					t15 := int32(load32(mem, uint64(uint32(v1))+12))
+					t16 := v2
+					v3 = t15
+					t17 := int64(load64(mem, uint64(uint32(v3))+8))
+					v4 = t17
+					store16(mem, uint64(uint32(t16))+12, uint16(v4))
+					t18 := int32(load32(mem, uint32(v3)))
+					if t18 != i32(3) {
+						goto l12
+					}
+					if uint64(v4) > uint64(i64(0xffff)) {
+						goto l12
 					}
 				}
-			l15:
+			l14:
 				t19 := int32(load32(mem, uint32(v1)))
-				v0 = t19
-				t20 := int32(load32(mem, uint32(v0)))
+				v3 = t19
+				t20 := int32(load32(mem, uint32(v3)))
 				if t20 != i32(3) {
 					goto l12
 				}
@@ -82184,39 +82191,158 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 				t22 := int32(load32(mem, uint32(v1)))
 				if t22 == i32(1) {
 					t23 := int32(load32(mem, uint64(uint32(v1))+24))
-					v3 = t23
+					v5 = t23
 					t24 := int32(load32(mem, uint64(uint32(v1))+28))
 					v1 = t24
 					{
-						t25 := int64(load64(mem, uint64(uint32(v0))+8))
+						t25 := int64(load64(mem, uint64(uint32(v3))+8))
 						v4 = t25
 						if v4 != i64(1) {
-							goto l17
+							goto l16
 						}
-						if v3 != 0 {
+						if v5 != 0 {
+							goto l16
+						}
+						if v0 != i32(2) {
 							goto l17
 						}
 						store32(mem, uint32(v2), uint32(i32(0)))
 						goto l7
 					}
-				l17:
-					{
-						if v4 != i64(0) {
-							goto l18
-						}
-						t26 := m._read_place(v1, v1+v3, v2)
-						mem = m.memory
-						if t26 == 0 {
-							goto l18
-						}
-						store32(mem, uint32(v2), uint32(i32(1)))
-						goto l7
+				l16:
+					if v4 != i64(0) {
+						goto l17
 					}
-				l18:
-					store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-					store32(mem, uint64(uint32(v2))+44, uint32(i32(0x1ff00)))
-					store32(mem, uint32(v2), uint32(i32(7)))
-					goto l7
+					{
+						if v5 >= i32(1) {
+							goto l18
+						}
+						v6 = i32(0)
+						goto l19
+					l18:
+						t26 := int32(mem[uint32(v1)])
+						var p27 int32
+						if t26 == i32(45) {
+							p27 = 1
+						}
+						v6 = p27
+					}
+				l19:
+					if v5 <= v6 {
+						goto l17
+					}
+					v7 = v1 + v5
+					v3 = v1 + v6
+					v8 = v6 ^ i32(-1) + v5
+					v4 = i64(0)
+					v1 = i32(0)
+				l21:
+					{
+						v9 = v3 + v1
+						t28 := int32(mem[uint32(v9)])
+						v0 = t28
+						if uint32((v0+i32(-48))&i32(255)) > uint32(i32(9)) {
+							if v1 == 0 {
+								goto l17
+							}
+							v5 = v5 - v6
+							if v5 == v1 {
+								goto l17
+							}
+							if v0&i32(255) != i32(32) {
+								goto l17
+							}
+							v9 = v9 + i32(1)
+							if uint32(v9) >= uint32(v7) {
+								goto l17
+							}
+							v3 = v1 ^ i32(-1) + v5
+							v5 = v5 - v1 + v9 + i32(-1)
+							v10 = i64(0)
+							v1 = v9
+						l23:
+							{
+								t30 := int32(mem[uint32(v1)])
+								v0 = t30
+								if uint32((v0+i32(-48))&i32(255)) > uint32(i32(9)) {
+									goto l22
+								}
+								v10 = (int64(uint32(v0))&i64(255)+i64(0xffffffd0))&i64(0xffffffff) + v10*i64(10)
+								if v10 > i64(0x1fffffffffffff) {
+									goto l17
+								}
+								v1 = v1 + i32(1)
+								v3 = v3 + i32(-1)
+								if v3 != 0 {
+									goto l23
+								}
+							}
+							v1 = v5
+						l22:
+							if v9 == v1 {
+								goto l17
+							}
+							if v1 == v7 {
+								goto l17
+							}
+							t31 := int32(mem[uint32(v1)])
+							if t31 != i32(32) {
+								goto l17
+							}
+							t32 := v7
+							v1 = v1 + i32(1)
+							if t32-v1 != i32(1) {
+								goto l17
+							}
+							t33 := int32(mem[uint32(v1)])
+							if t33&i32(254) != i32(48) {
+								goto l17
+							}
+							t35 := v2
+							p34 := v4
+							if v6 != 0 {
+								p34 = i64(-1)
+							}
+							store64(mem, uint64(uint32(t35))+24, uint64(p34))
+							t37 := v2
+							p36 := i64(0xffffffff)
+							if v10 < i64(0xffffffff) {
+								p36 = v10
+							}
+							store32(mem, uint64(uint32(t37))+16, uint32(p36))
+							t38 := v2
+							t39 := v6
+							var p40 int32
+							if v4 == i64(1) {
+								p40 = 1
+							}
+							mem[uint64(uint32(t38))+8] = byte(t39 & p40)
+							t41 := int32(mem[uint32(v1)])
+							v1 = t41
+							store32(mem, uint32(v2), uint32(i32(1)))
+							t42 := v2
+							var p43 int32
+							if v1 == i32(49) {
+								p43 = 1
+							}
+							mem[uint64(uint32(t42))+7] = byte(p43)
+							goto l7
+						}
+						v4 = (int64(uint32(v0))&i64(255)+i64(0xffffffd0))&i64(0xffffffff) + v4*i64(10)
+						if v4 > i64(0x1fffffffffffff) {
+							goto l17
+						}
+						var p29 int32
+						if v8 == v1 {
+							p29 = 1
+						}
+						v0 = p29
+						v1 = v1 + i32(1)
+						if v0 == 0 {
+							goto l21
+						}
+						goto l17
+					}
 				}
 			}
 		l12:
@@ -82227,40 +82353,40 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 		case 1, 4, 6:
 			if v3 == i32(3) {
 				if v0 != i32(6) {
-					t33 := int64(load64(mem, uint64(uint32(v1))+8))
-					v4 = t33
+					t50 := int64(load64(mem, uint64(uint32(v1))+8))
+					v4 = t50
 					if v4 == i64(1) {
 						goto l7
 					}
 					if v0 != i32(4) {
-						goto l21
+						goto l26
 					}
 					if v4 != i64(2) {
-						goto l21
+						goto l26
 					}
 					mem[uint64(uint32(v2))+5] = byte(i32(1))
 					goto l7
-				l21:
+				l26:
 					if v4 != i64(0) {
 						if v0 != i32(4) {
-							goto l23
+							goto l28
 						}
 						if v4 != i64(-1) {
-							goto l23
+							goto l28
 						}
 						mem[uint64(uint32(v2))+6] = byte(i32(1))
 						store32(mem, uint32(v2), uint32(i32(1)))
 						goto l7
-					l23:
+					l28:
 						if v0 != i32(1) {
-							goto l24
+							goto l29
 						}
 						if v4 != i64(-1) {
-							goto l24
+							goto l29
 						}
 						store32(mem, uint32(v2), uint32(i32(2)))
 						goto l7
-					l24:
+					l29:
 						store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
 						store32(mem, uint64(uint32(v2))+44, uint32(i32(0x1ff00)))
 						store32(mem, uint32(v2), uint32(i32(7)))
@@ -82270,24 +82396,24 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 					goto l7
 				}
 				store32(mem, uint32(v2), uint32(i32(6)))
-				t27 := int64(load64(mem, uint64(uint32(v1))+8))
-				t28 := v2
-				v4 = t27
-				var p29 int32
+				t44 := int64(load64(mem, uint64(uint32(v1))+8))
+				t45 := v2
+				v4 = t44
+				var p46 int32
 				if v4 == i64(-1) {
-					p29 = 1
+					p46 = 1
 				}
-				mem[uint64(uint32(t28))+8] = byte(p29)
-				t31 := v2
-				p30 := i64(-1)
+				mem[uint64(uint32(t45))+8] = byte(p46)
+				t48 := v2
+				p47 := i64(-1)
 				if v4 > i64(-1) {
-					p30 = v4
+					p47 = v4
 				}
-				p32 := p30
+				p49 := p47
 				if v4 == i64(-2) {
-					p32 = i64(0)
+					p49 = i64(0)
 				}
-				store64(mem, uint64(uint32(t31))+24, uint64(p32))
+				store64(mem, uint64(uint32(t48))+24, uint64(p49))
 				goto l7
 			}
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
@@ -82301,69 +82427,69 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			case 4:
 				goto l7
 			default:
-				goto l27
+				goto l32
 			case 0:
-				t34 := int64(load64(mem, uint64(uint32(v1))+24))
-				store64(mem, uint64(uint32(v2))+44, uint64(i64_rotl(t34, i64(32))))
+				t51 := int64(load64(mem, uint64(uint32(v1))+24))
+				store64(mem, uint64(uint32(v2))+44, uint64(i64_rotl(t51, i64(32))))
 				goto l7
 			case 1:
 				{
-					t35 := int32(load32(mem, uint64(uint32(v1))+36))
-					switch t35 + i32(-3) {
+					t52 := int32(load32(mem, uint64(uint32(v1))+36))
+					switch t52 + i32(-3) {
 					default:
-						goto l27
+						goto l32
 					case 0:
-						t36 := int32(load32(mem, uint64(uint32(v1))+40))
-						v1 = t36
-						goto l30
+						t53 := int32(load32(mem, uint64(uint32(v1))+40))
+						v1 = t53
+						goto l35
 					case 1:
-						t37 := int32(load32(mem, uint64(uint32(v1))+40))
-						v1 = t37
-						t38 := int32(load32(mem, uint64(uint32(v1))+12))
-						t39 := int32(load32(mem, uint32(t38)))
-						if t39 != i32(1) {
-							goto l27
+						t54 := int32(load32(mem, uint64(uint32(v1))+40))
+						v1 = t54
+						t55 := int32(load32(mem, uint64(uint32(v1))+12))
+						t56 := int32(load32(mem, uint32(t55)))
+						if t56 != i32(1) {
+							goto l32
 						}
 					}
 				}
-			l30:
-				t40 := int32(load32(mem, uint64(uint32(v1))+4))
-				t41 := int32(load32(mem, uint32(t40)))
-				if t41 != i32(3) {
-					goto l27
+			l35:
+				t57 := int32(load32(mem, uint64(uint32(v1))+4))
+				t58 := int32(load32(mem, uint32(t57)))
+				if t58 != i32(3) {
+					goto l32
 				}
-				t42 := int32(load32(mem, uint64(uint32(v1))+8))
-				v0 = t42
-				t43 := int32(load32(mem, uint32(v0)))
-				if t43 == i32(3) {
-					t44 := int64(load64(mem, uint64(uint32(v0))+8))
-					t45 := v2
-					v4 = t44
-					p46 := int32(v4)
+				t59 := int32(load32(mem, uint64(uint32(v1))+8))
+				v0 = t59
+				t60 := int32(load32(mem, uint32(v0)))
+				if t60 == i32(3) {
+					t61 := int64(load64(mem, uint64(uint32(v0))+8))
+					t62 := v2
+					v4 = t61
+					p63 := int32(v4)
 					if uint64(v4) > uint64(i64(0x7fffffff)) {
-						p46 = i32(-1)
+						p63 = i32(-1)
 					}
-					store32(mem, uint64(uint32(t45))+20, uint32(p46))
+					store32(mem, uint64(uint32(t62))+20, uint32(p63))
 					{
-						t47 := int32(load32(mem, uint32(v1)))
-						v0 = t47
-						t48 := int32(load32(mem, uint32(v0)))
-						switch t48 + i32(-1) {
+						t64 := int32(load32(mem, uint32(v1)))
+						v0 = t64
+						t65 := int32(load32(mem, uint32(v0)))
+						switch t65 + i32(-1) {
 						case 3:
 							goto l7
 						case 0:
-							t49 := int64(load64(mem, uint64(uint32(v0))+24))
-							store64(mem, uint64(uint32(v2))+44, uint64(i64_rotl(t49, i64(32))))
+							t66 := int64(load64(mem, uint64(uint32(v0))+24))
+							store64(mem, uint64(uint32(v2))+44, uint64(i64_rotl(t66, i64(32))))
 							mem[uint64(uint32(v2))+4] = byte(i32(1))
-							t50 := int32(load32(mem, uint64(uint32(v1))+4))
-							t51 := int64(load64(mem, uint64(uint32(t50))+8))
-							t52 := v2
-							v4 = t51
-							p53 := i64(-1)
+							t67 := int32(load32(mem, uint64(uint32(v1))+4))
+							t68 := int64(load64(mem, uint64(uint32(t67))+8))
+							t69 := v2
+							v4 = t68
+							p70 := i64(-1)
 							if v4 > i64(-1) {
-								p53 = v4
+								p70 = v4
 							}
-							store64(mem, uint64(uint32(t52))+24, uint64(p53))
+							store64(mem, uint64(uint32(t69))+24, uint64(p70))
 							goto l7
 						default:
 							store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
@@ -82374,26 +82500,28 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 					}
 				}
 			}
-		l27:
+		l32:
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
 			store32(mem, uint64(uint32(v2))+44, uint32(i32(0x1ff00)))
 			store32(mem, uint32(v2), uint32(i32(7)))
 			goto l7
 		}
-	l10:
-		store32(mem, uint32(v2), uint32(i32(1)))
+	l17:
+		store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
+		store32(mem, uint64(uint32(v2))+44, uint32(i32(0x1ff00)))
+		store32(mem, uint32(v2), uint32(i32(7)))
 	l7:
 		v1 = i32(1)
-		t54 := int32(load32(mem, uint32(v2)))
-		if t54 != i32(7) {
+		t71 := int32(load32(mem, uint32(v2)))
+		if t71 != i32(7) {
 			goto l1
 		}
-		t55 := int32(load32(mem, uint64(uint32(v2))+44))
-		var p56 int32
-		if t55 != i32(0x1ff00) {
-			p56 = 1
+		t72 := int32(load32(mem, uint64(uint32(v2))+44))
+		var p73 int32
+		if t72 != i32(0x1ff00) {
+			p73 = 1
 		}
-		v1 = p56
+		v1 = p73
 	}
 l1:
 	return v1
@@ -82535,139 +82663,6 @@ l9:
 	store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
 	store32(mem, uint64(uint32(v2))+44, uint32(i32(0x1ff00)))
 	store32(mem, uint32(v2), uint32(i32(7)))
-}
-func (m *Module) _read_place(v0, v1, v2 int32) int32 {
-	var v3, v4, v5, v6 int32
-	var v7 int64
-	var v8 int32
-	var v9 int64
-	v3 = i32(0)
-	v4 = i32(0)
-	mem := m.memory
-	{
-		if uint32(v0) >= uint32(v1) {
-			goto l0
-		}
-		t0 := int32(mem[uint32(v0)])
-		var p1 int32
-		if t0 == i32(45) {
-			p1 = 1
-		}
-		v4 = p1
-	}
-l0:
-	{
-		v5 = v0 + v4
-		if uint32(v5) >= uint32(v1) {
-			goto l1
-		}
-		v6 = v0 + v4 - v1
-		v7 = i64(0)
-		v0 = v5
-	l3:
-		{
-			t2 := int32(mem[uint32(v0)])
-			v8 = t2
-			if uint32((v8+i32(-48))&i32(255)) > uint32(i32(9)) {
-				goto l2
-			}
-			v7 = (int64(uint32(v8))&i64(255)+i64(0xffffffd0))&i64(0xffffffff) + v7*i64(10)
-			if v7 > i64(0x1fffffffffffff) {
-				goto l1
-			}
-			v0 = v0 + i32(1)
-			v6 = v6 + i32(1)
-			if v6 != 0 {
-				goto l3
-			}
-		}
-		v0 = v1
-	l2:
-		if v0 == v5 {
-			goto l1
-		}
-		if v0 == v1 {
-			goto l1
-		}
-		t3 := int32(mem[uint32(v0)])
-		if t3 != i32(32) {
-			goto l1
-		}
-		v5 = v0 + i32(1)
-		if uint32(v5) >= uint32(v1) {
-			goto l1
-		}
-		v6 = v1 - v5
-		v9 = i64(0)
-		v0 = v5
-	l5:
-		{
-			t4 := int32(mem[uint32(v0)])
-			v8 = t4
-			if uint32((v8+i32(-48))&i32(255)) > uint32(i32(9)) {
-				goto l4
-			}
-			v9 = (int64(uint32(v8))&i64(255)+i64(0xffffffd0))&i64(0xffffffff) + v9*i64(10)
-			if v9 > i64(0x1fffffffffffff) {
-				goto l1
-			}
-			v0 = v0 + i32(1)
-			v6 = v6 + i32(-1)
-			if v6 != 0 {
-				goto l5
-			}
-		}
-		v0 = v1
-	l4:
-		if v0 == v5 {
-			goto l1
-		}
-		if v0 == v1 {
-			goto l1
-		}
-		t5 := int32(mem[uint32(v0)])
-		if t5 != i32(32) {
-			goto l1
-		}
-		t6 := v1
-		v0 = v0 + i32(1)
-		if t6-v0 != i32(1) {
-			goto l1
-		}
-		t7 := int32(mem[uint32(v0)])
-		if t7&i32(254) != i32(48) {
-			goto l1
-		}
-		t9 := v2
-		p8 := v7
-		if v4 != 0 {
-			p8 = i64(-1)
-		}
-		store64(mem, uint64(uint32(t9))+24, uint64(p8))
-		t11 := v2
-		p10 := i64(0xffffffff)
-		if v9 < i64(0xffffffff) {
-			p10 = v9
-		}
-		store32(mem, uint64(uint32(t11))+16, uint32(p10))
-		t12 := v2
-		t13 := v4
-		var p14 int32
-		if v7 == i64(1) {
-			p14 = 1
-		}
-		mem[uint64(uint32(t12))+8] = byte(t13 & p14)
-		t15 := int32(mem[uint32(v0)])
-		t16 := v2
-		var p17 int32
-		if t15 == i32(49) {
-			p17 = 1
-		}
-		mem[uint64(uint32(t16))+7] = byte(p17)
-		v3 = i32(1)
-	}
-l1:
-	return v3
 }
 func (m *Module) _is_text(v0, v1 int32) int32 {
 	var v2 int32
@@ -92027,7 +92022,7 @@ l0:
 				if uint32(v3+i32(-5)) < uint32(i32(-3)) {
 					p15 = i32(2)
 				}
-				m.fn909(t16, t17, p15, v2+i32(4))
+				m.fn908(t16, t17, p15, v2+i32(4))
 				mem = m.memory
 				if v5 == v3 {
 					goto l2
@@ -92228,7 +92223,7 @@ l5:
 l10:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn909(v0, v1, v2, v3 int32) {
+func (m *Module) fn908(v0, v1, v2, v3 int32) {
 	var v4, v5, v6 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+4048))
@@ -92737,7 +92732,7 @@ func (m *Module) _target_of(v0, v1 int32) {
 l0:
 	store32(mem, uint32(v0+i32(44)), uint32(v2))
 }
-func (m *Module) fn915(v0 int32) {
+func (m *Module) fn914(v0 int32) {
 	var v1, v2 int32
 	var v3, v4 int64
 	var v5, v6, v7 int32
@@ -92934,7 +92929,7 @@ l2:
 			if v2 < i32(1) {
 				goto l14
 			}
-			m.fn909(v0, i32(0), v2, v1)
+			m.fn908(v0, i32(0), v2, v1)
 			mem = m.memory
 		}
 	l14:
@@ -92970,7 +92965,7 @@ l2:
 			if uint32(v2+i32(-5)) < uint32(i32(-3)) {
 				p60 = i32(2)
 			}
-			m.fn909(t61, t62, p60, v1+i32(228))
+			m.fn908(t61, t62, p60, v1+i32(228))
 			mem = m.memory
 			if v7 == v2 {
 				goto l3
@@ -92985,7 +92980,7 @@ l2:
 l3:
 	m.___stack_pointer = v1 + i32(240)
 }
-func (m *Module) fn916(v0, v1 int32) {
+func (m *Module) fn915(v0, v1 int32) {
 	var v2 int32
 	mem := m.memory
 	{
@@ -93413,7 +93408,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 		switch v4 + i32(-48) {
 		case 0, 12:
 			t61 := int32(load32(mem, uint64(uint32(v0))+4048))
-			m.fn919(v0, t61+i32(10748))
+			m.fn918(v0, t61+i32(10748))
 			mem = m.memory
 			goto l0
 		default:
@@ -93422,7 +93417,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 				goto l0
 			}
 			t63 := int32(load32(mem, uint64(uint32(v0))+4048))
-			m.fn919(v0, t63+i32(10748))
+			m.fn918(v0, t63+i32(10748))
 			mem = m.memory
 			m._rlk_credentials_drop(v0 + i32(6112))
 			mem = m.memory
@@ -93439,7 +93434,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(496)
 }
-func (m *Module) fn919(v0, v1 int32) {
+func (m *Module) fn918(v0, v1 int32) {
 	var v2, v3, v4, v5 int32
 	mem := m.memory
 	{
@@ -96747,13 +96742,13 @@ func (m *Module) _rlk_key_type_look_ahead(v0, v1 int32) int32 {
 			goto l0
 		}
 		t12 := int32(load32(mem, uint64(uint32(v1))+4))
-		m.fn962(v0, t12)
+		m.fn961(v0, t12)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(16)
 	return v3
 }
-func (m *Module) fn962(v0, v1 int32) {
+func (m *Module) fn961(v0, v1 int32) {
 	var v2, v3, v4, v5, v6 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(192)
@@ -96907,7 +96902,7 @@ l2:
 	mem[uint32(v0+i32(11864))] = byte(v5)
 	m.___stack_pointer = v2 + i32(192)
 }
-func (m *Module) fn963(v0, v1, v2 int32) {
+func (m *Module) fn962(v0, v1, v2 int32) {
 	var v3 int32
 	v3 = i32(0)
 	mem := m.memory
@@ -97157,7 +97152,7 @@ func (m *Module) _rlk_key_type_heard(v0, v1, v2, v3 int32) {
 			m.t0[uint(t23)].(func(int32, int32, int32))(v3, v1, v4+i32(72))
 			mem = m.memory
 			t24 := int32(load32(mem, uint64(uint32(v4))+76))
-			m.fn962(v0, t24)
+			m.fn961(v0, t24)
 			mem = m.memory
 			goto l1
 		case 5:
@@ -97226,7 +97221,7 @@ func (m *Module) _rlk_key_type_heard(v0, v1, v2, v3 int32) {
 			m.t0[uint(t43)].(func(int32, int32, int32))(v3, v1, v4+i32(72))
 			mem = m.memory
 			t44 := int32(load32(mem, uint64(uint32(v4))+76))
-			m.fn962(v0, t44)
+			m.fn961(v0, t44)
 			mem = m.memory
 			goto l1
 		case 7:
@@ -97697,9 +97692,9 @@ func (m *Module) _rlk_link_heard_list(v0, v1, v2 int32) {
 		return
 	}
 l0:
-	m.fn982(v0, v1, v2)
+	m.fn981(v0, v1, v2)
 }
-func (m *Module) fn982(v0, v1, v2 int32) {
+func (m *Module) fn981(v0, v1, v2 int32) {
 	var v3, v4 int32
 	var v5 int64
 	var v6, v7, v8, v9 int32
@@ -98483,7 +98478,7 @@ func (m *Module) _rlk_liveness_init(v0, v1 int32) {
 	store32(mem, uint64(uint32(v0))+280, uint32(v1))
 	store32(mem, uint32(v0+i32(272)), uint32(i32(171)))
 }
-func (m *Module) fn988(v0 int32, v1 int64) {
+func (m *Module) fn987(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6 int32
 	var v7 int64
 	t0 := m.___stack_pointer
@@ -98543,7 +98538,7 @@ func (m *Module) fn988(v0 int32, v1 int64) {
 l1:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn989(v0 int32) {
+func (m *Module) fn988(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	{
@@ -98611,7 +98606,7 @@ l2:
 	}
 	m._rlk_timer_set(t11, t12, p13)
 }
-func (m *Module) fn991(v0, v1 int32) {
+func (m *Module) fn990(v0, v1 int32) {
 	var v2 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint32(v0)))
@@ -98939,7 +98934,7 @@ func (m *Module) _on_sections(v0, v1, v2 int32) {
 		m._go_on(v0)
 	}
 }
-func (m *Module) fn1000(v0, v1, v2 int32) {
+func (m *Module) fn999(v0, v1, v2 int32) {
 	{
 		t0 := m._rlk_link_answered(v0)
 		v0 = t0
@@ -103576,7 +103571,7 @@ func (m *Module) _rlk_recheck_begin(v0 int32) {
 		store64(mem, uint64(uint32(v0))+10984, uint64(t14))
 	}
 }
-func (m *Module) fn1034(v0, v1, v2 int32) {
+func (m *Module) fn1033(v0, v1, v2 int32) {
 	var v3, v4 int32
 	var v5 int64
 	var v6 int32
@@ -103724,7 +103719,7 @@ func (m *Module) fn1034(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(16)
 }
-func (m *Module) fn1035(v0, v1, v2 int32) {
+func (m *Module) fn1034(v0, v1, v2 int32) {
 	mem := m.memory
 	{
 		t0 := int32(mem[uint64(uint32(v0))+9352])
@@ -105179,7 +105174,7 @@ func (m *Module) _rlk_restart_guard_read_again(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(32)
 }
-func (m *Module) fn1049(v0, v1, v2 int32) {
+func (m *Module) fn1048(v0, v1, v2 int32) {
 	var v3 int64
 	{
 		t0 := m._rlk_link_answered(v0)
@@ -105211,7 +105206,7 @@ func (m *Module) fn1049(v0, v1, v2 int32) {
 		m._rlk_link_refused(v0, v1)
 	}
 }
-func (m *Module) fn1050(v0, v1, v2 int32) {
+func (m *Module) fn1049(v0, v1, v2 int32) {
 	var v3, v4 int32
 	var v5 int64
 	t0 := m.___stack_pointer
@@ -105646,7 +105641,7 @@ l0:
 	m.___stack_pointer = v2 + i32(48)
 	return v4
 }
-func (m *Module) fn1053(v0, v1, v2 int32) {
+func (m *Module) fn1052(v0, v1, v2 int32) {
 	var v3, v4, v5 int32
 	var v6 int64
 	t0 := m.___stack_pointer
@@ -107154,10 +107149,10 @@ l0:
 	}
 l1:
 	store32(mem, uint32(v4+i32(28)), uint32(v5))
-	m.fn1069(v0, v1, v2, v3, v4+i32(8))
+	m.fn1068(v0, v1, v2, v3, v4+i32(8))
 	m.___stack_pointer = v4 + i32(32)
 }
-func (m *Module) fn1069(v0, v1, v2, v3, v4 int32) {
+func (m *Module) fn1068(v0, v1, v2, v3, v4 int32) {
 	var v5, v6, v7, v8, v9, v10, v11, v12, v13 int32
 	t0 := m.___stack_pointer
 	v5 = t0 - i32(928)
@@ -107682,7 +107677,7 @@ l0:
 	}
 l1:
 	store32(mem, uint32(v6+i32(28)), uint32(v2))
-	m.fn1069(v0, v1, v4, v5, v6+i32(8))
+	m.fn1068(v0, v1, v4, v5, v6+i32(8))
 	m.___stack_pointer = v6 + i32(32)
 }
 func (m *Module) _rlk_server_error(v0, v1, v2, v3 int32) {
@@ -107718,7 +107713,7 @@ func (m *Module) _rlk_server_error(v0, v1, v2, v3 int32) {
 	}
 l0:
 	store32(mem, uint32(v4+i32(28)), uint32(v5))
-	m.fn1069(v0, v1, v2, v6, v4+i32(8))
+	m.fn1068(v0, v1, v2, v6, v4+i32(8))
 	m.___stack_pointer = v4 + i32(32)
 }
 func (m *Module) _rlk_server_error_quote(v0, v1, v2 int32) {
@@ -109135,13 +109130,13 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		return
 	}
 }
-func (m *Module) fn1098(v0, v1 int32) {
+func (m *Module) fn1097(v0, v1 int32) {
 	m._rlk_target_of(v0, v1+i32(-7464))
 	mem := m.memory
 	t0 := int32(mem[uint64(uint32(v1))+330])
 	mem[uint64(uint32(v0))+20] = byte(t0)
 }
-func (m *Module) fn1099(v0 int32) {
+func (m *Module) fn1098(v0 int32) {
 	var v1, v2, v3, v4, v5 int32
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(288)
@@ -109508,7 +109503,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(16)
 }
-func (m *Module) fn1102(v0, v1 int32) {
+func (m *Module) fn1101(v0, v1 int32) {
 	var v2, v3 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(16)
@@ -109848,7 +109843,7 @@ l0:
 func (m *Module) _rlk_subscriber_init(v0 int32) {
 	store32(m.memory, uint32(v0+i32(296)), uint32(i32(195)))
 }
-func (m *Module) fn1105(v0 int32, v1 int64) {
+func (m *Module) fn1104(v0 int32, v1 int64) {
 	var v2, v3, v4 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(208)
@@ -116369,7 +116364,7 @@ func (m *Module) Xclose() {
 	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+145816))
 	_ = m._redlock_client_close(t0, i32(204), i32(0))
 }
-func (m *Module) fn1197(v0, v1, v2, v3 int32) {
+func (m *Module) fn1196(v0, v1, v2, v3 int32) {
 	m._host_notify(i32(0), i32(6), v1, i32(0), i32(0))
 }
 func (m *Module) Xdrain(v0 int32) int32 {
@@ -116378,7 +116373,7 @@ func (m *Module) Xdrain(v0 int32) int32 {
 	t2 := m._rlk_error_of_status(i32(144788), t1)
 	return t2
 }
-func (m *Module) fn1199(v0, v1, v2, v3 int32) {
+func (m *Module) fn1198(v0, v1, v2, v3 int32) {
 	m._rlk_notify(v3, i32(8), v1, i32(0))
 }
 func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
@@ -116915,7 +116910,7 @@ l4:
 	m.___stack_pointer = v4 + i32(144)
 	return v5
 }
-func (m *Module) fn1212(v0, v1, v2, v3 int32) {
+func (m *Module) fn1211(v0, v1, v2, v3 int32) {
 	var v4 int32
 	t0 := m.___stack_pointer
 	v4 = t0 - i32(1040)
@@ -116956,7 +116951,7 @@ func (m *Module) fn1212(v0, v1, v2, v3 int32) {
 l1:
 	m.___stack_pointer = v4 + i32(1040)
 }
-func (m *Module) fn1213(v0, v1, v2, v3 int32) {
+func (m *Module) fn1212(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	{
 		{
@@ -116983,7 +116978,7 @@ func (m *Module) fn1213(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t4, i32(3), v1, v2)
 	}
 }
-func (m *Module) fn1214(v0, v1, v2, v3 int32) {
+func (m *Module) fn1213(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	{
 		{
@@ -117176,7 +117171,7 @@ l10:
 	m.___stack_pointer = v2 + i32(16)
 	return v4
 }
-func (m *Module) fn1216(v0, v1, v2, v3 int32) {
+func (m *Module) fn1215(v0, v1, v2, v3 int32) {
 	var v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
@@ -117202,7 +117197,7 @@ func (m *Module) fn1216(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t3, i32(2), v1, v2)
 	}
 }
-func (m *Module) fn1217(v0, v1, v2, v3 int32) {
+func (m *Module) fn1216(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
 	store32(mem, uint64(uint32(v3))+16, uint32(t0+i32(-1)))
@@ -117238,7 +117233,7 @@ func (m *Module) fn1217(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t4, i32(0), v1, v2)
 	}
 }
-func (m *Module) fn1218(v0, v1, v2, v3 int32) {
+func (m *Module) fn1217(v0, v1, v2, v3 int32) {
 	var v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
@@ -118615,7 +118610,7 @@ l0:
 func (m *Module) _rlk_resolver_close(v0 int32) {
 	m._uv_close(v0, i32(215))
 }
-func (m *Module) fn1282(v0 int32) {
+func (m *Module) fn1281(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -119024,7 +119019,7 @@ func (m *Module) _rlk_waiter_remove(v0 int32) {
 		m._rlk_timer_stop(t5+i32(400), i32(144608))
 	}
 }
-func (m *Module) fn1313(v0 int32, v1 int64) {
+func (m *Module) fn1312(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(112)
@@ -123773,7 +123768,7 @@ func (m *Module) _getenv(v0 int32) int32 {
 		return i32(0)
 	}
 }
-func fn1357(v0 int32) {
+func fn1356(v0 int32) {
 }
 func (m *Module) _fclose(v0 int32) int32 {
 	var v1, v2, v3, v4, v5 int32
@@ -123789,7 +123784,7 @@ func (m *Module) _fclose(v0 int32) int32 {
 		if t3&i32(1) != 0 {
 			goto l0
 		}
-		fn1357(v0)
+		fn1356(v0)
 		mem = m.memory
 		t4 := ___ofl_lock()
 		mem = m.memory
@@ -131427,7 +131422,7 @@ l118:
 									store64(mem, uint32(v12), math.Float64bits(v20))
 									goto l54
 								case 2:
-									m.fn1400()
+									m.fn1399()
 									mem = m.memory
 									panic("unreachable")
 								}
@@ -131963,7 +131958,7 @@ l3:
 	m.___stack_pointer = v3 + i32(304)
 	return v6
 }
-func (m *Module) fn1400() {
+func (m *Module) fn1399() {
 	_ = m._fputs(i32(126800), i32(144656))
 	_abort()
 	panic("unreachable")
@@ -134597,11 +134592,11 @@ l2:
 	m.___stack_pointer = v2 + i32(1056)
 	return v8
 }
-func fn1434(v0, v1 int32) int32 {
+func fn1433(v0, v1 int32) int32 {
 	return v0
 }
 func ___lctrans(v0, v1 int32) int32 {
-	t0 := fn1434(v0, v1)
+	t0 := fn1433(v0, v1)
 	return t0
 }
 func (m *Module) _strtod(v0, v1 int32) float64 {
