@@ -51322,7 +51322,7 @@ func (m *Module) _rlk_node_queue_rejoin(v0, v1 int32) {
 	var v2, v3 int32
 	var v4, v5 int64
 	var v6, v7, v8, v9, v10, v11, v12, v13, v14 int32
-	var v15 int64
+	var v15, v16, v17 int64
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(16)
 	m.___stack_pointer = v2
@@ -51472,112 +51472,158 @@ func (m *Module) _rlk_node_queue_rejoin(v0, v1 int32) {
 		goto l3
 	l3:
 		{
-			t35 := int64(load64(mem, uint32(v3+i32(104))))
-			v5 = t35
-			t36 := int64(load64(mem, uint64(uint32(v1))+256))
-			if uint64(v5) <= uint64(t36) {
+			t35 := int32(load32(mem, uint64(uint32(v3))+64))
+			v12 = t35
+			if v12 == 0 {
 				goto l10
 			}
-			t37 := int64(load64(mem, uint32(v1+i32(56))))
-			t38 := int64(load64(mem, uint32(v1+i32(264))))
-			if t37 != t38 {
-				goto l10
-			}
-			t39 := int64(load32(mem, uint32(v3+i32(16))))
-			v15 = v5 + t39*i64(1000)
-			p40 := v15
-			if uint64(v15) < uint64(v5) {
-				p40 = i64(-1)
-			}
-			v5 = p40
-			if uint64(v5) <= uint64(v4) {
-				goto l10
-			}
-			t41 := int32(load32(mem, uint64(uint32(v3))+64))
-			v11 = t41
-			if v11 == 0 {
-				goto l10
-			}
-			v14 = v11 & i32(1)
-			if v11 != i32(1) {
+			v8 = v12 & i32(1)
+			if v12 != i32(1) {
 				goto l11
 			}
+			v10 = i32(0)
 			v9 = i32(0)
-			v13 = i32(0)
 			goto l12
 		l11:
-			v3 = v1 + i32(328)
-			v10 = v11 & i32(-2)
-			v11 = i32(174)
+			v11 = v1 + i32(328)
+			v14 = v12 & i32(-2)
+			v12 = i32(174)
+			v10 = i32(0)
 			v9 = i32(0)
-			v13 = i32(0)
 		l15:
 			{
-				v12 = i32(0)
+				v13 = i32(0)
 				{
-					t42 := int32(mem[uint32(v3+i32(-16))])
-					if t42 != 0 {
+					t36 := int32(mem[uint32(v11+i32(-16))])
+					if t36 != 0 {
 						goto l13
 					}
-					t43 := int32(load32(mem, uint64(uint32(v1))+248))
-					t44 := int32(load16(mem, uint32(t43+v11+i32(-40))))
-					var p45 int32
-					if t44 != i32(0) {
-						p45 = 1
+					t37 := int32(load32(mem, uint64(uint32(v1))+248))
+					t38 := int32(load16(mem, uint32(t37+v12+i32(-40))))
+					var p39 int32
+					if t38 != i32(0) {
+						p39 = 1
 					}
-					v12 = p45
+					v13 = p39
 				}
 			l13:
-				v13 = v13 | v12
-				v12 = i32(0)
+				v9 = v9 | v13
+				v13 = i32(0)
 				{
-					t46 := int32(mem[uint32(v3)])
-					if t46 != 0 {
+					t40 := int32(mem[uint32(v11)])
+					if t40 != 0 {
 						goto l14
 					}
-					t47 := int32(load32(mem, uint64(uint32(v1))+248))
-					t48 := int32(load16(mem, uint32(t47+v11)))
-					var p49 int32
-					if t48 != i32(0) {
-						p49 = 1
+					t41 := int32(load32(mem, uint64(uint32(v1))+248))
+					t42 := int32(load16(mem, uint32(t41+v12)))
+					var p43 int32
+					if t42 != i32(0) {
+						p43 = 1
 					}
-					v12 = p49
+					v13 = p43
 				}
 			l14:
-				v11 = v11 + i32(80)
-				v3 = v3 + i32(32)
-				v13 = v13 | v12
-				t50 := v10
-				v9 = v9 + i32(2)
-				if t50 != v9 {
+				v12 = v12 + i32(80)
+				v11 = v11 + i32(32)
+				v9 = v9 | v13
+				t44 := v14
+				v10 = v10 + i32(2)
+				if t44 != v10 {
 					goto l15
 				}
 			}
 		l12:
-			if v14 == 0 {
+			if v8 == 0 {
 				goto l16
 			}
-			v3 = i32(0)
+			v11 = i32(0)
 			{
-				t51 := int32(mem[uint32(v1+v9<<4+i32(312))])
-				if t51 != 0 {
+				t45 := int32(mem[uint32(v1+v10<<4+i32(312))])
+				if t45 != 0 {
 					goto l17
 				}
-				t52 := int32(load32(mem, uint64(uint32(v1))+248))
-				t53 := int32(load16(mem, uint32(t52+v9*i32(40)+i32(134))))
-				var p54 int32
-				if t53 != i32(0) {
-					p54 = 1
+				t46 := int32(load32(mem, uint64(uint32(v1))+248))
+				t47 := int32(load16(mem, uint32(t46+v10*i32(40)+i32(134))))
+				var p48 int32
+				if t47 != i32(0) {
+					p48 = 1
 				}
-				v3 = p54
+				v11 = p48
 			}
 		l17:
-			v13 = v13 | v3
+			v9 = v9 | v11
 		l16:
-			if v13&i32(1) == 0 {
+			if v9&i32(1) == 0 {
 				goto l10
 			}
-			store64(mem, uint64(uint32(v1))+264, uint64(v5))
+			t49 := int64(load32(mem, uint32(v3+i32(16))))
+			v15 = t49
+			t50 := int64(load64(mem, uint32(v3+i32(104))))
+			v5 = t50
+			{
+				{
+					t51 := int64(load64(mem, uint32(v1+i32(56))))
+					v16 = t51
+					t52 := int64(load64(mem, uint32(v1+i32(264))))
+					t53 := v16
+					v17 = t52
+					if uint64(t53) >= uint64(v17) {
+						goto l18
+					}
+					{
+						t54 := int32(load32(mem, uint32(v1+i32(292))))
+						t55 := int32(load32(mem, uint32(v1+i32(276))))
+						t56 := int32(load32(mem, uint32(v1+i32(280))))
+						v11 = t55 | t56
+						v3 = t54 & v11
+						v3 = v3 - int32(uint32(v3)>>1)&i32(0x55555555)
+						v3 = int32(uint32(v3)>>2)&i32(0x33333333) + v3&i32(0x33333333)
+						t57 := int32(mem[uint32(v1+i32(300))])
+						if uint32(int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24)) < uint32(t57) {
+							goto l19
+						}
+						t58 := int32(load32(mem, uint32(v1+i32(296))))
+						v3 = t58
+						if v3 == 0 {
+							goto l18
+						}
+						v3 = v3 & v11
+						v3 = v3 - int32(uint32(v3)>>1)&i32(0x55555555)
+						v3 = int32(uint32(v3)>>2)&i32(0x33333333) + v3&i32(0x33333333)
+						t59 := int32(mem[uint32(v1+i32(301))])
+						if uint32(int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24)) >= uint32(t59) {
+							goto l18
+						}
+					}
+				l19:
+					v5 = v4 + i64(10000)
+					p60 := v5
+					if uint64(v5) < uint64(v4) {
+						p60 = i64(-1)
+					}
+					v5 = p60
+					goto l20
+				}
+			l18:
+				t61 := int64(load64(mem, uint64(uint32(v1))+256))
+				if uint64(v5) <= uint64(t61) {
+					goto l10
+				}
+				if v16 != v17 {
+					goto l10
+				}
+				v16 = v5 + v15*i64(1000)
+				p62 := v16
+				if uint64(v16) < uint64(v5) {
+					p62 = i64(-1)
+				}
+				v5 = p62
+				if uint64(v5) <= uint64(v4) {
+					goto l10
+				}
+				store64(mem, uint64(uint32(v1))+264, uint64(v5))
+			}
+		l20:
 			m._rlk_lock_wake_at(v1, v5)
 			mem = m.memory
 			store64(mem, uint32(v0), uint64(i64(0)))
@@ -51585,10 +51631,10 @@ func (m *Module) _rlk_node_queue_rejoin(v0, v1 int32) {
 		}
 	l10:
 		{
-			t55 := m._rlk_gather_parked_until_us(v1)
+			t63 := m._rlk_gather_parked_until_us(v1)
 			mem = m.memory
-			if uint64(v4) < uint64(t55) {
-				goto l18
+			if uint64(v4) < uint64(t63) {
+				goto l21
 			}
 			m._rlk_gather_resume(v1, i32(0))
 			mem = m.memory
@@ -51598,100 +51644,100 @@ func (m *Module) _rlk_node_queue_rejoin(v0, v1 int32) {
 			store64(mem, uint32(v0), uint64(i64(0)))
 			goto l1
 		}
-	l18:
+	l21:
 		{
-			t56 := m._rlk_gather_obstructs(v1)
+			t64 := m._rlk_gather_obstructs(v1)
 			mem = m.memory
-			if t56 == 0 {
-				goto l19
-			}
-			{
-				t57 := int64(load64(mem, uint32(v1+i32(144))))
-				if uint64(v4) >= uint64(t57) {
-					goto l20
-				}
-				t58 := m._rlk_gather_has_minority(v1)
-				mem = m.memory
-				if t58 == 0 {
-					goto l21
-				}
-				t59 := m._holder_needs_others(v1, v7, v4)
-				mem = m.memory
-				if t59 == 0 {
-					goto l21
-				}
-			}
-		l20:
-			m._rlk_gather_park(v1)
-			mem = m.memory
-		l21:
-			store64(mem, uint32(v0), uint64(i64(6)))
-			goto l1
-		}
-	l19:
-		{
-			t60 := m._holder_needs_others(v1, v7, v4)
-			mem = m.memory
-			if t60 == 0 {
+			if t64 == 0 {
 				goto l22
 			}
 			{
-				t61 := int32(load32(mem, uint64(uint32(v1))+240))
-				v13 = t61
-				t62 := int32(load32(mem, uint64(uint32(v13))+64))
-				if t62 == 0 {
+				t65 := int64(load64(mem, uint32(v1+i32(144))))
+				if uint64(v4) >= uint64(t65) {
 					goto l23
+				}
+				t66 := m._rlk_gather_has_minority(v1)
+				mem = m.memory
+				if t66 == 0 {
+					goto l24
+				}
+				t67 := m._holder_needs_others(v1, v7, v4)
+				mem = m.memory
+				if t67 == 0 {
+					goto l24
+				}
+			}
+		l23:
+			m._rlk_gather_park(v1)
+			mem = m.memory
+		l24:
+			store64(mem, uint32(v0), uint64(i64(6)))
+			goto l1
+		}
+	l22:
+		{
+			t68 := m._holder_needs_others(v1, v7, v4)
+			mem = m.memory
+			if t68 == 0 {
+				goto l25
+			}
+			{
+				t69 := int32(load32(mem, uint64(uint32(v1))+240))
+				v13 = t69
+				t70 := int32(load32(mem, uint64(uint32(v13))+64))
+				if t70 == 0 {
+					goto l26
 				}
 				v11 = v1 + i32(314)
 				v12 = i32(0)
 				v3 = i32(0)
-			l26:
+			l29:
 				{
 					{
 						if i32_shr_u(v7, v3)&i32(1) == 0 {
-							goto l24
+							goto l27
 						}
 						{
-							t63 := int32(mem[uint32(v11+i32(-1))])
-							if t63&i32(4) != 0 {
-								goto l25
+							t71 := int32(mem[uint32(v11+i32(-1))])
+							if t71&i32(4) != 0 {
+								goto l28
 							}
-							t64 := int32(load16(mem, uint32(v11)))
-							if uint32(t64) < uint32(i32(128)) {
-								goto l24
+							t72 := int32(load16(mem, uint32(v11)))
+							if uint32(t72) < uint32(i32(128)) {
+								goto l27
 							}
 						}
-					l25:
-						t65 := int32(load32(mem, uint64(uint32(v13))+60))
-						m._join_node(v1, t65+v12, v4)
+					l28:
+						t73 := int32(load32(mem, uint64(uint32(v13))+60))
+						m._join_node(v1, t73+v12, v4)
 						mem = m.memory
-						t66 := int32(load32(mem, uint64(uint32(v1))+240))
-						v13 = t66
+						t74 := int32(load32(mem, uint64(uint32(v1))+240))
+						v13 = t74
 					}
-				l24:
+				l27:
 					v12 = v12 + i32(2136)
 					v11 = v11 + i32(16)
 					v3 = v3 + i32(1)
-					t67 := int32(load32(mem, uint64(uint32(v13))+64))
-					if uint32(v3) < uint32(t67) {
-						goto l26
+					t75 := int32(load32(mem, uint64(uint32(v13))+64))
+					if uint32(v3) < uint32(t75) {
+						goto l29
 					}
 				}
 			}
-		l23:
-			t68 := int64(load64(mem, uint64(uint32(v2))+8))
-			m._rlk_lock_wake_at(v1, t68)
+		l26:
+			t76 := int64(load64(mem, uint64(uint32(v2))+8))
+			m._rlk_lock_wake_at(v1, t76)
 			mem = m.memory
 			store64(mem, uint32(v0), uint64(i64(0)))
 			goto l1
 		}
-	l22:
+	l25:
 		if v6 == 0 {
-			goto l27
+			goto l30
 		}
 		store64(mem, uint32(v0), uint64(i64(6)))
 		goto l1
-	l27:
+	l30:
 		m._join_all_nodes(v1)
 		mem = m.memory
 		store64(mem, uint32(v0), uint64(i64(0)))
