@@ -418,6 +418,7 @@ void sim_conn_ask(struct sim_conn *conn, struct rlk_request *request,
 	sim_note("client %u asks node %u to %s as %.4s", conn->client->index, conn->node,
 		 sim_op_name(command->op), command->token_len > 0 ? command->token : "nobody");
 	message->request = request;
+	message->run = conn->run;
 	message->looked_us = conn->client->looked_us;
 	sim_command_fill(&message->command, command, conn->client->index);
 	message->command.floor_from_us = floor_us > conn->born_us ? floor_us : conn->born_us;

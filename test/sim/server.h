@@ -246,7 +246,7 @@ struct sim_command {
 	struct sim_part parts[SIM_PARTS_MAX]; /* Else these are named, one after the other. */
 	bool stray;			      /* It came when its connection had ended. */
 	bool shared;			      /* Of a reader. */
-	bool is_stale;	      /* The server has lost data since its connection's login or review. */
+	bool is_stale;	      /* The server has lost data since the login or review before it. */
 	bool supplied;	      /* The program may use the token again. */
 	bool finished, stays; /* As in struct rlk_command. */
 };
