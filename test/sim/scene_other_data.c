@@ -116,3 +116,20 @@ TEST(the_queue_works_beside_other_data_in_its_marker)
 	scene_let_go(holder);
 	ck_assert_uint_lt(scene_until_had_us(waiter), 10 * MS);
 }
+
+/* Only the first node has the waiter's ticket, and it fails without breaking a connection. */
+TEST(a_waiter_polls_if_other_data_leaves_it_a_place_on_only_a_minority)
+{
+	struct sim_lock *holder, *waiter;
+
+	scene_new(3);
+	sim->servers[2].mute = true;
+	scene_enter();
+	holder = scene_holding(scene_lock(alice));
+	sim_plant_data(1, JOB, SIM_LINE, RLK_NEVER);
+	waiter = scene_waiting(scene_lock(bob));
+	sim_run(1 * S);
+	sim_demote(0);
+	scene_let_go(holder);
+	ck_assert_uint_le(scene_until_had_us(waiter), 1 * S);
+}
