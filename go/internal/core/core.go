@@ -24,7 +24,7 @@ func New(v0 Xhost, v1 Xwasi_snapshot_preview1) *Module {
 	m._wasi_snapshot_preview1 = v1
 	m.t0 = make([]any, 223)
 	m.memory = make([]byte, 0x80000)
-	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._read_witness, m._on_handle_closed, m._on_drained, _on_timer, m.fn137, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._prepare_node, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._check_node, m._review_node, m._exchange, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._describe, m._heard, m._on_patience, m._on_node_alarm, m._on_step_over, m._on_tick, m._gone, m._done, m.fn411, fn509, m.fn553, m._on_alarm, m._on_interval, m._heard_remaining, m._on_serve, m.fn616, m._on_answer, m._on_throttle_alarm, m.fn650, m._leave_attempt, m._abandon_attempt, m.fn657, m._free_spawned, m.fn662, m.fn663, m.fn683, m._free_look, m._on_survey_done, m._on_survey_answer, m._on_permits_done, m._on_permits, m._on_lock_done, m._find_permits, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._on_event, m._on_freed, m._on_never_free, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._create_slot, m._park_seat, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_verdict, m._on_scanned, m._on_both, m._on_replication, m._on_run_id, m._on_uptime, m._on_time, m._on_stats, m._on_config, m._on_incarnation, m._on_lookups_answered, m.fn814, m._on_vanished, m._rlk_witness_resolved, m._rlk_target_of, m._on_ready, m.fn820, m._rlk_link_heard_list, m._on_exchanged, m._rlk_witness_ask, m._rlk_witness_hang_up, m._rlk_witness_forget, m._rlk_group_explain, m._rlk_group_warn, m._warn_of_url, m._on_nodes, m._on_written, m._on_role, m._on_read, m._on_retry, m._on_long_reply, m._on_reply, m._target_of, m.fn914, m.fn915, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_status, m._on_closed, m._on_ttl, m.fn962, m._on_type, m._on_found, m.fn981, m.fn987, m._on_pong, m.fn988, m.fn990, m._on_hello, m._on_auth, m._on_select, m._on_first_info, m._on_info, m._on_sections, m.fn999, m._on_tag_shard, m._blame, m._compare, m.fn1033, m.fn1034, m._on_lives, m.fn1052, m.fn1048, m.fn1049, m._on_enrolled, m._finish_by_script, m._on_greeted, m._on_subscribed, m.fn1104, m.fn1097, m.fn1098, m.fn1101, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn1196, m.fn1198, m._on_changed, m._on_peeked, m.fn1211, m.fn1212, m.fn1213, m.fn1215, m.fn1216, m.fn1217, m._strcmp, m.fn1281, m.fn1312, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
+	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._read_witness, m._on_handle_closed, m._on_drained, _on_timer, m.fn137, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._prepare_node, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._check_node, m._review_node, m._exchange, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._describe, m._heard, m._on_patience, m._on_node_alarm, m._on_step_over, m._on_tick, m._gone, m._done, m.fn411, fn509, m.fn554, m._on_alarm, m._on_interval, m._heard_remaining, m._on_serve, m.fn617, m._on_answer, m._on_throttle_alarm, m.fn651, m._leave_attempt, m._abandon_attempt, m.fn658, m._free_spawned, m.fn663, m.fn664, m.fn684, m._free_look, m._on_survey_done, m._on_survey_answer, m._on_permits_done, m._on_permits, m._on_lock_done, m._find_permits, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._on_event, m._on_freed, m._on_never_free, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._create_slot, m._park_seat, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_verdict, m._on_scanned, m._on_both, m._on_replication, m._on_run_id, m._on_uptime, m._on_time, m._on_stats, m._on_config, m._on_incarnation, m._on_lookups_answered, m.fn815, m._on_vanished, m._rlk_witness_resolved, m._rlk_target_of, m._on_ready, m.fn821, m._rlk_link_heard_list, m._on_exchanged, m._rlk_witness_ask, m._rlk_witness_hang_up, m._rlk_witness_forget, m._rlk_group_explain, m._rlk_group_warn, m._warn_of_url, m._on_nodes, m._on_written, m._on_role, m._on_read, m._on_retry, m._on_long_reply, m._on_reply, m._target_of, m.fn915, m.fn916, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_status, m._on_closed, m._on_ttl, m.fn963, m._on_type, m._on_found, m.fn982, m.fn988, m._on_pong, m.fn989, m.fn991, m._on_hello, m._on_auth, m._on_select, m._on_first_info, m._on_info, m._on_sections, m.fn1000, m._on_tag_shard, m._blame, m._compare, m.fn1034, m.fn1035, m._on_lives, m.fn1053, m.fn1049, m.fn1050, m._on_enrolled, m._finish_by_script, m._on_greeted, m._on_subscribed, m.fn1105, m.fn1098, m.fn1099, m.fn1102, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn1197, m.fn1199, m._on_changed, m._on_peeked, m.fn1212, m.fn1213, m.fn1214, m.fn1216, m.fn1217, m.fn1218, m._strcmp, m.fn1282, m.fn1313, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
 	table_init(m.t0, m.elements[0], i32(1), 0, len(m.elements[0]))
 	m.elements[0] = nil
 	memory_init(m.memory, data0, uint32(i32(1024)), 0, len(data0))
@@ -52204,205 +52204,301 @@ func (m *Module) _rlk_node_subscribed(v0 int32) {
 	}
 }
 func (m *Module) _rlk_node_queue_rank(v0 int32) int32 {
-	var v1, v2, v3, v4, v5, v6, v7, v8, v9, v10, v11, v12, v13, v14 int32
-	var v15, v16 int64
+	var v1 int32
 	t0 := m.___stack_pointer
-	v1 = t0 - i32(256)
+	v1 = t0 - i32(16)
 	m.___stack_pointer = v1
+	t1 := m._rank_of(v0, v1+i32(15))
+	v0 = t1
+	m.___stack_pointer = v1 + i32(16)
+	return v0
+}
+func (m *Module) _rank_of(v0, v1 int32) int32 {
+	var v2, v3, v4, v5, v6, v7, v8 int32
+	var v9 int64
+	var v10, v11, v12, v13, v14, v15 int32
+	var v16 int64
+	t0 := m.___stack_pointer
+	v2 = t0 - i32(256)
+	m.___stack_pointer = v2
 	mem := m.memory
 	{
-		{
-			t1 := int32(load32(mem, uint64(uint32(v0))+240))
-			t2 := int32(load32(mem, uint64(uint32(t1))+64))
-			v2 = t2
-			if v2 != 0 {
-				goto l0
-			}
-			v3 = i32(0)
-			goto l1
+		t1 := int32(load32(mem, uint64(uint32(v0))+240))
+		v3 = t1
+		t2 := int32(load32(mem, uint64(uint32(v3))+64))
+		v4 = t2
+		if v4 != 0 {
+			goto l0
 		}
-	l0:
-		v4 = v2 & i32(1)
-		if v2 != i32(1) {
-			goto l2
-		}
-		v2 = i32(0)
 		v5 = i32(0)
-		goto l3
-	l2:
-		v3 = v0 + i32(330)
-		v6 = v2 & i32(-2)
-		v2 = i32(0)
-		v5 = i32(0)
-	l6:
-		{
-			{
-				t3 := int32(mem[uint32(v3+i32(-18))])
-				if t3 != i32(2) {
-					goto l4
-				}
-				t4 := int64(load16(mem, uint32(v3+i32(-16))))
-				store64(mem, uint32(v1+v2<<3), uint64(t4))
-				v2 = v2 + i32(1)
-			}
-		l4:
-			{
-				t5 := int32(mem[uint32(v3+i32(-2))])
-				if t5 != i32(2) {
-					goto l5
-				}
-				t6 := int64(load16(mem, uint32(v3)))
-				store64(mem, uint32(v1+v2<<3), uint64(t6))
-				v2 = v2 + i32(1)
-			}
-		l5:
-			v3 = v3 + i32(32)
-			t7 := v6
-			v5 = v5 + i32(2)
-			if t7 != v5 {
-				goto l6
-			}
-		}
-	l3:
-		{
-			if v4 == 0 {
-				goto l7
-			}
-			v3 = v0 + v5<<4
-			t8 := int32(mem[uint32(v3+i32(312))])
-			if t8 != i32(2) {
-				goto l7
-			}
-			t9 := int64(load16(mem, uint32(v3+i32(314))))
-			store64(mem, uint32(v1+v2<<3), uint64(t9))
-			v2 = v2 + i32(1)
-		}
-	l7:
-		if v2 != 0 {
-			goto l8
-		}
-		v3 = i32(0)
+		v6 = i32(0)
 		goto l1
-	l8:
-		v0 = i32(1)
-		v7 = int32(uint32(v2+i32(1)) >> 1)
+	}
+l0:
+	v7 = v0 + i32(314)
+	v6 = i32(0)
+	v5 = i32(0)
+	v8 = i32(0)
+l3:
+	{
 		{
-			if v2 == i32(1) {
-				goto l9
+			t3 := int32(mem[uint32(v7+i32(-2))])
+			if t3 != i32(2) {
+				goto l2
 			}
-			v4 = i32(-1)
-			v3 = v2 + i32(-1)
-			v8 = v3 & i32(1)
-			if v2 == i32(2) {
-				goto l10
-			}
-			v9 = v3 & i32(-2)
-			v10 = v1 + i32(16)
-			v11 = i32(0)
-			v12 = v1
-			v13 = i32(-2)
-			v0 = i32(1)
-		l15:
-			{
-				t10 := v1
-				v14 = v0 << 3
-				t11 := int64(load64(mem, uint32(t10+v14)))
-				v15 = t11
-				v2 = v4
-				v3 = v12
-			l12:
-				{
-					t12 := int64(load64(mem, uint32(v3)))
-					t13 := v15
-					v16 = t12
-					if uint64(t13) >= uint64(v16) {
-						goto l11
-					}
-					store64(mem, uint32(v3), uint64(v15))
-					store64(mem, uint32(v3+i32(8)), uint64(v16))
-					v3 = v3 + i32(-8)
-					v5 = v2 + i32(1)
-					var p14 int32
-					if uint32(v5) >= uint32(v2) {
-						p14 = 1
-					}
-					v6 = p14
-					v2 = v5
-					if v6 != 0 {
-						goto l12
-					}
-				}
-			l11:
-				t15 := int64(load64(mem, uint32(v14+v1+i32(8))))
-				v15 = t15
-				v2 = v13
-				v3 = v10
-			l14:
-				{
-					t16 := v15
-					v5 = v3 + i32(-8)
-					t17 := int64(load64(mem, uint32(v5)))
-					v16 = t17
-					if uint64(t16) >= uint64(v16) {
-						goto l13
-					}
-					store64(mem, uint32(v5), uint64(v15))
-					store64(mem, uint32(v3), uint64(v16))
-					v3 = v2 + i32(1)
-					var p18 int32
-					if uint32(v3) >= uint32(v2) {
-						p18 = 1
-					}
-					v6 = p18
-					v2 = v3
-					v3 = v5
-					if v6 != 0 {
-						goto l14
-					}
-				}
-			l13:
-				v13 = v13 + i32(-2)
-				v10 = v10 + i32(16)
-				v4 = v4 + i32(-2)
-				v12 = v12 + i32(16)
-				v0 = v0 + i32(2)
-				v11 = v11 + i32(2)
-				if v11 != v9 {
-					goto l15
-				}
-			}
-		l10:
-			if v8 == 0 {
-				goto l9
-			}
-			v2 = v1 + v0<<3
-			v3 = v2 + i32(-8)
-			t19 := int64(load64(mem, uint32(v2)))
-			v15 = t19
-		l16:
-			{
-				t20 := int64(load64(mem, uint32(v3)))
-				t21 := v15
-				v16 = t20
-				if uint64(t21) >= uint64(v16) {
-					goto l9
-				}
-				store64(mem, uint32(v3), uint64(v15))
-				store64(mem, uint32(v3+i32(8)), uint64(v16))
-				v3 = v3 + i32(-8)
-				v0 = v0 + i32(-1)
-				if v0 != 0 {
-					goto l16
-				}
-			}
+			t4 := int64(load16(mem, uint32(v7)))
+			store64(mem, uint32(v2+v5<<3), uint64(t4))
+			v5 = v5 + i32(1)
+			t5 := int32(mem[uint32(v7+i32(-1))])
+			v6 = i32_shl(int32(uint32(t5)>>2)&i32(1), v8) | v6
 		}
-	l9:
-		t22 := int32(load32(mem, uint32(v7<<3+v1+i32(-8))))
-		v3 = t22
+	l2:
+		v7 = v7 + i32(16)
+		t6 := v4
+		v8 = v8 + i32(1)
+		if t6 != v8 {
+			goto l3
+		}
 	}
 l1:
-	m.___stack_pointer = v1 + i32(256)
-	return v3
+	v7 = i32(1)
+	{
+		v8 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
+		v8 = int32(uint32(v8)>>2)&i32(0x33333333) + v8&i32(0x33333333)
+		if uint32(int32(uint32((int32(uint32(v8)>>4)+v8)&i32(252645135)*i32(16843009))>>23)&i32(510)) > uint32(v5) {
+			goto l4
+		}
+		if v6 != 0 {
+			goto l5
+		}
+		v7 = i32(0)
+		goto l4
+	l5:
+		t7 := int32(load32(mem, uint64(uint32(v3))+4))
+		t8 := int32(load32(mem, uint32(v3)))
+		t9 := int32(load32(mem, uint32(t8)))
+		t10 := m.t0[uint(t9)].(func(int32) int64)(t7)
+		mem = m.memory
+		v9 = t10
+		{
+			{
+				t11 := int32(load32(mem, uint64(uint32(v3))+64))
+				v10 = t11
+				if v10 != 0 {
+					goto l6
+				}
+				v3 = i32(0)
+				goto l7
+			}
+		l6:
+			t12 := int32(load32(mem, uint64(uint32(v3))+60))
+			v7 = t12 + i32(232)
+			v8 = i32(0)
+			v3 = i32(0)
+		l9:
+			{
+				v4 = i32(0)
+				{
+					t13 := int32(load32(mem, uint32(v7+i32(-224))))
+					if t13 != i32(2) {
+						goto l8
+					}
+					v4 = i32(0)
+					t14 := int32(mem[uint32(v7+i32(-219))])
+					if t14 != 0 {
+						goto l8
+					}
+					v4 = i32(0)
+					t15 := int32(mem[uint32(v7+i32(-217))])
+					if t15 != 0 {
+						goto l8
+					}
+					v4 = i32(0)
+					t16 := int32(load32(mem, uint32(v7)))
+					if t16 != i32(2) {
+						goto l8
+					}
+					v4 = i32(0)
+					t17 := int64(load64(mem, uint32(v7+i32(16))))
+					if uint64(t17) > uint64(v9) {
+						goto l8
+					}
+					t18 := int64(load64(mem, uint32(v7+i32(-168))))
+					var p19 int32
+					if uint64(t18) <= uint64(v9) {
+						p19 = 1
+					}
+					v4 = p19
+				}
+			l8:
+				v7 = v7 + i32(2136)
+				v3 = i32_shl(v4, v8) | v3
+				t20 := v10
+				v8 = v8 + i32(1)
+				if t20 != v8 {
+					goto l9
+				}
+			}
+		}
+	l7:
+		v7 = i32(1)
+		t21 := int32(load32(mem, uint32(v0+i32(292))))
+		v6 = v3 & (v6 ^ i32(-1))
+		v8 = t21 & v6
+		v8 = v8 - int32(uint32(v8)>>1)&i32(0x55555555)
+		v8 = int32(uint32(v8)>>2)&i32(0x33333333) + v8&i32(0x33333333)
+		t22 := int32(mem[uint32(v0+i32(300))])
+		if uint32(int32(uint32((int32(uint32(v8)>>4)+v8)&i32(252645135)*i32(16843009))>>24)) < uint32(t22) {
+			goto l4
+		}
+		{
+			t23 := int32(load32(mem, uint32(v0+i32(296))))
+			v7 = t23
+			if v7 != 0 {
+				goto l10
+			}
+			v7 = i32(0)
+			goto l4
+		}
+	l10:
+		v7 = v7 & v6
+		v7 = v7 - int32(uint32(v7)>>1)&i32(0x55555555)
+		v7 = int32(uint32(v7)>>2)&i32(0x33333333) + v7&i32(0x33333333)
+		t24 := int32(mem[uint32(v0+i32(301))])
+		var p25 int32
+		if uint32(int32(uint32((int32(uint32(v7)>>4)+v7)&i32(252645135)*i32(16843009))>>24)) < uint32(t24) {
+			p25 = 1
+		}
+		v7 = p25
+	}
+l4:
+	mem[uint32(v1)] = byte(v7)
+	{
+		if v5 != 0 {
+			goto l11
+		}
+		v7 = i32(0)
+		goto l12
+	l11:
+		v4 = i32(1)
+		v11 = int32(uint32(v5+i32(1)) >> 1)
+		{
+			if v5 == i32(1) {
+				goto l13
+			}
+			v3 = i32(-1)
+			v7 = v5 + i32(-1)
+			v12 = v7 & i32(1)
+			if v5 == i32(2) {
+				goto l14
+			}
+			v13 = v7 & i32(-2)
+			v10 = v2 + i32(16)
+			v14 = i32(0)
+			v0 = v2
+			v1 = i32(-2)
+			v4 = i32(1)
+		l19:
+			{
+				t26 := v2
+				v15 = v4 << 3
+				t27 := int64(load64(mem, uint32(t26+v15)))
+				v9 = t27
+				v8 = v3
+				v7 = v0
+			l16:
+				{
+					t28 := int64(load64(mem, uint32(v7)))
+					t29 := v9
+					v16 = t28
+					if uint64(t29) >= uint64(v16) {
+						goto l15
+					}
+					store64(mem, uint32(v7), uint64(v9))
+					store64(mem, uint32(v7+i32(8)), uint64(v16))
+					v7 = v7 + i32(-8)
+					v5 = v8 + i32(1)
+					var p30 int32
+					if uint32(v5) >= uint32(v8) {
+						p30 = 1
+					}
+					v6 = p30
+					v8 = v5
+					if v6 != 0 {
+						goto l16
+					}
+				}
+			l15:
+				t31 := int64(load64(mem, uint32(v15+v2+i32(8))))
+				v9 = t31
+				v8 = v1
+				v7 = v10
+			l18:
+				{
+					t32 := v9
+					v5 = v7 + i32(-8)
+					t33 := int64(load64(mem, uint32(v5)))
+					v16 = t33
+					if uint64(t32) >= uint64(v16) {
+						goto l17
+					}
+					store64(mem, uint32(v5), uint64(v9))
+					store64(mem, uint32(v7), uint64(v16))
+					v7 = v8 + i32(1)
+					var p34 int32
+					if uint32(v7) >= uint32(v8) {
+						p34 = 1
+					}
+					v6 = p34
+					v8 = v7
+					v7 = v5
+					if v6 != 0 {
+						goto l18
+					}
+				}
+			l17:
+				v1 = v1 + i32(-2)
+				v10 = v10 + i32(16)
+				v3 = v3 + i32(-2)
+				v0 = v0 + i32(16)
+				v4 = v4 + i32(2)
+				v14 = v14 + i32(2)
+				if v14 != v13 {
+					goto l19
+				}
+			}
+		l14:
+			if v12 == 0 {
+				goto l13
+			}
+			v8 = v2 + v4<<3
+			v7 = v8 + i32(-8)
+			t35 := int64(load64(mem, uint32(v8)))
+			v9 = t35
+		l20:
+			{
+				t36 := int64(load64(mem, uint32(v7)))
+				t37 := v9
+				v16 = t36
+				if uint64(t37) >= uint64(v16) {
+					goto l13
+				}
+				store64(mem, uint32(v7), uint64(v9))
+				store64(mem, uint32(v7+i32(8)), uint64(v16))
+				v7 = v7 + i32(-8)
+				v4 = v4 + i32(-1)
+				if v4 != 0 {
+					goto l20
+				}
+			}
+		}
+	l13:
+		t38 := int32(load32(mem, uint32(v11<<3+v2+i32(-8))))
+		v7 = t38
+	}
+l12:
+	m.___stack_pointer = v2 + i32(256)
+	return v7
 }
 func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 	var v5, v6 int32
@@ -52413,7 +52509,6 @@ func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 	var v12 int64
 	var v13, v14, v15, v16, v17, v18, v19, v20 int32
 	var v21, v22 int64
-	var v23, v24 int32
 	t0 := m.___stack_pointer
 	v5 = t0 - i32(528)
 	m.___stack_pointer = v5
@@ -52927,335 +53022,185 @@ func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 		}
 	l28:
 		t85 := int64(load32(mem, uint64(uint32(v11))+8))
-		v21 = t85 * i64(1000)
+		v9 = t85 * i64(1000)
 		t86 := m._rlk_gather_parked_until_us(v1)
 		mem = m.memory
-		v22 = t86
+		v21 = t86
+		t87 := m._rank_of(v1, v5+i32(272))
+		mem = m.memory
+		v3 = t87
+		t88 := int32(load32(mem, uint64(uint32(v1))+240))
+		v4 = t88
+		t89 := int64(load32(mem, uint32(v4+i32(32))))
+		v22 = t89
+		t90 := int32(mem[uint64(uint32(v5))+272])
+		v0 = t90
 		{
-			t87 := int32(load32(mem, uint64(uint32(v1))+240))
-			v13 = t87
-			t88 := int32(load32(mem, uint64(uint32(v13))+64))
-			v0 = t88
-			if v0 == 0 {
+			if uint32(v3) > uint32(i32(127)) {
 				goto l37
 			}
-			v3 = v1 + i32(314)
-			v4 = i32(0)
-			v6 = i32(0)
-		l39:
-			{
-				t89 := int32(mem[uint32(v3+i32(-2))])
-				if t89 != i32(2) {
-					goto l38
-				}
-				t90 := int64(load16(mem, uint32(v3)))
-				store64(mem, uint32(v5+i32(272)+v6<<3), uint64(t90))
-				v6 = v6 + i32(1)
-				t91 := int32(mem[uint32(v3+i32(-1))])
-				v4 = v4 + int32(uint32(t91)>>2)&i32(1)
+			v7 = i64(-1)
+			if v0&i32(255) == 0 {
+				goto l38
 			}
-		l38:
-			v3 = v3 + i32(16)
-			v0 = v0 + i32(-1)
-			if v0 != 0 {
-				goto l39
-			}
-			v14 = v4 << 1
+		l37:
 			{
-				if v6 != 0 {
+				{
+					if v0&i32(255) == 0 {
+						goto l39
+					}
+					v7 = v22 * i64(1000)
+					t91 := v7
+					v22 = v7 * int64(uint32(v3+i32(1)))
+					p92 := i64(600000)
+					if uint64(v22) < uint64(i64(600000)) {
+						p92 = v22
+					}
+					v22 = p92
+					p93 := v22
+					if uint64(v7) > uint64(v22) {
+						p93 = t91
+					}
+					v7 = p93
 					goto l40
 				}
-				v3 = i32(0)
-				goto l41
-			l40:
-				v23 = int32(uint32(v6+i32(1)) >> 1)
-				{
-					if v6 == i32(1) {
-						goto l42
-					}
-					v16 = i32(-1)
-					v8 = i32(1)
-					v3 = v6 + i32(-1)
-					v24 = v3 & i32(1)
-					if v6 == i32(2) {
-						goto l43
-					}
-					v11 = v3 & i32(-2)
-					v18 = v5 + i32(272) + i32(16)
-					v20 = i32(0)
-					v19 = v5 + i32(272)
-					v17 = i32(-2)
-					v8 = i32(1)
-				l48:
-					{
-						t92 := v5 + i32(272)
-						v15 = v8 << 3
-						t93 := int64(load64(mem, uint32(t92+v15)))
-						v7 = t93
-						v0 = v16
-						v3 = v19
-					l45:
-						{
-							t94 := int64(load64(mem, uint32(v3)))
-							t95 := v7
-							v9 = t94
-							if uint64(t95) >= uint64(v9) {
-								goto l44
-							}
-							store64(mem, uint32(v3), uint64(v7))
-							store64(mem, uint32(v3+i32(8)), uint64(v9))
-							v3 = v3 + i32(-8)
-							v4 = v0 + i32(1)
-							var p96 int32
-							if uint32(v4) >= uint32(v0) {
-								p96 = 1
-							}
-							v2 = p96
-							v0 = v4
-							if v2 != 0 {
-								goto l45
-							}
-						}
-					l44:
-						t97 := int64(load64(mem, uint32(v15+(v5+i32(272))+i32(8))))
-						v7 = t97
-						v0 = v17
-						v3 = v18
-					l47:
-						{
-							t98 := v7
-							v4 = v3 + i32(-8)
-							t99 := int64(load64(mem, uint32(v4)))
-							v9 = t99
-							if uint64(t98) >= uint64(v9) {
-								goto l46
-							}
-							store64(mem, uint32(v4), uint64(v7))
-							store64(mem, uint32(v3), uint64(v9))
-							v3 = v0 + i32(1)
-							var p100 int32
-							if uint32(v3) >= uint32(v0) {
-								p100 = 1
-							}
-							v2 = p100
-							v0 = v3
-							v3 = v4
-							if v2 != 0 {
-								goto l47
-							}
-						}
-					l46:
-						v17 = v17 + i32(-2)
-						v18 = v18 + i32(16)
-						v16 = v16 + i32(-2)
-						v19 = v19 + i32(16)
-						v8 = v8 + i32(2)
-						v20 = v20 + i32(2)
-						if v20 != v11 {
-							goto l48
-						}
-					}
-				l43:
-					if v24 == 0 {
-						goto l42
-					}
-					v0 = v5 + i32(272) + v8<<3
-					v3 = v0 + i32(-8)
-					t101 := int64(load64(mem, uint32(v0)))
-					v7 = t101
-				l49:
-					{
-						t102 := int64(load64(mem, uint32(v3)))
-						t103 := v7
-						v9 = t102
-						if uint64(t103) >= uint64(v9) {
-							goto l42
-						}
-						store64(mem, uint32(v3), uint64(v7))
-						store64(mem, uint32(v3+i32(8)), uint64(v9))
-						v3 = v3 + i32(-8)
-						v8 = v8 + i32(-1)
-						if v8 != 0 {
-							goto l49
-						}
-					}
-				}
-			l42:
-				t104 := int32(load32(mem, uint32(v23<<3+(v5+i32(272))+i32(-8))))
-				v3 = t104
-			}
-		l41:
-			t105 := int64(load32(mem, uint32(v13+i32(32))))
-			v9 = t105
-			if uint32(v14) > uint32(v6) {
-				goto l50
-			}
-			v7 = i64(-1)
-			if uint32(v3) <= uint32(i32(127)) {
-				goto l51
-			}
-		l50:
-			{
-				{
-					if uint32(v14) <= uint32(v6) {
-						goto l52
-					}
-					v7 = v9 * i64(1000)
-					t106 := v7
-					v9 = v7 * int64(uint32(v3+i32(1)))
-					p107 := i64(600000)
-					if uint64(v9) < uint64(i64(600000)) {
-						p107 = v9
-					}
-					v9 = p107
-					p108 := v9
-					if uint64(v7) > uint64(v9) {
-						p108 = t106
-					}
-					v7 = p108
-					goto l53
-				}
-			l52:
-				t109 := m._rlk_gather_crowd(v1)
+			l39:
+				t94 := m._rlk_gather_crowd(v1)
 				mem = m.memory
-				v7 = int64(uint32(int32(uint32(t109)>>7)+i32(1))) * i64(600000)
-				t110 := int32(load32(mem, uint64(uint32(v1))+240))
-				v13 = t110
+				v7 = int64(uint32(int32(uint32(t94)>>7)+i32(1))) * i64(600000)
+				t95 := int32(load32(mem, uint64(uint32(v1))+240))
+				v4 = t95
 			}
-		l53:
-			t111 := m._rlk_random(v13 + i32(1488))
+		l40:
+			t96 := m._rlk_random(v4 + i32(1488))
 			mem = m.memory
 			v7 = int64(uint64(v7) >> 1)
-			t112 := int64(uint64(t111) % uint64(v7+i64(1)))
-			v7 = t112 + v7
-			goto l51
+			t97 := int64(uint64(t96) % uint64(v7+i64(1)))
+			v7 = t97 + v7
 		}
-	l37:
-		v7 = i64(-1)
-		v3 = i32(0)
-	l51:
-		t113 := int64(uint64(int64(uint32(v3))*i64(600000)) / uint64(uint32(v3+i32(23))))
-		t114 := v22
-		t115 := v10
-		t116 := v7
-		v9 = v12 + t113
-		p117 := v9
-		if uint64(v9) < uint64(v12) {
-			p117 = i64(-1)
+	l38:
+		t98 := int64(uint64(int64(uint32(v3))*i64(600000)) / uint64(uint32(v3+i32(23))))
+		t99 := v21
+		t100 := v10
+		t101 := v7
+		v22 = v12 + t98
+		p102 := v22
+		if uint64(v22) < uint64(v12) {
+			p102 = i64(-1)
 		}
-		v9 = p117
-		p118 := v9
+		v12 = p102
+		p103 := v12
+		if uint64(v7) < uint64(v12) {
+			p103 = t101
+		}
+		v7 = p103
+		p104 := v9
 		if uint64(v7) < uint64(v9) {
-			p118 = t116
+			p104 = v7
 		}
-		v7 = p118
-		p119 := v21
-		if uint64(v7) < uint64(v21) {
-			p119 = v7
-		}
-		v7 = t115 + p119
-		p120 := v7
+		v7 = t100 + p104
+		p105 := v7
 		if uint64(v7) < uint64(v10) {
-			p120 = i64(-1)
+			p105 = i64(-1)
 		}
-		v7 = p120
-		p121 := v7
-		if uint64(v22) < uint64(v7) {
-			p121 = t114
+		v7 = p105
+		p106 := v7
+		if uint64(v21) < uint64(v7) {
+			p106 = t99
 		}
-		v7 = p121
+		v7 = p106
 		v3 = i32(0)
 		{
-			t122 := int32(load32(mem, uint32(v1+i32(168))))
-			if t122 == 0 {
-				goto l54
+			t107 := int32(load32(mem, uint32(v1+i32(168))))
+			if t107 == 0 {
+				goto l41
 			}
-			t123 := int32(load32(mem, uint64(uint32(v1))+240))
-			v0 = t123
-			t124 := int32(load32(mem, uint64(uint32(v0))+4))
-			t125 := int32(load32(mem, uint32(v0)))
-			t126 := int32(load32(mem, uint32(t125)))
-			t127 := m.t0[uint(t126)].(func(int32) int64)(t124)
+			t108 := int32(load32(mem, uint64(uint32(v1))+240))
+			v0 = t108
+			t109 := int32(load32(mem, uint64(uint32(v0))+4))
+			t110 := int32(load32(mem, uint32(v0)))
+			t111 := int32(load32(mem, uint32(t110)))
+			t112 := m.t0[uint(t111)].(func(int32) int64)(t109)
 			mem = m.memory
-			v9 = t127
-			t128 := int64(load64(mem, uint64(uint32(v1))+256))
-			v12 = t128
-			t129 := int64(mem[uint32(v1+i32(185))])
-			v10 = v12 + i64_shl(i64(10000), t129)
-			p130 := v10
+			v9 = t112
+			t113 := int64(load64(mem, uint64(uint32(v1))+256))
+			v12 = t113
+			t114 := int64(mem[uint32(v1+i32(185))])
+			v10 = v12 + i64_shl(i64(10000), t114)
+			p115 := v10
 			if uint64(v10) < uint64(v12) {
-				p130 = i64(-1)
+				p115 = i64(-1)
 			}
-			v12 = p130
-			t131 := v12
+			v12 = p115
+			t116 := v12
 			v10 = v9 + i64(10000)
-			p132 := v10
+			p117 := v10
 			if uint64(v10) < uint64(v9) {
-				p132 = i64(-1)
+				p117 = i64(-1)
 			}
-			v9 = p132
-			p133 := v9
+			v9 = p117
+			p118 := v9
 			if uint64(v12) > uint64(v9) {
-				p133 = t131
+				p118 = t116
 			}
-			if uint64(p133) >= uint64(v7) {
-				goto l54
+			if uint64(p118) >= uint64(v7) {
+				goto l41
 			}
-			t134 := int32(load32(mem, uint64(uint32(v1))+240))
-			v3 = t134
-			t135 := int32(load32(mem, uint64(uint32(v3))+4))
-			t136 := int32(load32(mem, uint32(v3)))
-			t137 := int32(load32(mem, uint32(t136)))
-			t138 := m.t0[uint(t137)].(func(int32) int64)(t135)
+			t119 := int32(load32(mem, uint64(uint32(v1))+240))
+			v3 = t119
+			t120 := int32(load32(mem, uint64(uint32(v3))+4))
+			t121 := int32(load32(mem, uint32(v3)))
+			t122 := int32(load32(mem, uint32(t121)))
+			t123 := m.t0[uint(t122)].(func(int32) int64)(t120)
 			mem = m.memory
-			v7 = t138
-			t139 := int64(load64(mem, uint64(uint32(v1))+256))
-			v9 = t139
-			t140 := int64(mem[uint64(uint32(v1))+185])
-			v12 = v9 + i64_shl(i64(10000), t140)
-			p141 := v12
+			v7 = t123
+			t124 := int64(load64(mem, uint64(uint32(v1))+256))
+			v9 = t124
+			t125 := int64(mem[uint64(uint32(v1))+185])
+			v12 = v9 + i64_shl(i64(10000), t125)
+			p126 := v12
 			if uint64(v12) < uint64(v9) {
-				p141 = i64(-1)
+				p126 = i64(-1)
 			}
-			v9 = p141
-			t142 := v9
+			v9 = p126
+			t127 := v9
 			v12 = v7 + i64(10000)
-			p143 := v12
+			p128 := v12
 			if uint64(v12) < uint64(v7) {
-				p143 = i64(-1)
+				p128 = i64(-1)
 			}
-			v7 = p143
-			p144 := v7
+			v7 = p128
+			p129 := v7
 			if uint64(v9) > uint64(v7) {
-				p144 = t142
+				p129 = t127
 			}
-			v7 = p144
+			v7 = p129
 			v3 = i32(1)
 		}
-	l54:
+	l41:
 		{
-			t145 := int64(load64(mem, uint32(v1+i32(56))))
-			v9 = t145
-			t146 := int64(load64(mem, uint32(v1+i32(264))))
-			if v9 == t146 {
-				goto l55
+			t130 := int64(load64(mem, uint32(v1+i32(56))))
+			v9 = t130
+			t131 := int64(load64(mem, uint32(v1+i32(264))))
+			if v9 == t131 {
+				goto l42
 			}
 			if uint64(v7) >= uint64(v9) {
 				goto l0
 			}
 		}
-	l55:
+	l42:
 		v0 = v1 + i32(185)
-		t147 := int32(mem[uint32(v0)])
-		t148 := v0
-		v0 = t147
-		t149 := v0
-		t150 := v3
-		var p151 int32
+		t132 := int32(mem[uint32(v0)])
+		t133 := v0
+		v0 = t132
+		t134 := v0
+		t135 := v3
+		var p136 int32
 		if uint32(v0) < uint32(i32(7)) {
-			p151 = 1
+			p136 = 1
 		}
-		mem[uint32(t148)] = byte(t149 + t150&p151)
+		mem[uint32(t133)] = byte(t134 + t135&p136)
 		m._rlk_lock_wake_at(v1, v7)
 	}
 l0:
@@ -55408,7 +55353,7 @@ l1:
 func (m *Module) _rlk_notices_init(v0 int32) {
 	store32(m.memory, uint32(v0+i32(1704)), uint32(i32(64)))
 }
-func (m *Module) fn553(v0 int32, v1 int64) {
+func (m *Module) fn554(v0 int32, v1 int64) {
 	var v2 int32
 	var v3, v4 int64
 	var v5 int32
@@ -56955,7 +56900,7 @@ func (m *Module) _rlk_probe_waits(v0 int32) int32 {
 				goto l3
 			}
 		l2:
-			t26 := m.fn571(v0+i32(256), v2)
+			t26 := m.fn572(v0+i32(256), v2)
 			mem = m.memory
 			if t26 != 0 {
 				goto l1
@@ -57006,7 +56951,7 @@ l1:
 l4:
 	return v2
 }
-func (m *Module) fn571(v0, v1 int32) int32 {
+func (m *Module) fn572(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	t0 := int32(mem[uint32(v0+i32(45))])
@@ -58244,7 +58189,7 @@ func (m *Module) _rlk_retries_repeat(v0, v1, v2 int32, v3 int64) int32 {
 					{
 						t26 := int32(load32(mem, uint64(uint32(v0))+288))
 						if t26 != 0 {
-							t32 := m.fn585(v15, v16)
+							t32 := m.fn586(v15, v16)
 							mem = m.memory
 							v16 = t32
 							v11 = v16 ^ i32(1)
@@ -58568,7 +58513,7 @@ l8:
 	}
 	return i32(0)
 }
-func (m *Module) fn585(v0, v1 int32) int32 {
+func (m *Module) fn586(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	t0 := int32(mem[uint32(v0+i32(45))])
@@ -58793,7 +58738,7 @@ func (m *Module) _rlk_retries_break_tie(v0 int32) int32 {
 				goto l0
 			}
 		l1:
-			t10 := m.fn585(v0+i32(256), v2)
+			t10 := m.fn586(v0+i32(256), v2)
 			mem = m.memory
 			if t10 == 0 {
 				goto l0
@@ -59232,7 +59177,7 @@ func (m *Module) _rlk_retries_came_too_soon(v0 int32) int32 {
 			return p20
 		}
 	l4:
-		t21 := m.fn585(v0+i32(256), v3)
+		t21 := m.fn586(v0+i32(256), v3)
 		v1 = t21
 	}
 l0:
@@ -61547,7 +61492,7 @@ func (m *Module) _rlk_slots_init(v0, v1, v2, v3 int32) {
 	store32(mem, uint32(v0+i32(12)), uint32(v1))
 	store32(mem, uint64(uint32(v0))+8, uint32(v0))
 }
-func (m *Module) fn616(v0 int32, v1 int64) {
+func (m *Module) fn617(v0 int32, v1 int64) {
 	var v2, v3 int32
 	var v4 int64
 	var v5 int32
@@ -62913,7 +62858,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 				mem = m.memory
 				goto l76
 			case 4:
-				m.fn636(v0, v1)
+				m.fn637(v0, v1)
 				mem = m.memory
 				goto l16
 			case 5:
@@ -62936,7 +62881,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 				mem = m.memory
 				goto l16
 			case 9:
-				m.fn641(v0, v1)
+				m.fn642(v0, v1)
 				mem = m.memory
 				goto l16
 			case 10:
@@ -64193,7 +64138,7 @@ l5:
 l4:
 	m.___stack_pointer = v2 + i32(16)
 }
-func (m *Module) fn636(v0, v1 int32) {
+func (m *Module) fn637(v0, v1 int32) {
 	var v2, v3 int32
 	var v4, v5 int64
 	var v6, v7, v8 int32
@@ -64930,7 +64875,7 @@ l1:
 		}
 	}
 }
-func (m *Module) fn641(v0, v1 int32) {
+func (m *Module) fn642(v0, v1 int32) {
 	var v2, v3 int32
 	mem := m.memory
 	store64(mem, uint64(uint32(v1))+232, uint64(i64(0)))
@@ -65321,7 +65266,7 @@ l0:
 func (m *Module) _rlk_lock_set_alarm(v0 int32) {
 	store32(m.memory, uint32(v0+i32(72)), uint32(i32(72)))
 }
-func (m *Module) fn650(v0 int32, v1 int64) {
+func (m *Module) fn651(v0 int32, v1 int64) {
 	var v2, v3, v4 int32
 	var v5 int64
 	var v6 int32
@@ -65815,7 +65760,7 @@ l0:
 	}
 	m._rlk_timer_set(t15, t16, p17)
 }
-func (m *Module) fn657(v0 int32, v1 int64) {
+func (m *Module) fn658(v0 int32, v1 int64) {
 	var v2, v3 int32
 	var v4, v5 int64
 	var v6, v7, v8, v9, v10 int32
@@ -66194,7 +66139,7 @@ func (m *Module) _rlk_surveys_close(v0 int32) {
 		}
 	}
 }
-func (m *Module) fn662(v0, v1, v2 int32) {
+func (m *Module) fn663(v0, v1, v2 int32) {
 	var v3 int32
 	mem := m.memory
 	{
@@ -66239,7 +66184,7 @@ func (m *Module) fn662(v0, v1, v2 int32) {
 		store64(mem, uint64(uint32(v2))+64, uint64(t12))
 	}
 }
-func (m *Module) fn663(v0, v1, v2, v3 int32) {
+func (m *Module) fn664(v0, v1, v2, v3 int32) {
 	var v4, v5, v6, v7 int32
 	var v8 int64
 	var v9, v10, v11, v12, v13 int32
@@ -67963,7 +67908,7 @@ func (m *Module) _rlk_unless_held_init(v0, v1, v2 int32) {
 	store32(mem, uint64(uint32(v0))+40, uint32(v1))
 	store32(mem, uint64(uint32(v0))+32, uint32(i32(79)))
 }
-func (m *Module) fn683(v0 int32, v1 int64) {
+func (m *Module) fn684(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10, v11 int32
 	var v12 int64
 	mem := m.memory
@@ -70796,7 +70741,7 @@ l9:
 						}
 					l18:
 						v5 = i32(1)
-						t60 := m.fn701(v0+i32(256), v3)
+						t60 := m.fn702(v0+i32(256), v3)
 						mem = m.memory
 						if t60 != 0 {
 							goto l20
@@ -70841,7 +70786,7 @@ l9:
 					goto l24
 				l22:
 					v5 = i32(0)
-					t68 := m.fn701(v0+i32(256), v3)
+					t68 := m.fn702(v0+i32(256), v3)
 					mem = m.memory
 					if t68 != 0 {
 						goto l20
@@ -70881,7 +70826,7 @@ l9:
 			}
 		l25:
 			v5 = i32(3)
-			t75 := m.fn701(v0+i32(256), v3)
+			t75 := m.fn702(v0+i32(256), v3)
 			mem = m.memory
 			if t75 == 0 {
 				goto l20
@@ -70893,7 +70838,7 @@ l9:
 		mem[uint64(uint32(v0))+304] = byte(v5)
 	}
 }
-func (m *Module) fn701(v0, v1 int32) int32 {
+func (m *Module) fn702(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	t0 := int32(mem[uint32(v0+i32(45))])
@@ -71271,7 +71216,7 @@ l1:
 			}
 		l9:
 			v4 = i32(-4)
-			t15 := m.fn701(v0+i32(256), v5)
+			t15 := m.fn702(v0+i32(256), v5)
 			if t15 != 0 {
 				goto l7
 			}
@@ -71995,7 +71940,7 @@ func (m *Module) _rlk_votes_note_why(v0, v1 int32) {
 			goto l2
 		}
 	l0:
-		t8 := m.fn701(v0+i32(256), v2|(v3|v4^i32(-1)))
+		t8 := m.fn702(v0+i32(256), v2|(v3|v4^i32(-1)))
 		mem = m.memory
 		if t8 == 0 {
 			goto l1
@@ -72868,7 +72813,7 @@ l0:
 					goto l8
 				}
 			l6:
-				t14 := m.fn701(v0+i32(256), v11)
+				t14 := m.fn702(v0+i32(256), v11)
 				mem = m.memory
 				if t14 != 0 {
 					goto l8
@@ -80834,7 +80779,7 @@ func (m *Module) _on_lookups_answered(v0 int32) {
 		}
 	}
 }
-func (m *Module) fn814(v0 int32, v1 int64) {
+func (m *Module) fn815(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(32)
@@ -81176,7 +81121,7 @@ func (m *Module) _on_ready(v0 int32) {
 		m._rlk_login_start(v0)
 	}
 }
-func (m *Module) fn820(v0, v1 int32) {
+func (m *Module) fn821(v0, v1 int32) {
 	m._rlk_link_close(v0)
 	mem := m.memory
 	{
@@ -92068,7 +92013,7 @@ l0:
 				if uint32(v3+i32(-5)) < uint32(i32(-3)) {
 					p15 = i32(2)
 				}
-				m.fn908(t16, t17, p15, v2+i32(4))
+				m.fn909(t16, t17, p15, v2+i32(4))
 				mem = m.memory
 				if v5 == v3 {
 					goto l2
@@ -92269,7 +92214,7 @@ l5:
 l10:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn908(v0, v1, v2, v3 int32) {
+func (m *Module) fn909(v0, v1, v2, v3 int32) {
 	var v4, v5, v6 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+4048))
@@ -92778,7 +92723,7 @@ func (m *Module) _target_of(v0, v1 int32) {
 l0:
 	store32(mem, uint32(v0+i32(44)), uint32(v2))
 }
-func (m *Module) fn914(v0 int32) {
+func (m *Module) fn915(v0 int32) {
 	var v1, v2 int32
 	var v3, v4 int64
 	var v5, v6, v7 int32
@@ -92975,7 +92920,7 @@ l2:
 			if v2 < i32(1) {
 				goto l14
 			}
-			m.fn908(v0, i32(0), v2, v1)
+			m.fn909(v0, i32(0), v2, v1)
 			mem = m.memory
 		}
 	l14:
@@ -93011,7 +92956,7 @@ l2:
 			if uint32(v2+i32(-5)) < uint32(i32(-3)) {
 				p60 = i32(2)
 			}
-			m.fn908(t61, t62, p60, v1+i32(228))
+			m.fn909(t61, t62, p60, v1+i32(228))
 			mem = m.memory
 			if v7 == v2 {
 				goto l3
@@ -93026,7 +92971,7 @@ l2:
 l3:
 	m.___stack_pointer = v1 + i32(240)
 }
-func (m *Module) fn915(v0, v1 int32) {
+func (m *Module) fn916(v0, v1 int32) {
 	var v2 int32
 	mem := m.memory
 	{
@@ -93454,7 +93399,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 		switch v4 + i32(-48) {
 		case 0, 12:
 			t61 := int32(load32(mem, uint64(uint32(v0))+4048))
-			m.fn918(v0, t61+i32(10748))
+			m.fn919(v0, t61+i32(10748))
 			mem = m.memory
 			goto l0
 		default:
@@ -93463,7 +93408,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 				goto l0
 			}
 			t63 := int32(load32(mem, uint64(uint32(v0))+4048))
-			m.fn918(v0, t63+i32(10748))
+			m.fn919(v0, t63+i32(10748))
 			mem = m.memory
 			m._rlk_credentials_drop(v0 + i32(6112))
 			mem = m.memory
@@ -93480,7 +93425,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(496)
 }
-func (m *Module) fn918(v0, v1 int32) {
+func (m *Module) fn919(v0, v1 int32) {
 	var v2, v3, v4, v5 int32
 	mem := m.memory
 	{
@@ -96788,13 +96733,13 @@ func (m *Module) _rlk_key_type_look_ahead(v0, v1 int32) int32 {
 			goto l0
 		}
 		t12 := int32(load32(mem, uint64(uint32(v1))+4))
-		m.fn961(v0, t12)
+		m.fn962(v0, t12)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(16)
 	return v3
 }
-func (m *Module) fn961(v0, v1 int32) {
+func (m *Module) fn962(v0, v1 int32) {
 	var v2, v3, v4, v5, v6 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(192)
@@ -96948,7 +96893,7 @@ l2:
 	mem[uint32(v0+i32(11864))] = byte(v5)
 	m.___stack_pointer = v2 + i32(192)
 }
-func (m *Module) fn962(v0, v1, v2 int32) {
+func (m *Module) fn963(v0, v1, v2 int32) {
 	var v3 int32
 	v3 = i32(0)
 	mem := m.memory
@@ -97198,7 +97143,7 @@ func (m *Module) _rlk_key_type_heard(v0, v1, v2, v3 int32) {
 			m.t0[uint(t23)].(func(int32, int32, int32))(v3, v1, v4+i32(72))
 			mem = m.memory
 			t24 := int32(load32(mem, uint64(uint32(v4))+76))
-			m.fn961(v0, t24)
+			m.fn962(v0, t24)
 			mem = m.memory
 			goto l1
 		case 5:
@@ -97267,7 +97212,7 @@ func (m *Module) _rlk_key_type_heard(v0, v1, v2, v3 int32) {
 			m.t0[uint(t43)].(func(int32, int32, int32))(v3, v1, v4+i32(72))
 			mem = m.memory
 			t44 := int32(load32(mem, uint64(uint32(v4))+76))
-			m.fn961(v0, t44)
+			m.fn962(v0, t44)
 			mem = m.memory
 			goto l1
 		case 7:
@@ -97738,9 +97683,9 @@ func (m *Module) _rlk_link_heard_list(v0, v1, v2 int32) {
 		return
 	}
 l0:
-	m.fn981(v0, v1, v2)
+	m.fn982(v0, v1, v2)
 }
-func (m *Module) fn981(v0, v1, v2 int32) {
+func (m *Module) fn982(v0, v1, v2 int32) {
 	var v3, v4 int32
 	var v5 int64
 	var v6, v7, v8, v9 int32
@@ -98524,7 +98469,7 @@ func (m *Module) _rlk_liveness_init(v0, v1 int32) {
 	store32(mem, uint64(uint32(v0))+280, uint32(v1))
 	store32(mem, uint32(v0+i32(272)), uint32(i32(171)))
 }
-func (m *Module) fn987(v0 int32, v1 int64) {
+func (m *Module) fn988(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6 int32
 	var v7 int64
 	t0 := m.___stack_pointer
@@ -98584,7 +98529,7 @@ func (m *Module) fn987(v0 int32, v1 int64) {
 l1:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn988(v0 int32) {
+func (m *Module) fn989(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	{
@@ -98652,7 +98597,7 @@ l2:
 	}
 	m._rlk_timer_set(t11, t12, p13)
 }
-func (m *Module) fn990(v0, v1 int32) {
+func (m *Module) fn991(v0, v1 int32) {
 	var v2 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint32(v0)))
@@ -98980,7 +98925,7 @@ func (m *Module) _on_sections(v0, v1, v2 int32) {
 		m._go_on(v0)
 	}
 }
-func (m *Module) fn999(v0, v1, v2 int32) {
+func (m *Module) fn1000(v0, v1, v2 int32) {
 	{
 		t0 := m._rlk_link_answered(v0)
 		v0 = t0
@@ -103617,7 +103562,7 @@ func (m *Module) _rlk_recheck_begin(v0 int32) {
 		store64(mem, uint64(uint32(v0))+10984, uint64(t14))
 	}
 }
-func (m *Module) fn1033(v0, v1, v2 int32) {
+func (m *Module) fn1034(v0, v1, v2 int32) {
 	var v3, v4 int32
 	var v5 int64
 	var v6 int32
@@ -103765,7 +103710,7 @@ func (m *Module) fn1033(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(16)
 }
-func (m *Module) fn1034(v0, v1, v2 int32) {
+func (m *Module) fn1035(v0, v1, v2 int32) {
 	mem := m.memory
 	{
 		t0 := int32(mem[uint64(uint32(v0))+9352])
@@ -105220,7 +105165,7 @@ func (m *Module) _rlk_restart_guard_read_again(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(32)
 }
-func (m *Module) fn1048(v0, v1, v2 int32) {
+func (m *Module) fn1049(v0, v1, v2 int32) {
 	var v3 int64
 	{
 		t0 := m._rlk_link_answered(v0)
@@ -105252,7 +105197,7 @@ func (m *Module) fn1048(v0, v1, v2 int32) {
 		m._rlk_link_refused(v0, v1)
 	}
 }
-func (m *Module) fn1049(v0, v1, v2 int32) {
+func (m *Module) fn1050(v0, v1, v2 int32) {
 	var v3, v4 int32
 	var v5 int64
 	t0 := m.___stack_pointer
@@ -105687,7 +105632,7 @@ l0:
 	m.___stack_pointer = v2 + i32(48)
 	return v4
 }
-func (m *Module) fn1052(v0, v1, v2 int32) {
+func (m *Module) fn1053(v0, v1, v2 int32) {
 	var v3, v4, v5 int32
 	var v6 int64
 	t0 := m.___stack_pointer
@@ -107195,10 +107140,10 @@ l0:
 	}
 l1:
 	store32(mem, uint32(v4+i32(28)), uint32(v5))
-	m.fn1068(v0, v1, v2, v3, v4+i32(8))
+	m.fn1069(v0, v1, v2, v3, v4+i32(8))
 	m.___stack_pointer = v4 + i32(32)
 }
-func (m *Module) fn1068(v0, v1, v2, v3, v4 int32) {
+func (m *Module) fn1069(v0, v1, v2, v3, v4 int32) {
 	var v5, v6, v7, v8, v9, v10, v11, v12, v13 int32
 	t0 := m.___stack_pointer
 	v5 = t0 - i32(928)
@@ -107723,7 +107668,7 @@ l0:
 	}
 l1:
 	store32(mem, uint32(v6+i32(28)), uint32(v2))
-	m.fn1068(v0, v1, v4, v5, v6+i32(8))
+	m.fn1069(v0, v1, v4, v5, v6+i32(8))
 	m.___stack_pointer = v6 + i32(32)
 }
 func (m *Module) _rlk_server_error(v0, v1, v2, v3 int32) {
@@ -107759,7 +107704,7 @@ func (m *Module) _rlk_server_error(v0, v1, v2, v3 int32) {
 	}
 l0:
 	store32(mem, uint32(v4+i32(28)), uint32(v5))
-	m.fn1068(v0, v1, v2, v6, v4+i32(8))
+	m.fn1069(v0, v1, v2, v6, v4+i32(8))
 	m.___stack_pointer = v4 + i32(32)
 }
 func (m *Module) _rlk_server_error_quote(v0, v1, v2 int32) {
@@ -109176,13 +109121,13 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		return
 	}
 }
-func (m *Module) fn1097(v0, v1 int32) {
+func (m *Module) fn1098(v0, v1 int32) {
 	m._rlk_target_of(v0, v1+i32(-7464))
 	mem := m.memory
 	t0 := int32(mem[uint64(uint32(v1))+330])
 	mem[uint64(uint32(v0))+20] = byte(t0)
 }
-func (m *Module) fn1098(v0 int32) {
+func (m *Module) fn1099(v0 int32) {
 	var v1, v2, v3, v4, v5 int32
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(288)
@@ -109549,7 +109494,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(16)
 }
-func (m *Module) fn1101(v0, v1 int32) {
+func (m *Module) fn1102(v0, v1 int32) {
 	var v2, v3 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(16)
@@ -109889,7 +109834,7 @@ l0:
 func (m *Module) _rlk_subscriber_init(v0 int32) {
 	store32(m.memory, uint32(v0+i32(296)), uint32(i32(195)))
 }
-func (m *Module) fn1104(v0 int32, v1 int64) {
+func (m *Module) fn1105(v0 int32, v1 int64) {
 	var v2, v3, v4 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(208)
@@ -116410,7 +116355,7 @@ func (m *Module) Xclose() {
 	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+145816))
 	_ = m._redlock_client_close(t0, i32(204), i32(0))
 }
-func (m *Module) fn1196(v0, v1, v2, v3 int32) {
+func (m *Module) fn1197(v0, v1, v2, v3 int32) {
 	m._host_notify(i32(0), i32(6), v1, i32(0), i32(0))
 }
 func (m *Module) Xdrain(v0 int32) int32 {
@@ -116419,7 +116364,7 @@ func (m *Module) Xdrain(v0 int32) int32 {
 	t2 := m._rlk_error_of_status(i32(144788), t1)
 	return t2
 }
-func (m *Module) fn1198(v0, v1, v2, v3 int32) {
+func (m *Module) fn1199(v0, v1, v2, v3 int32) {
 	m._rlk_notify(v3, i32(8), v1, i32(0))
 }
 func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
@@ -116956,7 +116901,7 @@ l4:
 	m.___stack_pointer = v4 + i32(144)
 	return v5
 }
-func (m *Module) fn1211(v0, v1, v2, v3 int32) {
+func (m *Module) fn1212(v0, v1, v2, v3 int32) {
 	var v4 int32
 	t0 := m.___stack_pointer
 	v4 = t0 - i32(1040)
@@ -116997,7 +116942,7 @@ func (m *Module) fn1211(v0, v1, v2, v3 int32) {
 l1:
 	m.___stack_pointer = v4 + i32(1040)
 }
-func (m *Module) fn1212(v0, v1, v2, v3 int32) {
+func (m *Module) fn1213(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	{
 		{
@@ -117024,7 +116969,7 @@ func (m *Module) fn1212(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t4, i32(3), v1, v2)
 	}
 }
-func (m *Module) fn1213(v0, v1, v2, v3 int32) {
+func (m *Module) fn1214(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	{
 		{
@@ -117217,7 +117162,7 @@ l10:
 	m.___stack_pointer = v2 + i32(16)
 	return v4
 }
-func (m *Module) fn1215(v0, v1, v2, v3 int32) {
+func (m *Module) fn1216(v0, v1, v2, v3 int32) {
 	var v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
@@ -117243,7 +117188,7 @@ func (m *Module) fn1215(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t3, i32(2), v1, v2)
 	}
 }
-func (m *Module) fn1216(v0, v1, v2, v3 int32) {
+func (m *Module) fn1217(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
 	store32(mem, uint64(uint32(v3))+16, uint32(t0+i32(-1)))
@@ -117279,7 +117224,7 @@ func (m *Module) fn1216(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t4, i32(0), v1, v2)
 	}
 }
-func (m *Module) fn1217(v0, v1, v2, v3 int32) {
+func (m *Module) fn1218(v0, v1, v2, v3 int32) {
 	var v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
@@ -118656,7 +118601,7 @@ l0:
 func (m *Module) _rlk_resolver_close(v0 int32) {
 	m._uv_close(v0, i32(215))
 }
-func (m *Module) fn1281(v0 int32) {
+func (m *Module) fn1282(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -119065,7 +119010,7 @@ func (m *Module) _rlk_waiter_remove(v0 int32) {
 		m._rlk_timer_stop(t5+i32(400), i32(144608))
 	}
 }
-func (m *Module) fn1312(v0 int32, v1 int64) {
+func (m *Module) fn1313(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(112)
@@ -123814,7 +123759,7 @@ func (m *Module) _getenv(v0 int32) int32 {
 		return i32(0)
 	}
 }
-func fn1356(v0 int32) {
+func fn1357(v0 int32) {
 }
 func (m *Module) _fclose(v0 int32) int32 {
 	var v1, v2, v3, v4, v5 int32
@@ -123830,7 +123775,7 @@ func (m *Module) _fclose(v0 int32) int32 {
 		if t3&i32(1) != 0 {
 			goto l0
 		}
-		fn1356(v0)
+		fn1357(v0)
 		mem = m.memory
 		t4 := ___ofl_lock()
 		mem = m.memory
@@ -131468,7 +131413,7 @@ l118:
 									store64(mem, uint32(v12), math.Float64bits(v20))
 									goto l54
 								case 2:
-									m.fn1399()
+									m.fn1400()
 									mem = m.memory
 									panic("unreachable")
 								}
@@ -132004,7 +131949,7 @@ l3:
 	m.___stack_pointer = v3 + i32(304)
 	return v6
 }
-func (m *Module) fn1399() {
+func (m *Module) fn1400() {
 	_ = m._fputs(i32(126800), i32(144656))
 	_abort()
 	panic("unreachable")
@@ -134638,11 +134583,11 @@ l2:
 	m.___stack_pointer = v2 + i32(1056)
 	return v8
 }
-func fn1433(v0, v1 int32) int32 {
+func fn1434(v0, v1 int32) int32 {
 	return v0
 }
 func ___lctrans(v0, v1 int32) int32 {
-	t0 := fn1433(v0, v1)
+	t0 := fn1434(v0, v1)
 	return t0
 }
 func (m *Module) _strtod(v0, v1 int32) float64 {
