@@ -453,8 +453,8 @@ void rlk_notices_close(struct rlk_cluster *cluster)
 	if (own->ttl_ms != 0) {
 		own->wanted = UINT32_MAX;
 		post_anew(cluster, ttl_ms, now_us);
-		begin_patience(cluster);
 	}
+	begin_patience(cluster); /* Also for a withdrawal that is already under way. */
 }
 
 bool rlk_notices_are_owed(const struct rlk_cluster *cluster)
@@ -464,7 +464,8 @@ bool rlk_notices_are_owed(const struct rlk_cluster *cluster)
 	for (i = 0; i < cluster->node_count && cluster->notices.patience.armed; i++) {
 		const struct rlk_node *node = &cluster->nodes[i];
 
-		if (node->state == RLK_UP && is_prompt(node) && node->exchanges.unanswered > 0) {
+		if (node->state == RLK_UP && is_prompt(node) && node->exchanges.has_notice &&
+		    node->exchanges.unanswered > 0) {
 			return true;
 		}
 	}

@@ -94,6 +94,20 @@ TEST(the_notice_is_withdrawn_when_the_client_closes)
 	ck_assert_uint_eq(notices_after(TRIP_US, alice, RLK_NO_NOTICE), LEFT);
 }
 
+/* Otherwise a distant node would keep the notice, and it would stop neighbors for a whole TTL. */
+TEST(a_client_that_closes_waits_for_a_withdrawal_that_it_has_already_sent)
+{
+	begin(3, LEFT, LEFT);
+	scene_taken(0, 3, 60000);
+	ck_assert_int_eq(sim_acquired(scene_lock(alice), 0), REDLOCK_EHELD);
+	ck_assert_uint_eq(notices_after(0, alice, RLK_LOOSE), LEFT);
+	sim_client_close(alice);
+	sim_run(0);
+	ck_assert(!alice->stopped);
+	ck_assert_uint_eq(notices_after(TRIP_US, alice, RLK_NO_NOTICE), LEFT);
+	ck_assert(alice->stopped);
+}
+
 TEST(the_notice_lingers_between_repeated_locks_and_is_then_withdrawn)
 {
 	begin(3, LEFT, LEFT);
