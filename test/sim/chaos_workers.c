@@ -5,6 +5,7 @@
  * smallest seed, even if another one failed first. */
 #include "chaos_workers.h"
 
+#include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,6 +20,8 @@
 
 #define STUCK_S 120
 #define BLOCK 32
+/* So many violations are printed as they occur, because a long run reports only at its end. */
+#define REPORTED_MAX 10
 
 enum chaos_mode chaos_mode;
 
@@ -294,7 +297,9 @@ static void count(struct chaos_work *work, const struct chaos_failure *failure)
 		kind->first = *failure;
 	}
 	work->kind_count += kind->count++ == 0;
-	work->violations++;
+	if (work->violations++ < REPORTED_MAX) {
+		printf("seed %" PRIu64 ": %s\n", failure->seed, failure->text);
+	}
 	if (work->stops && failure->seed < atomic_load(&work->limit)) {
 		atomic_store(&work->limit, failure->seed);
 	}
