@@ -52,6 +52,8 @@ void sim_rules_changed(struct sim_lock *lock, uint64_t until_us);
 void sim_rules_adopts(struct sim_lock *lock);
 /* The program acquires or releases under the lock's own token, which may delete keys. */
 void sim_rules_use_token(const struct sim_lock *lock);
+/* The program leaves the keys of the lock's attempt on the nodes. */
+void sim_rules_leaves(struct sim_lock *lock);
 void sim_rules_let_go(struct sim_lock *lock);
 void sim_rules_closes(const struct sim_client *client);
 void sim_rules_ended(const struct sim_lock *lock);

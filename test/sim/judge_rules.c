@@ -111,6 +111,19 @@ static void check_release(const struct sim_client *client, const struct rlk_atte
 
 /* ---- Scopes ---------------------------------------------------------------------------------- */
 
+/* Every such token is remembered, because its acquire may reach a node after any number of later
+ * leases of the same lock. */
+void sim_rules_leaves(struct sim_lock *lock)
+{
+	const struct rlk_attempt *attempt = lock->core->attempt;
+	struct sim_left *left = sim_alloc(sizeof *left);
+
+	memcpy(lock->rules.token, attempt->token, attempt->token_len);
+	memcpy(left->token, attempt->token, attempt->token_len);
+	left->next = sim->left;
+	sim->left = left;
+}
+
 void sim_rules_closes(const struct sim_client *client)
 {
 	for (struct sim_lock *lock = client->locks; lock != NULL; lock = lock->next_live) {
@@ -121,8 +134,7 @@ void sim_rules_closes(const struct sim_client *client)
 		if (lock->core->config.scope == REDLOCK_SCOPE_KEEPS &&
 		    lock->core->attempt != NULL &&
 		    (lock->rules.scope != NULL || lock->core->state == RLK_IDLE)) {
-			memcpy(lock->rules.token, lock->core->attempt->token,
-			       lock->core->attempt->token_len); /* It is left on purpose. */
+			sim_rules_leaves(lock);
 		}
 	}
 }

@@ -281,6 +281,12 @@ struct sim_rules {
 	const struct rlk_attempt *scope;
 };
 
+/* The token of a lease whose keys its program has left on the nodes. */
+struct sim_left {
+	struct sim_left *next;
+	char token[RLK_TOKEN_MAX];
+};
+
 struct sim_lock {
 	struct sim_lock *next;
 	struct sim_lock *prev_live, *next_live;
@@ -418,6 +424,7 @@ struct sim {
 	struct sim_client *clients;
 	struct sim_lock *locks;
 	struct sim_job *jobs;
+	struct sim_left *left;
 	struct sim_conn *conns;
 	struct sim_message *spare_messages;
 	char label[32]; /* Begins every failure: the seed. */

@@ -268,8 +268,7 @@ int sim_release(struct sim_lock *lock, bool tell_me)
 static void note_left_token(struct sim_lock *lock)
 {
 	if (sim_held(lock)) {
-		memcpy(lock->rules.token, lock->core->attempt->token,
-		       lock->core->attempt->token_len);
+		sim_rules_leaves(lock);
 	}
 }
 

@@ -275,9 +275,14 @@ void sim_end(void)
 {
 	struct sim_client *client;
 	struct sim_lock *lock;
+	struct sim_left *left;
 	struct sim_job *job;
 
 	close_all();
+	while ((left = sim->left) != NULL) {
+		sim->left = left->next;
+		free(left);
+	}
 	while ((job = sim->jobs) != NULL) {
 		sim->jobs = job->next;
 		free(job);
