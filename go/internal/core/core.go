@@ -55842,7 +55842,7 @@ l0:
 	{
 		t7 := int32(load32(mem, uint32(v0+i32(1552))))
 		if t7 == 0 {
-			return
+			goto l1
 		}
 		store32(mem, uint32(v0+i32(1628)), uint32(i32(-1)))
 		{
@@ -55900,19 +55900,20 @@ l0:
 		mem = m.memory
 		m._post(v0, v2)
 		mem = m.memory
-		t11 := m._rlk_nodes_patience_us(v0)
-		mem = m.memory
-		v2 = t11
-		t12 := int32(load32(mem, uint64(uint32(v0))+4))
-		t13 := int32(load32(mem, uint32(v0)))
-		t14 := int32(load32(mem, uint32(t13)))
-		t15 := m.t0[uint(t14)].(func(int32) int64)(t12)
-		mem = m.memory
-		t16 := v0 + i32(1664)
-		v10 = t15
-		store64(mem, uint32(t16), uint64(v10))
-		m._rlk_timer_set_timeout(v3, v4, v10, v2, int32(int64(uint64(v2)>>2)))
 	}
+l1:
+	t11 := m._rlk_nodes_patience_us(v0)
+	mem = m.memory
+	v2 = t11
+	t12 := int32(load32(mem, uint64(uint32(v0))+4))
+	t13 := int32(load32(mem, uint32(v0)))
+	t14 := int32(load32(mem, uint32(t13)))
+	t15 := m.t0[uint(t14)].(func(int32) int64)(t12)
+	mem = m.memory
+	t16 := v0 + i32(1664)
+	v10 = t15
+	store64(mem, uint32(t16), uint64(v10))
+	m._rlk_timer_set_timeout(v3, v4, v10, v2, int32(int64(uint64(v2)>>2)))
 }
 func (m *Module) _rlk_notices_stop(v0 int32) {
 	var v1 int32
@@ -55934,29 +55935,33 @@ func (m *Module) _rlk_notices_are_owed(v0 int32) int32 {
 			goto l0
 		}
 		t2 := int32(load32(mem, uint64(uint32(v0))+60))
-		v0 = t2
+		v0 = t2 + i32(1673)
 	l2:
 		{
-			t3 := int32(load32(mem, uint32(v0+i32(8))))
+			t3 := int32(load32(mem, uint32(v0+i32(-1665))))
 			if t3 != i32(2) {
 				goto l1
 			}
-			t4 := int32(mem[uint32(v0+i32(13))])
+			t4 := int32(mem[uint32(v0+i32(-1660))])
 			if t4 != 0 {
 				goto l1
 			}
-			t5 := int32(mem[uint32(v0+i32(15))])
+			t5 := int32(mem[uint32(v0+i32(-1658))])
 			if t5 != 0 {
 				goto l1
 			}
-			t6 := int32(load32(mem, uint32(v0)))
+			t6 := int32(load32(mem, uint32(v0+i32(-1673))))
 			t7 := int32(load32(mem, uint32(t6+i32(1652))))
-			t8 := int32(load32(mem, uint32(v0+i32(4))))
+			t8 := int32(load32(mem, uint32(v0+i32(-1669))))
 			if i32_shr_u(t7, t8)&i32(1) != 0 {
 				goto l1
 			}
-			t9 := int32(load32(mem, uint32(v0+i32(1640))))
+			t9 := int32(mem[uint32(v0)])
 			if t9 == 0 {
+				goto l1
+			}
+			t10 := int32(load32(mem, uint32(v0+i32(-33))))
+			if t10 == 0 {
 				goto l1
 			}
 			return i32(1)
