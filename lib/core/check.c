@@ -249,10 +249,6 @@ void rlk_check_reviewed(struct rlk_node *node, const struct rlk_enrolment *enrol
 		return;
 	}
 	rlk_check_begin(node, enrolment);
-	/* A client that cannot identify the process does not correct a born in the future. */
-	if (check->differing.born_us > enrolment->node_now_us) {
-		check->expected.born_us = check->differing.born_us;
-	}
 	check->reviewing = false;
 	rlk_node_rearm(node);
 	pass_on(node, check->reviewed, NULL, now_us);

@@ -177,6 +177,28 @@ RIG_TEST(with_and_without_scripts_a_node_is_of_the_same_age, rig_guarded)
 	}
 }
 
+/* A user without INFO cannot identify the process, and leaves the incarnation as it is. */
+RIG_TESTS(a_born_in_the_future_that_stays_costs_only_one_guard, rig_guarded, 0, 2)
+{
+	static const char *const users[] = {"locks", "plain"};
+	static const char future[] = "0123:8000000000000000:0";
+	struct redlock_lock *lock;
+	char now[128];
+
+	if (_i == 1 && !is_native()) {
+		return;
+	}
+	rig_do("ACL SETUSER %s -info", users[_i]);
+	rig_do("SET " INCARNATION " %s", future);
+	rig.options.accept_unseen_failovers = true;
+	rig.client = client_as(users[_i]);
+	lock = rig_lock(NAME);
+	ck_assert_int_eq(acquire_sync(&rig.loop, lock, 10000, NULL), REDLOCK_OK);
+	incarnation(0, now, sizeof now);
+	ck_assert_str_eq(now, future);
+	rig_give_back(lock);
+}
+
 RIG_TESTS(without_scripts_a_node_that_forgot_does_not_vote_at_once, rig_guarded, 0, 4)
 {
 	static const char *const found[] = {"", "0123:1:0", "0123:1:1", "redlock:trial"};

@@ -203,6 +203,23 @@ TEST(a_harmless_change_fails_no_call_and_keeps_the_connection)
 	}
 }
 
+/* Bob's review stores born, and Alice's corrects it. */
+TEST(a_born_in_the_future_costs_only_the_review_that_corrects_it)
+{
+	uint64_t reviews;
+
+	scene_guarded(1);
+	sim_flush(0);
+	ck_assert_int_eq(sim_acquired(scene_lock(bob), 0), REDLOCK_ENOQUORUM);
+	sim_set_clock(0, -(int64_t)(100 * MS));
+	reviews = sim->tally.reviews;
+	ck_assert_int_eq(sim_acquired(scene_lock(alice), 0), REDLOCK_ENOQUORUM);
+	sim_client_close(bob);
+	sim_run(GUARD_US);
+	scene_holding(scene_lock(alice));
+	ck_assert_uint_eq(sim->tally.reviews, reviews + 1);
+}
+
 TEST(a_review_that_reaches_another_server_than_the_vote_vouches_for_nothing)
 {
 	struct sim_lock *lock;

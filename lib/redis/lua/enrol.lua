@@ -21,7 +21,7 @@
 --           noticed, harmful, unrecorded, unsynced, stale born}; '' is unknown or false
 --          For came and others, see parts/exchange_settings.lua; for history, parts/history.lua;
 --          for the next three, parts/evictions.lua; and for unsynced, parts/incarnation.lua.
---          The stale born is the one that stays in the key if the server is out of memory.
+--          The stale born is the one that stays in the key if the script could not replace it.
 --
 -- "loaded" requires that the process still appends to the file that it started with
 -- (aof_last_rewrite_time_sec:-1, and no rewrite is running or scheduled), that preload-file is not
@@ -37,7 +37,10 @@
 -- Returns what store() returns, the history, and whether born is new.
 local function update_incarnation(login, old)
   -- Without an identity, a restart cannot be detected, so an existing incarnation stays as it is.
-  if old.born and login.run_id == '' then return {old.born, shown, ''} end
+  if old.born and login.run_id == '' then
+    login.stale_born = old.stored_born
+    return {old.born, shown, ''}
+  end
 
   local lives = read_lives(old)
   if lives.err then return lives end

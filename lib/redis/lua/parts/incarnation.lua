@@ -98,8 +98,8 @@ local function read_incarnation()
     return other_data(KEYS[1])
   end
   -- A born in the future was written while the clock was ahead, and counts as now.
-  if born and tonumber(born) > now then born = shown end
-  return {text = text, run_id = run_id, born = born, synced = synced}
+  local counted = born and tonumber(born) > now and shown or born
+  return {text = text, run_id = run_id, born = counted, stored_born = born, synced = synced}
 end
 
 -- Returns the stored lives, which count only together with an incarnation. They are not usable if
@@ -189,7 +189,7 @@ local function store(login, old, lives, born)
     -- counts from its own login.
     local result = redis.pcall('SET', KEYS[1], text)
     if result.err and not string.find(result.err, 'OOM', 1, true) then return result end
-    if result.err then login.stale_born = old.born end
+    if result.err then login.stale_born = old.stored_born end
     listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err
     -- If the second write failed, repeat the first, so that there still is a transaction.
     if not listed then redis.pcall('SET', KEYS[1], text) end
