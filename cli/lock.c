@@ -3,7 +3,7 @@
  * lock acquires a lease, prints its owner token and exits; extend and unlock go on with the lease
  * by that token. Closing the client releases whatever any attempt may have set. So once lock has
  * printed the token, or after extend, the client is closed only if it has left the lease. */
-#include "../lib/text/status.h"
+#include "../lib/messages/status.h"
 #include "args/args.h"
 #include "common/explain.h"
 #include "common/outcome.h"

@@ -10,7 +10,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "../../lib/redis/url.h"
+#include "../../lib/config/url.h"
 #include "baseline.h"
 
 #define PATIENCE_S 5

@@ -5,8 +5,8 @@
  * it expects. */
 #include "args.h"
 
-#include "../../lib/text/escape.h"
-#include "../../lib/text/group_url.h"
+#include "../../lib/config/group_url.h"
+#include "../../lib/messages/escape.h"
 #include "../tool.h"
 
 #include <string.h>

@@ -4,7 +4,7 @@
  * log and pidfile. That is how a later call finds the servers again. */
 #include "servers.h"
 
-#include "../../lib/text/escape.h"
+#include "../../lib/messages/escape.h"
 #include "../tool.h"
 
 #include <arpa/inet.h>

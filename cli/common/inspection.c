@@ -1,8 +1,8 @@
 /* inspection.c - what an inspection of the nodes found, kept after its callback. */
 #include "inspection.h"
 
-#include "../../lib/text/other_type.h"
-#include "../../lib/text/unreachable.h"
+#include "../../lib/messages/unreachable.h"
+#include "../../lib/redis/other_type.h"
 #include "../args/args.h"
 
 #include <stdio.h>

@@ -1,8 +1,8 @@
 /* outcome.c - how an operation on a lock ended, kept after its callback. */
 #include "outcome.h"
 
-#include "../../lib/text/status.h"
-#include "../../lib/text/unreachable.h"
+#include "../../lib/messages/status.h"
+#include "../../lib/messages/unreachable.h"
 #include "../output/output.h"
 #include "../tool.h"
 

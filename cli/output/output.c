@@ -1,8 +1,8 @@
 /* output.c - text for people: messages on stderr, as far as -q, -v and --json allow, and tables. */
 #include "output.h"
 
-#include "../../lib/text/escape.h"
-#include "../../lib/text/next_step.h"
+#include "../../lib/messages/escape.h"
+#include "../../lib/messages/next_step.h"
 #include "../tool.h"
 
 #include <redlock/redlock.h>

@@ -1,7 +1,7 @@
 /* metrics.c - a client's numbers in a file, as node_exporter's textfile collector reads it. */
 #include "run.h"
 
-#include "../../lib/text/escape.h"
+#include "../../lib/messages/escape.h"
 #include "../output/output.h"
 
 #include <errno.h>

@@ -11,7 +11,7 @@
  * "new", and that first step lasts until the new servers can vote. */
 #include "run.h"
 
-#include "../../lib/text/restart_advice.h"
+#include "../../lib/messages/restart_advice.h"
 #include "../args/args.h"
 #include "../common/explain.h"
 

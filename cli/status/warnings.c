@@ -4,9 +4,9 @@
  * look healthy and are not, and about what could not be checked. */
 #include "status.h"
 
-#include "../../lib/text/acl.h"
-#include "../../lib/text/eviction.h"
-#include "../../lib/text/next_step.h"
+#include "../../lib/messages/next_step.h"
+#include "../../lib/redis/acl.h"
+#include "../../lib/redis/eviction.h"
 #include "../output/output.h"
 #include "../tool.h"
 

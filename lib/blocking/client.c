@@ -10,9 +10,9 @@
 
 #include "../client/client.h"
 #include "../client/memory.h"
+#include "../messages/status.h"
 #include "../system/standard_streams.h"
 #include "../system/thread.h"
-#include "../text/status.h"
 #include "call.h"
 #include "completions.h"
 #include "mutex.h"

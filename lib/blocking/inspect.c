@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../core/list.h"
+#include "../core/base/list.h"
 #include "call.h"
 
 struct request {

@@ -9,7 +9,7 @@
  * mutex.h has the state diagram. */
 #include <stdlib.h>
 
-#include "../core/list.h"
+#include "../core/base/list.h"
 #include "../lock/handle.h"
 #include "call.h"
 #include "mutex.h"

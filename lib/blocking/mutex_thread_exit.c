@@ -7,7 +7,7 @@
 #include <pthread.h>
 
 #include "../client/lock_handle.h"
-#include "../core/list.h"
+#include "../core/base/list.h"
 #include "call.h"
 #include "mutex.h"
 

@@ -4,7 +4,7 @@
 
 #include "../client/explain.h"
 #include "../client/lock_handle.h"
-#include "../core/list.h"
+#include "../core/base/list.h"
 #include "call.h"
 #include "completions.h"
 

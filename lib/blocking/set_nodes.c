@@ -9,9 +9,9 @@
 #include "../client/client.h"
 #include "../client/ports.h"
 #include "../client/set_nodes.h"
+#include "../core/base/secret.h"
 #include "../core/validity.h"
-#include "../text/secret.h"
-#include "../text/status.h"
+#include "../messages/status.h"
 #include "call.h"
 #include "completions.h"
 

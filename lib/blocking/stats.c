@@ -1,5 +1,5 @@
 /* stats.c - lets any thread get the statistics of a blocking client from the client's thread. */
-#include "../core/list.h"
+#include "../core/base/list.h"
 #include "call.h"
 
 /* The arguments and results of a call, on the stack of the waiting thread. */

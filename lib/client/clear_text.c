@@ -7,9 +7,9 @@
 
 #include <string.h>
 
+#include "../config/option_table.h"
+#include "../messages/status.h"
 #include "../redis/credentials.h"
-#include "../text/option_table.h"
-#include "../text/status.h"
 #include "client.h"
 #include "nodes.h"
 #include "tls_options.h"

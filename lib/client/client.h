@@ -7,7 +7,7 @@
 #include <uv.h>
 
 #include "../core/lock.h"
-#include "../core/survey.h"
+#include "../core/survey/survey.h"
 #include "../redis/link.h"
 #include "../redis/platform.h"
 #include "close.h"

@@ -2,7 +2,7 @@
  *
  * 1. Operations end, and their callbacks run.
  * 2. Leases are released, those of running scopes only when the scope ends. Pending releases then
- *    get a limited time (core/grace.c).
+ *    get a limited time (core/keys/grace.c).
  * 3. Connections and handles are closed.
  * 4. The close callback runs.
  * 5. The memory is freed with the last lock.
@@ -12,7 +12,7 @@
 
 #include <assert.h>
 
-#include "../core/survey.h"
+#include "../core/survey/survey.h"
 #include "../redis/connect.h"
 #include "../redis/group/groups.h"
 #include "client.h"

@@ -13,10 +13,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "../config/words.h"
+#include "../messages/escape.h"
+#include "../messages/status.h"
 #include "../redis/credentials.h"
-#include "../text/escape.h"
-#include "../text/status.h"
-#include "../text/words.h"
 #include "clear_text.h"
 #include "client.h"
 #include "memory.h"

@@ -12,8 +12,8 @@
  * because in a rolling restart they are back by now. */
 #include "health.h"
 
-#include "../core/early_votes.h"
-#include "../core/reconnect.h"
+#include "../core/guard/early_votes.h"
+#include "../core/node/reconnect.h"
 #include "../core/validity.h"
 #include "client.h"
 #include "lock_handle.h"

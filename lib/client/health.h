@@ -4,7 +4,7 @@
 
 #include <redlock/redlock.h>
 
-#include "../core/timers.h"
+#include "../core/base/timers.h"
 
 enum rlk_quorum_state { RLK_UNKNOWN, RLK_ENOUGH, RLK_TOO_FEW };
 

@@ -7,7 +7,7 @@
  *
  *   10  the mark
  *    6  when the client asked for the lock: the seconds of Unix time, modulo 2^24
- *   16  random; the last eight may encode the TTL instead (see core/token_ttl.h)
+ *   16  random; the last eight may encode the TTL instead (see core/keys/token_ttl.h)
  *
  * The name of a connection is the option client_name, followed by
  *

@@ -6,7 +6,7 @@
  * thread other than the loop's. */
 #include "loop.h"
 
-#include "../core/survey.h"
+#include "../core/survey/survey.h"
 #include "../core/validity.h"
 #include "client.h"
 #include "lock_handle.h"

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../core/parts.h"
+#include "../core/kinds/parts.h"
 #include "client.h"
 #include "lock_handle.h"
 

@@ -4,7 +4,7 @@
 
 #include <redlock/redlock.h>
 
-#include "../core/names.h"
+#include "../core/base/names.h"
 
 /* Used if the program gives no allocator. */
 extern const struct redlock_allocator rlk_libc_allocator;

@@ -2,20 +2,20 @@
  *
  * A program passes an array of URLs, in which the element "|" separates the old list from the new
  * one. A server that is in both lists is one node, and a URL with voters=3 is three. Nodes can be
- * added and removed while a client runs (see core/node_change.c). A node keeps its index for as
- * long as it exists, whereas reports show only the nodes that are in a list, in the order of the
+ * added and removed while a client runs (see core/node/node_change.c). A node keeps its index for
+ * as long as it exists, whereas reports show only the nodes that are in a list, in the order of the
  * lists. */
 #include "nodes.h"
 
 #include <string.h>
 #include <strings.h>
 
+#include "../config/group_url.h"
+#include "../config/node_list.h"
+#include "../config/option_table.h"
+#include "../core/base/secret.h"
+#include "../messages/status.h"
 #include "../redis/connect.h"
-#include "../text/group_url.h"
-#include "../text/node_list.h"
-#include "../text/option_table.h"
-#include "../text/secret.h"
-#include "../text/status.h"
 #include "client.h"
 #include "memory.h"
 

@@ -5,9 +5,9 @@
 #include <redlock/redlock.h>
 
 #include "../core/lists.h"
-#include "../core/node.h"
+#include "../core/node/node.h"
 #include "../core/risk.h"
-#include "../core/survey.h"
+#include "../core/survey/survey.h"
 
 struct rlk_link;
 

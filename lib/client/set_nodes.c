@@ -3,18 +3,19 @@
  *   the program passes new lists ---> the client connects to the new nodes
  *     ---> a majority of each new list can vote ---> the new lists apply to all locks at once
  *
- * core/node_change.c makes the decisions. This file knows the addresses, and formats the errors. */
+ * core/node/node_change.c makes the decisions. This file knows the addresses, and formats the
+ * errors. */
 #include "set_nodes.h"
 
 #include <string.h>
 
 #include "../config/own_urls.h"
 #include "../config/settings.h"
-#include "../core/node_change.h"
+#include "../core/node/node_change.h"
+#include "../messages/restart_advice.h"
+#include "../messages/status.h"
 #include "../redis/connect.h"
 #include "../redis/group/groups.h"
-#include "../text/restart_advice.h"
-#include "../text/status.h"
 #include "client.h"
 #include "credentials_files.h"
 #include "explain.h"

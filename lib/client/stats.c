@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../core/early_votes.h"
+#include "../core/guard/early_votes.h"
 #include "../core/validity.h"
-#include "../text/utf8.h"
+#include "../messages/utf8.h"
 #include "client.h"
 #include "report.h"
 

@@ -12,8 +12,8 @@
 #include <strings.h>
 #include <unistd.h>
 
-#include "../text/option_table.h"
-#include "../text/status.h"
+#include "../messages/status.h"
+#include "option_table.h"
 
 #define NAME_SIZE 64
 /* `redlock run` sets this for its command. */

@@ -13,11 +13,11 @@
 #include <string.h>
 #include <strings.h>
 
-#include "../redis/url.h"
-#include "../text/escape.h"
-#include "../text/status.h"
+#include "../messages/escape.h"
+#include "../messages/status.h"
 #include "environment.h"
 #include "settings.h"
+#include "url.h"
 
 /* ---- Comparing servers ----------------------------------------------------------------------- */
 

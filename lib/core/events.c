@@ -5,7 +5,7 @@
  * lock that it is about. */
 #include <string.h>
 
-#include "list.h"
+#include "base/list.h"
 #include "lock_parts.h"
 
 void rlk_event_add(struct rlk_lock *lock, enum rlk_event news, int status)

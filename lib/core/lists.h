@@ -17,7 +17,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "sort.h"
+#include "base/sort.h"
 
 #define RLK_LISTS_MAX 2
 

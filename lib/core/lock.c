@@ -7,9 +7,9 @@
 #include <assert.h>
 #include <string.h>
 
-#include "list.h"
+#include "base/list.h"
+#include "base/names.h"
 #include "lock_parts.h"
-#include "names.h"
 #include "validity.h"
 #include "votes.h"
 

@@ -3,8 +3,8 @@
 #define RLK_INSPECT_CENSUS_H
 
 #include "../client/client.h"
-#include "../core/survey.h"
-#include "../core/token_mark.h"
+#include "../core/keys/token_mark.h"
+#include "../core/survey/survey.h"
 
 /* The locks that one script reads, and so sees at the same moment. */
 #define RLK_CENSUS_BATCH 250

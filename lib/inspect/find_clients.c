@@ -9,7 +9,7 @@
 
 #include "../client/loop.h"
 #include "../client/memory.h"
-#include "../core/survey.h"
+#include "../core/survey/survey.h"
 #include "identify.h"
 
 #define DIGEST_LEN 8 /* Too short to reveal the token. */

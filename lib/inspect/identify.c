@@ -9,8 +9,8 @@
 #include <string.h>
 
 #include "../client/loop.h"
-#include "../core/survey.h"
-#include "../text/acl.h"
+#include "../core/survey/survey.h"
+#include "../redis/acl.h"
 
 static bool is_ours(const struct rlk_party *party)
 {

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "../client/memory.h"
-#include "../core/hash.h"
+#include "../core/base/hash.h"
 #include "../core/validity.h"
 
 struct rlk_row {

@@ -1,4 +1,5 @@
-/* peek.c - redlock_peek(): checks whether a lock is held. core/holder.c evaluates the answers.
+/* peek.c - redlock_peek(): checks whether a lock is held. core/survey/holder.c evaluates the
+ * answers.
  *
  * A semaphore has no key of its own, but one for each permit. So a name whose key seems free is
  * looked up as a semaphore too, with the script that redlock_find_clients() uses, and it counts as
@@ -12,7 +13,7 @@
 #include "../client/loop.h"
 #include "../client/memory.h"
 #include "../client/report.h"
-#include "../core/holder.h"
+#include "../core/survey/holder.h"
 
 #define OWNER_PERMITS "redlock:permits"
 #define DIGEST_LEN 8

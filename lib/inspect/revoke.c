@@ -6,8 +6,8 @@
  *      while its work may still be running.
  *   3. Read all of these keys at once. A program may have stored a copy of its token, but the keys
  *      of one lease also expire together, on a quorum of the nodes.
- *   4. Let core/revoke.c mark the keys of each lease. */
-#include "../core/revoke.h"
+ *   4. Let core/survey/revoke.c mark the keys of each lease. */
+#include "../core/survey/revoke.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -15,8 +15,8 @@
 #include "../client/lock_handle.h"
 #include "../client/loop.h"
 #include "../client/memory.h"
-#include "../core/parts.h"
-#include "../text/resource_name.h"
+#include "../config/resource_name.h"
+#include "../core/kinds/parts.h"
 #include "listing.h"
 
 #define TARGETS (1 + REDLOCK_PERMITS_MAX)

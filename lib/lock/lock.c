@@ -15,16 +15,16 @@
 #include "../client/ports.h"
 #include "../client/report.h"
 #include "../config/options.h"
+#include "../core/base/secret.h"
+#include "../core/keys/token_ttl.h"
+#include "../core/kinds/parts.h"
+#include "../core/kinds/unless_held.h"
 #include "../core/lock_parts.h"
-#include "../core/parts.h"
 #include "../core/renewal.h"
-#include "../core/token_ttl.h"
-#include "../core/unless_held.h"
 #include "../core/validity.h"
 #include "../core/votes.h"
+#include "../messages/status.h"
 #include "../redis/wire.h"
-#include "../text/secret.h"
-#include "../text/status.h"
 
 /* ---- Callbacks ------------------------------------------------------------------------------- */
 

@@ -1,4 +1,5 @@
-/* check.c - the commands that check a server behind its votes. core/check.c judges the result.
+/* check.c - the commands that check a server behind its votes. core/guard/check.c judges the
+ * result.
  *
  *   INFO replication    master_replid and role
  *   INFO server, TIME   instead, without a master_replid: the run_id, or the start of the process
@@ -14,7 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../core/hash.h"
+#include "../core/base/hash.h"
 #include "link.h"
 
 /* A check follows most votes, so its constant commands are encoded already. */

@@ -2,7 +2,7 @@
 #ifndef RLK_REDIS_CHECK_H
 #define RLK_REDIS_CHECK_H
 
-#include "../core/node.h"
+#include "../core/node/node.h"
 #include "restart_guard.h"
 #include "wire.h"
 

@@ -2,10 +2,10 @@
 #ifndef RLK_REDIS_CONNECT_H
 #define RLK_REDIS_CONNECT_H
 
-#include "../core/node.h"
+#include "../config/url.h"
+#include "../core/node/node.h"
 #include "group/routes.h"
 #include "platform.h"
-#include "url.h"
 
 struct rlk_link;
 struct rlk_links;

@@ -5,8 +5,8 @@
 #include <redlock/redlock.h>
 #include <stddef.h>
 
+#include "../config/url.h"
 #include "node_error.h"
-#include "url.h"
 
 /* All zero: there are none. The texts point into the URL, or into block. */
 struct redlock_credentials {

@@ -2,7 +2,7 @@
 #ifndef RLK_REDIS_KEY_EXPIRY_H
 #define RLK_REDIS_KEY_EXPIRY_H
 
-#include "../core/node.h"
+#include "../core/node/node.h"
 
 struct rlk_link;
 

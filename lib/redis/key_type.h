@@ -4,7 +4,7 @@
 
 #include <hiredis/hiredis.h>
 
-#include "../core/node.h"
+#include "../core/node/node.h"
 
 /* The maximum number of bytes of a key that a warning shows. */
 #define RLK_KEY_SHOWN_MAX 100

@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <string.h>
 
-#include "../core/node.h"
+#include "../core/node/node.h"
 #include "node_error.h"
 #include "script.h"
 #include "wire.h"

@@ -2,7 +2,7 @@
 #ifndef RLK_REDIS_SERVER_INFO_H
 #define RLK_REDIS_SERVER_INFO_H
 
-#include "../core/node.h"
+#include "../core/node/node.h"
 #include "wire.h"
 
 struct rlk_link;

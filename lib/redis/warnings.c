@@ -13,8 +13,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../core/hash.h"
-#include "../text/status.h"
+#include "../core/base/hash.h"
+#include "../messages/status.h"
 #include "link.h"
 #include "server_error.h"
 #include "server_info.h"

@@ -20,8 +20,8 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "../config/url.h"
 #include "../redis/io.h"
-#include "../redis/url.h"
 #include "fork_gate.h"
 #include "thread.h"
 

@@ -7,8 +7,8 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "../config/url.h"
 #include "../redis/tls.h"
-#include "../redis/url.h"
 #include "openssl.h"
 
 /* ---- Whose certificate? ---------------------------------------------------------------------- */

@@ -15,9 +15,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "../config/file.h"
+#include "../core/base/secret.h"
 #include "../redis/tls.h"
-#include "../text/file.h"
-#include "../text/secret.h"
 #include "fork_gate.h"
 #include "openssl.h"
 

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "../config/url.h"
 #include "../redis/io.h"
-#include "../redis/url.h"
 #include "host.h"
 
 struct rlk_resolver {

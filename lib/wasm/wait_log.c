@@ -7,7 +7,7 @@
 #include "wait_log.h"
 
 #include "../client/ports.h"
-#include "../core/list.h"
+#include "../core/base/list.h"
 #include "../lock/handle.h"
 #include "api.h"
 

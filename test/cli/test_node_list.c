@@ -1,13 +1,13 @@
 /* test_node_list.c - lists of nodes as people, editors and programs write them. */
-#include "text/node_list.h"
+#include "config/node_list.h"
 
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "config/file.h"
 #include "suite.h"
-#include "text/file.h"
 
 #define A "redis://a:1"
 #define B "redis://:p,w;d@b:2/3"

@@ -6,7 +6,7 @@
 #define REDLOCK_TEST_SUBSCRIBE_SPY_H
 
 #include "client/client.h"
-#include "core/node_queue.h"
+#include "core/wait/node_queue.h"
 
 #define EAR_CALLS_MAX 16
 

@@ -1,7 +1,7 @@
 /* twin.c - a real server, the commands that it gets, and its subscribers. */
 #include "twin.h"
 
-#include "core/token_mark.h"
+#include "core/keys/token_mark.h"
 
 #include "client/client.h"
 #include "client/memory.h"

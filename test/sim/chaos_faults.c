@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "chaos.h"
-#include "core/list.h"
+#include "core/base/list.h"
 
 struct fault {
 	struct fault *next, **at;

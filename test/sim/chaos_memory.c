@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "chaos.h"
-#include "core/guard.h"
+#include "core/guard/guard.h"
 #include "core/validity.h"
 
 static enum sim_memory any_memory(struct sim_dice *dice)

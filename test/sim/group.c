@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/guard.h"
+#include "core/guard/guard.h"
 #include "core/validity.h"
 #include "judge.h"
 

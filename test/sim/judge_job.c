@@ -12,7 +12,7 @@
  * No rule looks at the state of unless_held.c or watch.c. */
 #include <string.h>
 
-#include "core/survey.h"
+#include "core/survey/survey.h"
 #include "core/validity.h"
 #include "job.h"
 #include "judge.h"

@@ -2,7 +2,7 @@
 #ifndef REDLOCK_TEST_MESSAGE_H
 #define REDLOCK_TEST_MESSAGE_H
 
-#include "core/node_queue.h"
+#include "core/wait/node_queue.h"
 #include "sim.h"
 
 enum sim_message_kind {

@@ -5,7 +5,7 @@
  * Here it knows either all of them by name, or only those on which it sees a notice. */
 #include <string.h>
 
-#include "core/guard.h"
+#include "core/guard/guard.h"
 #include "core/validity.h"
 #include "message.h"
 

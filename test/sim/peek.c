@@ -5,7 +5,7 @@
  *   2. When a drain is over, the client holds no lock, and gets none afterwards. */
 #include <stdlib.h>
 
-#include "core/holder.h"
+#include "core/survey/holder.h"
 #include "judge.h"
 
 /* ---- Queries --------------------------------------------------------------------------------- */

@@ -1,5 +1,5 @@
-/* permit.c - connects the simulator's locks to core/slots.c, which makes all decisions. To release
- * a permit, release the lock in its member held. */
+/* permit.c - connects the simulator's locks to core/kinds/slots.c, which makes all decisions. To
+ * release a permit, release the lock in its member held. */
 #include "permit.h"
 
 const char *sim_slot_name(unsigned slot)

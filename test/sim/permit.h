@@ -2,7 +2,7 @@
 #ifndef REDLOCK_TEST_PERMIT_H
 #define REDLOCK_TEST_PERMIT_H
 
-#include "core/slots.h"
+#include "core/kinds/slots.h"
 #include "sim.h"
 
 struct sim_permit {

@@ -1,8 +1,8 @@
-/* runs.c - what a node does with the token of a job that is done: lib/core/token_run.h.
+/* runs.c - what a node does with the token of a job that is done: lib/core/keys/token_run.h.
  *
  * sim_key_is() takes all forms of such a token for the same, as the scripts run_*.lua do. So the
  * ordinary commands serve, and only the marking is left to do. */
-#include "core/token_run.h"
+#include "core/keys/token_run.h"
 #include "sim.h"
 
 /* Returns how many of the command's keys have another owner, and sets @ours to the others that

@@ -1,5 +1,5 @@
 /* scene_early.c - nodes that have run for long, and vote before their restart guard is over. */
-#include "core/early_votes.h"
+#include "core/guard/early_votes.h"
 #include "scene_lists.h"
 
 #define HOUR_US (3600 * S)

@@ -1,5 +1,5 @@
 /* scene_handoff.c - a lease passes from one lock of a client to the next one. */
-#include "core/token_ttl.h"
+#include "core/keys/token_ttl.h"
 #include "scene.h"
 
 /* Alice's locks: the one that holds, and the one that waits behind it. */

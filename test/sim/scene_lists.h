@@ -2,7 +2,7 @@
 #ifndef REDLOCK_TEST_SCENE_LISTS_H
 #define REDLOCK_TEST_SCENE_LISTS_H
 
-#include "core/node_change.h"
+#include "core/node/node_change.h"
 #include "scene.h"
 
 /* Sets of nodes. */

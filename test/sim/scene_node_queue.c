@@ -1,6 +1,6 @@
 /* scene_node_queue.c - waiting in the queues of the nodes, behind other clients, when all is well.
  */
-#include "core/node_queue.h"
+#include "core/wait/node_queue.h"
 #include "scene.h"
 
 /* Alice holds the lock on five nodes, and Bob is in every queue. */

@@ -2,7 +2,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "core/revoke.h"
+#include "core/survey/revoke.h"
 #include "core/validity.h"
 #include "job.h"
 #include "scene.h"

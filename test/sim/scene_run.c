@@ -1,5 +1,5 @@
 /* scene_run.c - Bob finds the lock of a job taken, and may skip it only if it is done or alive. */
-#include "core/token_run.h"
+#include "core/keys/token_run.h"
 #include "job.h"
 #include "scene.h"
 

@@ -1,5 +1,5 @@
 /* scene_several.c - locks for several resources: all or none, and each of them excludes. */
-#include "core/gather.h"
+#include "core/wait/gather.h"
 #include "scene.h"
 
 #define CASH "accounts:1"

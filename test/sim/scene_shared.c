@@ -1,5 +1,5 @@
 /* scene_shared.c - readers, who have a lock together, and writers, who have it alone. */
-#include "core/node_queue.h"
+#include "core/wait/node_queue.h"
 #include "scene.h"
 
 static struct sim_lock *reader_with(struct sim_client *client, uint32_t ttl_ms, const char *token)

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/token_run.h"
+#include "core/keys/token_run.h"
 #include "judge.h"
 #include "redis/wire.h"
 

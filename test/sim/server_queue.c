@@ -2,7 +2,7 @@
  * lib/redis/lua has it. */
 #include <string.h>
 
-#include "core/node_queue.h"
+#include "core/wait/node_queue.h"
 #include "judge.h"
 #include "redis/wire.h"
 

@@ -2,8 +2,8 @@
  * lib/redis/lua/enrol.lua has a server find out at each log-in. */
 #include <string.h>
 
-#include "core/hash.h"
-#include "core/uptime.h"
+#include "core/base/hash.h"
+#include "core/guard/uptime.h"
 #include "sim.h"
 
 static bool is_same(const struct sim_life *a, const struct sim_life *b)

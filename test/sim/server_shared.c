@@ -3,7 +3,7 @@
  * last one's. */
 #include <string.h>
 
-#include "core/node_queue.h"
+#include "core/wait/node_queue.h"
 #include "redis/wire.h"
 #include "sim.h"
 

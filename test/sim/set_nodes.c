@@ -1,11 +1,11 @@
 /* set_nodes.c - a client changes its lists of nodes while it runs: the driver of
- * lib/core/node_change.c, as lib/client/set_nodes.c is in the library.
+ * lib/core/node/node_change.c, as lib/client/set_nodes.c is in the library.
  *
  * Sets are of servers. Where a client has a server among its nodes is the client's own affair. */
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/node_change.h"
+#include "core/node/node_change.h"
 #include "core/validity.h"
 #include "redis/mismatch_rules.h"
 #include "sim.h"

@@ -10,10 +10,10 @@
 #include <check.h>
 
 #include "assumptions.h"
+#include "core/keys/token_mark.h"
+#include "core/kinds/parts.h"
+#include "core/kinds/unless_held.h"
 #include "core/lock.h"
-#include "core/parts.h"
-#include "core/token_mark.h"
-#include "core/unless_held.h"
 #include "random.h"
 
 #define SIM_NODES_MAX 8

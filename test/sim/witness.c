@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/list.h"
+#include "core/base/list.h"
 #include "core/validity.h"
 #include "message.h"
 

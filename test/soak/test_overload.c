@@ -1,7 +1,7 @@
 /* test_overload.c - busy clients recover from a stall of their servers.
  *
  * Each round that misses the node timeout adds a release and a retry. Unless the clients then send
- * less (lib/core/throttle.c), the overload outlasts the stall and all leases expire.
+ * less (lib/core/wait/throttle.c), the overload outlasts the stall and all leases expire.
  *
  * The proxies make the servers so small that the test needs little processor time. */
 #include "loop.h"

@@ -25,20 +25,20 @@ LAYERS, PLATFORMS = (
 FOLDERS = {layer: {"include", *LAYERS[i:]} for i, layer in enumerate(LAYERS)}
 FOLDERS["lib/blocking"].add("lib/system")
 FOLDERS["lib/lock"].discard("lib/inspect")
-FOLDERS["lib/core"].discard("lib/text")
 FOLDERS |= {
     "include": {"include"},
     "lib/system": FOLDERS["lib/redis"] | {"lib/system"},
     "lib/wasm": FOLDERS["lib/lock"] | {"lib/wasm"},
-    "cli": {"include", "lib/text", "cli"},
+    "cli": {"include", "lib/config", "lib/messages", "cli"},
     "examples": {"include", "examples"},
     "bench": {"include", "bench"},
     "test": {"include", *LAYERS, "cli", "test"},
 }
 SINGLE_HEADERS = {
     # The baseline client of the benchmark must read a URL exactly as the library does.
-    "bench": {"lib/redis/url.h", "lib/system/standard_streams.h"},
-    "cli": {"lib/system/standard_streams.h"},
+    "bench": {"lib/config/url.h", "lib/system/standard_streams.h"},
+    "cli": {"lib/system/standard_streams.h", "lib/redis/acl.h", "lib/redis/eviction.h",
+            "lib/redis/other_type.h"},
     "test": {"lib/system/fork_gate.h", "lib/system/thread.h"},
 }
 
@@ -47,7 +47,8 @@ HIREDIS = re.compile(r"^(hiredis/.*|hiredis\w*\.h|async\.h|sds\.h|read\.h|alloc\
 FOREIGN = [
     # An example is a user's program, and may have business of its own with a server.
     (HIREDIS, {"lib/redis", "lib/system", "lib/wasm", "examples", "test"}),
-    (re.compile(r"^uv(/.*|\.h)$"), set(FOLDERS) - {"include", "lib/core", "lib/text"}),
+    (re.compile(r"^uv(/.*|\.h)$"), set(FOLDERS) - {"include", "lib/core", "lib/config",
+                                                      "lib/messages"}),
     (re.compile(r"^openssl/"), {"lib/system", "test"}),
     (re.compile(r"^check\.h$"), {"test"}),
 ]
@@ -167,8 +168,9 @@ def source_of(top, member):
     name = member.rpartition("/")[2].removesuffix(".o")
     if name.startswith(".._lib_"):
         top, name = "lib", name.removeprefix(".._lib_")
-    name = name.replace("_", "/", 2 if name.startswith(("core_group_", "redis_group_")) else 1)
-    return f"{top}/{name}"
+    (source,) = (path for path in ROOT.glob(f"{top}/**/*.c")
+                 if "_".join(path.relative_to(ROOT / top).parts) == name)
+    return str(source.relative_to(ROOT))
 
 
 @pytest.fixture(scope="module")

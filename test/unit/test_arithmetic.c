@@ -1,9 +1,9 @@
 /* test_arithmetic.c - the arithmetic under the core: validity, backoff, votes, timers. */
-#include "core/backoff.h"
+#include "core/base/backoff.h"
+#include "core/base/timers.h"
+#include "core/guard/uptime.h"
 #include "core/ports.h"
 #include "core/round.h"
-#include "core/timers.h"
-#include "core/uptime.h"
 #include "core/validity.h"
 #include "suite.h"
 

@@ -1,8 +1,8 @@
 /* test_escape.c - paths in messages forge no line, and show no password. */
 #include <string.h>
 
+#include "messages/escape.h"
 #include "suite.h"
-#include "text/escape.h"
 
 TEST(a_path_is_shown_without_controls_and_passwords)
 {

@@ -1,5 +1,5 @@
 /* test_history.c - the age of a server, at the edges that the simulated nodes do not reach. */
-#include "core/history.h"
+#include "core/guard/history.h"
 #include "suite.h"
 
 #define S UINT64_C(1000000)

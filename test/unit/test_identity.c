@@ -5,7 +5,7 @@
 #include "client/client.h"
 #include "client/identity.h"
 #include "client/memory.h"
-#include "core/token_ttl.h"
+#include "core/keys/token_ttl.h"
 #include "suite.h"
 
 TEST(the_time_in_a_token_is_read_as_the_latest_that_fits)

@@ -2,7 +2,7 @@
  */
 #include "core/lists.h"
 
-#include "core/backoff.h"
+#include "core/base/backoff.h"
 #include "core/round.h"
 #include "suite.h"
 

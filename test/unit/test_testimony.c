@@ -2,9 +2,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "messages/append.h"
 #include "redis/group/testimony.h"
 #include "suite.h"
-#include "text/append.h"
 
 #define SELF "a 10.0.0.1:7000@17000 myself,slave b 0 0 5 connected\n"
 

@@ -1,11 +1,11 @@
 /* test_url.c - what a node's URL may be, and that a bad one is refused without being quoted. */
-#include "redis/url.h"
+#include "config/url.h"
 
 #include <stdio.h>
 #include <string.h>
 
+#include "config/node_list.h"
 #include "suite.h"
-#include "text/node_list.h"
 
 static const struct {
 	const char *text, *address, *user, *password;

@@ -22,12 +22,12 @@ OUTPUT = "lib/redis/script.c"
 CONSTANTS = {
     "REDLOCK_OWNER_READERS": "include/redlock/inspect.h",
     "REDLOCK_REVOKED_ENDING": "include/redlock/inspect.h",
-    "RLK_INCARNATION": "lib/text/resource_name.h",
-    "RLK_LEASE_OF_READERS": "lib/core/token_mark.h",
-    "RLK_RECORD_ENDING": "lib/core/token_run.h",
-    "RLK_OWNER_OTHER_TYPE": "lib/text/other_type.h",
-    "RLK_OWNER_QUEUE": "lib/text/other_type.h",
-    "RLK_TYPE_QUEUE": "lib/text/other_type.h",
+    "RLK_INCARNATION": "lib/config/resource_name.h",
+    "RLK_LEASE_OF_READERS": "lib/core/keys/token_mark.h",
+    "RLK_RECORD_ENDING": "lib/core/keys/token_run.h",
+    "RLK_OWNER_OTHER_TYPE": "lib/redis/other_type.h",
+    "RLK_OWNER_QUEUE": "lib/redis/other_type.h",
+    "RLK_TYPE_QUEUE": "lib/redis/other_type.h",
 }
 STRING = r"""'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*\""""
 MACRO = r"\b[A-Z][A-Z_]+\b(?:\(\))?"

@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../hash.h"
+#include "../base/hash.h"
 #include "group.h"
 
 static uint64_t digest(const char *text, unsigned number)

@@ -2,7 +2,7 @@
 #ifndef RLK_OVERLAP_H
 #define RLK_OVERLAP_H
 
-#include "../node.h"
+#include "../node/node.h"
 
 /* Records which server has answered the login of @node. */
 void rlk_overlap_note(struct rlk_node *node, const struct rlk_enrolment *enrolment);

@@ -2,7 +2,7 @@
 #ifndef RLK_STAND_IN_H
 #define RLK_STAND_IN_H
 
-#include "../node.h"
+#include "../node/node.h"
 
 /* Call when the lists, a node's connection or its guard have changed. */
 void rlk_stand_ins_update(struct rlk_cluster *cluster, uint64_t now_us);

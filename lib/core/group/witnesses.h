@@ -2,9 +2,9 @@
 #ifndef RLK_WITNESSES_H
 #define RLK_WITNESSES_H
 
-#include "../hash.h"
+#include "../base/hash.h"
 #include "../lists.h"
-#include "../node.h"
+#include "../node/node.h"
 
 /* The maximum number of Sentinels, or of a Cluster's masters and replicas. */
 #define RLK_GROUP_MAX 64

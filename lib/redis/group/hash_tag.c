@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../../core/parts.h"
+#include "../../core/kinds/parts.h"
 
 #define SLOTS 16384
 /* Spare capacity for typical names, so that a client that is out of memory can still release. */

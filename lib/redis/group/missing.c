@@ -3,9 +3,9 @@
 
 #include <string.h>
 
-#include "../../core/hash.h"
-#include "../../text/append.h"
-#include "../../text/next_step.h"
+#include "../../core/base/hash.h"
+#include "../../messages/append.h"
+#include "../../messages/next_step.h"
 #include "../link.h"
 #include "group_errors.h"
 #include "witness.h"

@@ -1,5 +1,5 @@
 -- Refresh this client's record and notice on the server, and read those of other clients. A client
--- runs this before it tries for a lease, and periodically. See lib/core/notice.c.
+-- runs this before it tries for a lease, and periodically. See lib/core/node/notice.c.
 --
 -- KEYS     1 incarnation
 -- ARGV     1 settings, or '' to only read

@@ -1,4 +1,4 @@
--- Revoke a lease: replace its value by a mark in each key that has it. See lib/core/revoke.c. The
+-- Revoke a lease: replace its value by a mark in each key that has it. See lib/core/survey/revoke.c. The
 -- record of a finished job is deleted instead.
 --
 -- KEYS     the locks

@@ -1,4 +1,4 @@
--- Extend the locks of a job, whose token has several forms (lib/core/token_run.h), and mark the job
+-- Extend the locks of a job, whose token has several forms (lib/core/keys/token_run.h), and mark the job
 -- as done if the caller's token says so. A job that is done never becomes running again.
 --
 -- KEYS     the locks

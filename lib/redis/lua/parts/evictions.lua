@@ -1,4 +1,4 @@
--- Records when clients have noticed that the server evicted keys, for lib/core/erasure.c.
+-- Records when clients have noticed that the server evicted keys, for lib/core/guard/erasure.c.
 --
 -- The server only counts evictions, so the first login that finds a new count supplies the time.
 -- The record takes the place of the history in KEYS[1]:ran, which has a count too, and is of no use

@@ -1,6 +1,6 @@
 -- The history: statistics that show for how long the process had run without losing data at born.
 -- It consists of the members of struct rlk_history, separated by spaces. This script only gathers
--- them, and lib/core/history.c evaluates them. docs/protocol.md describes each number.
+-- them, and lib/core/guard/history.c evaluates them. docs/protocol.md describes each number.
 --
 -- Only the login that resets born can gather a history, because it overwrites the evidence. It
 -- stores "<run_id>:<born> <history>" in KEYS[1]:ran for later logins. A born that was set without

@@ -146,7 +146,7 @@ end
 
 -- Returns whether this is the same process, or one that has loaded every write of its predecessor.
 -- A client without a run_id takes over an incarnation that names no process, because it also counts
--- from the start of the process: see lib/core/uptime.h.
+-- from the start of the process: see lib/core/guard/uptime.h.
 local function has_all_writes(login, old)
   return old.run_id == login.run_id or old.run_id == '' and ARGV[1] == ''
     or old.synced == '1' and login.synced == '1' and login.loaded == '1'

@@ -1,0 +1,20 @@
+/* status.h - fills a struct redlock_error. */
+#ifndef RLK_STATUS_H
+#define RLK_STATUS_H
+
+#include <redlock/redlock.h>
+
+/* Write @status and the text to @error, which may be NULL. Control characters are escaped.
+ * The arguments may point into @error. Returns @status. */
+int rlk_error(struct redlock_error *error, int status, const char *format, ...)
+	__attribute__((format(printf, 3, 4)));
+/* Like rlk_error(), with the text of redlock_strerror(). */
+int rlk_error_of_status(struct redlock_error *error, int status);
+
+/* Like redlock_strerror(), for a lease that is known to have existed. */
+static inline const char *rlk_lease_strerror(int status)
+{
+	return status == REDLOCK_EEXPIRED ? "the lease ran out" : redlock_strerror(status);
+}
+
+#endif
