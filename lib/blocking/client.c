@@ -226,7 +226,7 @@ static void run_close_at_exit(struct rlk_call *call)
 static void run_is_releasing(struct rlk_call *call)
 {
 	const struct redlock_client *client = call->client->client;
-	bool is_releasing = rlk_grace_waits(&client->cluster);
+	bool is_releasing = rlk_grace_waits(&client->core);
 
 	rlk_call_done(call, is_releasing ? REDLOCK_EBUSY : 0);
 }

@@ -21,7 +21,7 @@ static void on_drained(struct redlock_client *client, struct rlk_drain *drain, i
 {
 	struct draining *wait = RLK_CONTAINER_OF(drain, struct draining, drain);
 
-	rlk_timer_stop(&client->cluster.timers, &wait->timer);
+	rlk_timer_stop(&client->core.timers, &wait->timer);
 	rlk_call_done(&wait->call, status);
 }
 
@@ -32,8 +32,7 @@ static void on_timer(struct rlk_timer *timer, uint64_t now_us)
 
 	(void)now_us;
 	rlk_drain_end(client, &wait->drain);
-	rlk_call_done(&wait->call,
-		      rlk_cluster_is_drained(&client->cluster) ? 0 : REDLOCK_ETIMEDOUT);
+	rlk_call_done(&wait->call, rlk_core_is_drained(&client->core) ? 0 : REDLOCK_ETIMEDOUT);
 }
 
 static void run_drain(struct rlk_call *call)
@@ -49,7 +48,7 @@ static void run_drain(struct rlk_call *call)
 	wait->drain.done = on_drained;
 	wait->timer.fire = on_timer;
 	if (wait->wait_ms != REDLOCK_WAIT_FOREVER) {
-		rlk_timer_set(&client->cluster.timers, &wait->timer,
+		rlk_timer_set(&client->core.timers, &wait->timer,
 			      rlk_later(rlk_clock_us(), rlk_us(wait->wait_ms)));
 	}
 	rlk_drain_begin(client, &wait->drain);

@@ -168,7 +168,7 @@ void rlk_mutexes_before_close(struct redlock_client *client, uintptr_t thread)
 {
 	struct rlk_lock *core;
 
-	for (core = client->cluster.locks; core != NULL; core = core->next) {
+	for (core = client->core.locks; core != NULL; core = core->next) {
 		struct redlock_mutex *mutex = core->freed ? NULL : rlk_lock_of(core)->mutex;
 
 		if (mutex != NULL && atomic_load(&mutex->adoption) % 2 == 1) {
@@ -186,7 +186,7 @@ void rlk_mutexes_end_scopes(struct redlock_client *client)
 {
 	struct rlk_lock *core;
 
-	for (core = client->cluster.locks; core != NULL; core = core->next) {
+	for (core = client->core.locks; core != NULL; core = core->next) {
 		core->config.scope = REDLOCK_SCOPE_NONE;
 		if (client->closing.requested) {
 			rlk_plain_end_scope(rlk_lock_of(core));

@@ -23,7 +23,7 @@ static void run_abandon(struct rlk_call *call)
 		rlk_lock_of(core)->abandoned = true;
 		core->config.scope = REDLOCK_SCOPE_NONE; /* It has ended with the thread. */
 		rlk_lock_stop_renewing(core);
-		rlk_trace(core->cluster, "not renewed any more: %s",
+		rlk_trace(core->core, "not renewed any more: %s",
 			  redlock_strerror(REDLOCK_EABANDONED));
 	}
 	rlk_call_done(call, 0);

@@ -37,7 +37,7 @@ static void on_changed(struct redlock_client *client, int status,
 	struct change *change = data;
 
 	(void)report;
-	rlk_timer_stop(&client->cluster.timers, &change->timer);
+	rlk_timer_stop(&client->core.timers, &change->timer);
 	if (status == REDLOCK_ECANCELED) {
 		rlk_error(change->error, status,
 			  "another list of nodes was set before this one took effect");
@@ -53,7 +53,7 @@ static void on_timer(struct rlk_timer *timer, uint64_t now_us)
 	if (rlk_set_nodes_leave(client, change, change->error)) {
 		rlk_call_done(&change->call, REDLOCK_ETIMEDOUT);
 	} else {
-		rlk_timer_set(&client->cluster.timers, timer, rlk_later(now_us, RECHECK_US));
+		rlk_timer_set(&client->core.timers, timer, rlk_later(now_us, RECHECK_US));
 	}
 }
 
@@ -76,7 +76,7 @@ static void run_set_nodes(struct rlk_call *call)
 	}
 	change->timer.fire = on_timer;
 	if (change->wait_ms != REDLOCK_WAIT_FOREVER) {
-		rlk_timer_set(&client->cluster.timers, &change->timer,
+		rlk_timer_set(&client->core.timers, &change->timer,
 			      rlk_later(rlk_clock_us(), rlk_us(change->wait_ms)));
 	}
 }

@@ -99,7 +99,7 @@ static bool is_protected_in_lists(const struct redlock_client *client,
 
 static bool is_protected_so_far(const struct redlock_client *client, struct login plain)
 {
-	for (unsigned i = 0; i < client->cluster.node_count; i++) {
+	for (unsigned i = 0; i < client->core.node_count; i++) {
 		if (protects(client, login_of(&client->link[i]), plain)) {
 			return true;
 		}
@@ -110,7 +110,7 @@ static bool is_protected_so_far(const struct redlock_client *client, struct logi
 /* A node that the client keeps reveals nothing new. That lets it take back a move to TLS. */
 static bool is_kept(const struct redlock_client *client, struct login plain)
 {
-	for (unsigned i = 0; i < client->cluster.node_count; i++) {
+	for (unsigned i = 0; i < client->core.node_count; i++) {
 		struct login old = login_of(&client->link[i]);
 
 		if (old.url->kind == RLK_URL_TCP && rlk_url_same(old.url, plain.url) &&

@@ -28,7 +28,7 @@ struct redlock_client {
 	bool has_key_format; /* The program or its settings have chosen one. */
 	bool has_chosen_ttl; /* The program itself has set ttl_ms. */
 
-	struct rlk_cluster cluster;
+	struct rlk_core core;
 	struct rlk_node nodes[REDLOCK_NODES_MAX];
 	struct rlk_links links;
 	struct rlk_link *link;		  /* One for each node that there can be. */

@@ -29,7 +29,7 @@ void rlk_client_destroy(struct redlock_client *client)
 	size_t i;
 
 	rlk_groups_close(&client->links);
-	rlk_cluster_fini(&client->cluster);
+	rlk_core_fini(&client->core);
 	for (i = 0; client->link != NULL && i < client->room; i++) {
 		rlk_url_wipe(&client->link[i].url);
 		rlk_records_forget(&client->link[i]);
@@ -94,8 +94,8 @@ void rlk_client_io_closed(struct rlk_ios *ios)
 static void stop(struct redlock_client *client)
 {
 	client->closing.stopped = true;
-	rlk_timer_stop(&client->cluster.timers, &client->cluster.grace.timer);
-	rlk_cluster_stop(&client->cluster);
+	rlk_timer_stop(&client->core.timers, &client->core.grace.timer);
+	rlk_core_stop(&client->core);
 	rlk_links_close(&client->links);
 	uv_close((uv_handle_t *)&client->loop_state.prepare, on_handle_closed);
 	uv_close((uv_handle_t *)&client->loop_state.check, on_handle_closed);
@@ -106,13 +106,13 @@ static void stop(struct redlock_client *client)
 void rlk_client_close_when_ready(struct redlock_client *client)
 {
 	if (client->closing.awaits_scopes) {
-		if (rlk_cluster_has_scopes(&client->cluster)) {
+		if (rlk_core_has_scopes(&client->core)) {
 			return;
 		}
 		client->closing.awaits_scopes = false;
-		rlk_grace_begin(&client->cluster);
+		rlk_grace_begin(&client->core);
 	}
-	if (!rlk_grace_waits(&client->cluster) && !rlk_client_owes_callback(client)) {
+	if (!rlk_grace_waits(&client->core) && !rlk_client_owes_callback(client)) {
 		stop(client);
 	}
 }
@@ -123,12 +123,12 @@ void rlk_client_close_when_ready(struct redlock_client *client)
  * it is until the child is seen to run the loop. Locks that the child has freed before are really
  * freed then. */
 
-static void end_locks(struct rlk_cluster *cluster)
+static void end_locks(struct rlk_core *core)
 {
 	struct rlk_lock *lock, *next;
 
-	cluster->closing = true; /* So that no lock begins anything. */
-	for (lock = cluster->locks; lock != NULL; lock = next) {
+	core->closing = true; /* So that no lock begins anything. */
+	for (lock = core->locks; lock != NULL; lock = next) {
 		next = lock->next;
 		if (rlk_lock_of(lock)->dropped) {
 			rlk_lock_free(lock);
@@ -140,19 +140,19 @@ static void end_locks(struct rlk_cluster *cluster)
 
 void rlk_client_disown(struct redlock_client *client)
 {
-	struct rlk_cluster *cluster = &client->cluster;
+	struct rlk_core *core = &client->core;
 
 	if (client->closing.disowned || client->closing.stopped) {
 		return;
 	}
 	client->closing.disowned = true;
 	rlk_links_forked(&client->links);
-	end_locks(cluster);
-	rlk_cluster_stop(cluster);
-	rlk_surveys_close(cluster);
-	rlk_timers_run(&cluster->timers, 0); /* They are told by an alarm. */
-	while (cluster->news != NULL) {
-		rlk_cluster_deliver(cluster);
+	end_locks(core);
+	rlk_core_stop(core);
+	rlk_surveys_close(core);
+	rlk_timers_run(&core->timers, 0); /* They are told by an alarm. */
+	while (core->news != NULL) {
+		rlk_core_deliver(core);
 	}
 	rlk_drain_check(client);
 	rlk_set_nodes_check(client);
@@ -186,9 +186,9 @@ int redlock_client_close(struct redlock_client *client, redlock_close_cb cb, voi
 	client->closing.requested = true;
 	client->closing.cb = cb;
 	client->closing.data = data;
-	rlk_cluster_close(&client->cluster);
-	rlk_surveys_close(&client->cluster);
-	client->closing.awaits_scopes = rlk_cluster_has_scopes(&client->cluster);
-	rlk_grace_begin(&client->cluster);
+	rlk_core_close(&client->core);
+	rlk_surveys_close(&client->core);
+	client->closing.awaits_scopes = rlk_core_has_scopes(&client->core);
+	rlk_grace_begin(&client->core);
 	return 0;
 }

@@ -140,7 +140,7 @@ static size_t present_size(const struct redlock_client *client)
 {
 	size_t i, size = 0;
 
-	for (i = 0; i < client->cluster.node_count; i++) {
+	for (i = 0; i < client->core.node_count; i++) {
 		if (client->link[i].credentials_file != NULL) {
 			size += strlen(client->link[i].credentials_file) + 1;
 		}
@@ -172,7 +172,7 @@ static int assign(struct redlock_client *client, const struct rlk_parsed_nodes *
 		rlk_free(client, block);
 		return status;
 	}
-	for (i = 0; i < client->cluster.node_count; i++) {
+	for (i = 0; i < client->core.node_count; i++) {
 		file = client->link[i].credentials_file;
 		if (file != NULL) {
 			client->link[i].credentials_file = end;
@@ -211,7 +211,7 @@ static bool follows_settings(const struct redlock_client *client, const char *na
 	const char *file;
 	unsigned i;
 
-	for (i = 0; i < client->cluster.node_count; i++) {
+	for (i = 0; i < client->core.node_count; i++) {
 		file = client->link[i].credentials_file;
 		if (file != NULL && rlk_has_line(names, file, strlen(file))) {
 			return true;

@@ -11,7 +11,7 @@ void rlk_drain_begin(struct redlock_client *client, struct rlk_drain *drain)
 {
 	drain->next = client->drains;
 	client->drains = drain;
-	rlk_cluster_drain(&client->cluster);
+	rlk_core_drain(&client->core);
 	rlk_client_wake(client);
 }
 
@@ -30,7 +30,7 @@ bool rlk_drain_check(struct redlock_client *client)
 	struct rlk_drain *drain = client->drains, *next;
 	int status = rlk_client_refusal(client);
 
-	if (status == 0 && !rlk_cluster_is_drained(&client->cluster)) {
+	if (status == 0 && !rlk_core_is_drained(&client->core)) {
 		return false;
 	}
 	/* Detach the list, so that a callback that starts another drain cannot starve the loop. */
@@ -46,7 +46,7 @@ bool rlk_drain_check(struct redlock_client *client)
 
 const char *rlk_drain_strerror(const struct redlock_client *client, int status)
 {
-	return status == REDLOCK_ECLOSED && client != NULL && client->cluster.draining &&
+	return status == REDLOCK_ECLOSED && client != NULL && client->core.draining &&
 			       !client->closing.requested
 		       ? "the client is closed to new locks, because it is draining or drained"
 		       : redlock_strerror(status);

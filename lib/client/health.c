@@ -43,7 +43,7 @@ static uint64_t end_waits(struct redlock_client *client, uint64_t now_us)
 	uint64_t next_us = RLK_NEVER, since_us, until_us;
 	struct rlk_lock *core;
 
-	for (core = client->cluster.locks; core != NULL; core = core->next) {
+	for (core = client->core.locks; core != NULL; core = core->next) {
 		uint64_t limit_ms = rlk_lock_of(core)->quorum_wait_ms;
 
 		if (limit_ms == 0 || !is_waiting(core)) {
@@ -75,7 +75,7 @@ static uint64_t find_voters(const struct redlock_client *client, uint64_t now_us
 	unsigned i;
 
 	*voters = *undecided = 0;
-	for (i = 0; i < client->cluster.node_count; i++) {
+	for (i = 0; i < client->core.node_count; i++) {
 		const struct rlk_node *node = &client->nodes[i];
 
 		*voters |= (uint32_t)rlk_node_can_vote(node) << i;
@@ -112,8 +112,7 @@ bool rlk_health_check(struct redlock_client *client)
 {
 	struct rlk_health *health = &client->health;
 	uint64_t now_us = rlk_clock_us(), next_us;
-	const struct rlk_lists needed = rlk_early_needed(&client->cluster, now_us),
-			       *lists = &needed;
+	const struct rlk_lists needed = rlk_early_needed(&client->core, now_us), *lists = &needed;
 	uint32_t voters, undecided;
 	bool notified = false;
 
@@ -126,7 +125,7 @@ bool rlk_health_check(struct redlock_client *client)
 		return health->state != RLK_ENOUGH && set_state(client, RLK_ENOUGH, now_us);
 	}
 	if (health->state == RLK_ENOUGH && !rlk_lists_agree(lists, voters | undecided)) {
-		rlk_reconnect_and_await(&client->cluster, health->enough_us + 1);
+		rlk_reconnect_and_await(&client->core, health->enough_us + 1);
 		next_us = find_voters(client, now_us, &voters, &undecided);
 	}
 	if (health->state != RLK_TOO_FEW && !rlk_lists_agree(lists, voters | undecided)) {
@@ -137,7 +136,7 @@ bool rlk_health_check(struct redlock_client *client)
 	}
 	next_us = health->check_us < next_us ? health->check_us : next_us;
 	if (next_us != RLK_NEVER && !client->closing.requested) {
-		rlk_timer_set(&client->cluster.timers, &health->timer, next_us);
+		rlk_timer_set(&client->core.timers, &health->timer, next_us);
 	}
 	return notified;
 }

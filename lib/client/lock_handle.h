@@ -44,7 +44,7 @@ static inline struct redlock_lock *rlk_lock_of(struct rlk_lock *core)
  * has read last. */
 static inline char *rlk_token_buffer(const struct redlock_lock *lock)
 {
-	return (char *)(lock->core.votes + lock->core.cluster->room);
+	return (char *)(lock->core.votes + lock->core.core->room);
 }
 
 /* Where the data for the callback of @event is stored. */

@@ -36,7 +36,7 @@ int rlk_resource_refusal(const struct redlock_client *client, const void *resour
 
 static bool has_survey(const struct redlock_client *client)
 {
-	const struct rlk_survey *survey = client->cluster.surveys;
+	const struct rlk_survey *survey = client->core.surveys;
 
 	while (survey != NULL && survey->told) {
 		survey = survey->next;
@@ -46,7 +46,7 @@ static bool has_survey(const struct redlock_client *client)
 
 bool rlk_client_owes_callback(const struct redlock_client *client)
 {
-	return client->cluster.news != NULL || client->cluster.changes != NULL ||
+	return client->core.news != NULL || client->core.changes != NULL ||
 	       client->drains != NULL || client->links.warnings.pending != NULL ||
 	       has_survey(client);
 }
@@ -56,7 +56,7 @@ bool rlk_client_owes_callback(const struct redlock_client *client)
 static bool has_release(const struct redlock_client *client)
 {
 	const struct rlk_node *node = client->nodes;
-	const struct rlk_node *end = node + client->cluster.node_count;
+	const struct rlk_node *end = node + client->core.node_count;
 
 	while (node < end &&
 	       (node->state != RLK_UP || node->suspect || rlk_debts_unanswered(node) == 0)) {
@@ -68,7 +68,7 @@ static bool has_release(const struct redlock_client *client)
 static bool is_client_idle(const struct redlock_client *client)
 {
 	return !client->closing.requested && !rlk_client_owes_callback(client) &&
-	       rlk_cluster_is_at_rest(&client->cluster) && !has_release(client);
+	       rlk_core_is_at_rest(&client->core) && !has_release(client);
 }
 
 void rlk_client_keep_loop(struct redlock_client *client, bool busy)
@@ -111,13 +111,13 @@ static void on_timer(uv_timer_t *timer)
 
 static bool is_callback_due(const struct redlock_client *client)
 {
-	return client->cluster.news != NULL || client->links.warnings.pending != NULL ||
-	       (client->drains != NULL && rlk_cluster_is_drained(&client->cluster));
+	return client->core.news != NULL || client->links.warnings.pending != NULL ||
+	       (client->drains != NULL && rlk_core_is_drained(&client->core));
 }
 
 void rlk_client_set_timer(struct redlock_client *client, bool at_once)
 {
-	uint64_t next_us = rlk_timers_next_us(&client->cluster.timers), left_us;
+	uint64_t next_us = rlk_timers_next_us(&client->core.timers), left_us;
 
 	if (at_once || is_callback_due(client)) {
 		next_us = 0;

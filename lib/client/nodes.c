@@ -219,8 +219,8 @@ void rlk_nodes_open(struct redlock_client *client, const struct rlk_parsed_nodes
 	for (i = 0; i < RLK_LISTS_MAX; i++) {
 		rlk_lists_set(&lists, i, given->lists[i]);
 	}
-	rlk_cluster_set_lists(&client->cluster, client->room, &lists);
-	for (i = 0; i < client->cluster.node_count; i++) {
+	rlk_core_set_lists(&client->core, client->room, &lists);
+	for (i = 0; i < client->core.node_count; i++) {
 		rlk_link_init(&client->link[i], &client->links, &client->nodes[i]);
 	}
 	rlk_nodes_show(client);
@@ -228,13 +228,13 @@ void rlk_nodes_open(struct redlock_client *client, const struct rlk_parsed_nodes
 
 void rlk_nodes_show(struct redlock_client *client)
 {
-	const struct rlk_lists *given = &client->cluster.given;
+	const struct rlk_lists *given = &client->core.given;
 	unsigned list, i;
 
 	client->shown_count = 0;
 	client->report.list_nodes[0] = 0;
 	for (list = 0; list < RLK_LISTS_MAX; list++) {
-		for (i = 0; i < client->cluster.node_count; i++) {
+		for (i = 0; i < client->core.node_count; i++) {
 			uint32_t bit = UINT32_C(1) << i;
 
 			if ((given->nodes[list] & bit) != 0 &&
@@ -273,7 +273,7 @@ static void report_lists(struct redlock_client *client, const struct rlk_lists *
 const struct redlock_list *rlk_nodes_lists(struct redlock_client *client, uint32_t agree,
 					   uint32_t early, size_t *quorum)
 {
-	const struct rlk_lists *lists = &client->cluster.lists;
+	const struct rlk_lists *lists = &client->core.lists;
 	struct rlk_lists needed;
 
 	if (lists->nodes[0] != client->report.list_nodes[0] ||

@@ -29,7 +29,7 @@ void rlk_nodes_show(struct redlock_client *client);
 uint32_t rlk_nodes_shown(const struct redlock_client *client, uint32_t set);
 static inline size_t rlk_nodes_list_count(const struct redlock_client *client)
 {
-	return client->cluster.lists.nodes[1] != 0 ? 2 : 1;
+	return client->core.lists.nodes[1] != 0 ? 2 : 1;
 }
 
 /* Returns the lists for a report, which are valid until the next call. @agree is the mask of the

@@ -45,13 +45,13 @@ static int make_plan(const struct redlock_client *client, const struct rlk_parse
 	*plan = (struct rlk_plan){.count = given->count};
 	memcpy(plan->lists, given->lists, sizeof plan->lists);
 	for (i = 0; i < given->count; i++) {
-		for (node = 0; node < client->cluster.node_count; node++) {
+		for (node = 0; node < client->core.node_count; node++) {
 			bool same = rlk_url_same(&client->link[node].url, &given->urls[i]);
 
 			plan->same[i] |= (uint32_t)same << node;
 		}
 	}
-	switch (rlk_node_change_plan(&client->cluster, plan)) {
+	switch (rlk_node_change_plan(&client->core, plan)) {
 	case RLK_PLAN_NO_ROOM:
 		return rlk_error(
 			error, REDLOCK_EINVAL,
@@ -86,9 +86,9 @@ static void set_addresses(struct redlock_client *client, const struct rlk_parsed
 
 /* ---- The change ------------------------------------------------------------------------------ */
 
-static void on_over(struct rlk_cluster *cluster, struct rlk_node_change *change, int status)
+static void on_over(struct rlk_core *core, struct rlk_node_change *change, int status)
 {
-	struct redlock_client *client = RLK_CONTAINER_OF(cluster, struct redlock_client, cluster);
+	struct redlock_client *client = RLK_CONTAINER_OF(core, struct redlock_client, core);
 	struct call *call = RLK_CONTAINER_OF(change, struct call, change);
 	struct redlock_report report;
 
@@ -105,30 +105,30 @@ static void on_over(struct rlk_cluster *cluster, struct rlk_node_change *change,
 
 /* Returns true if @change needs the votes of current nodes that are unreachable or, like a master
  * that has become a replica, barred from voting. The nodes in @lost count as such in any case. */
-static bool needs_lost_nodes(const struct rlk_cluster *cluster,
-			     const struct rlk_node_change *change, uint32_t lost)
+static bool needs_lost_nodes(const struct rlk_core *core, const struct rlk_node_change *change,
+			     uint32_t lost)
 {
-	uint64_t now_us = rlk_now(cluster);
+	uint64_t now_us = rlk_now(core);
 	unsigned i;
 
-	for (i = 0; i < cluster->node_count; i++) {
+	for (i = 0; i < core->node_count; i++) {
 		enum rlk_answer_kind kind =
-			rlk_node_refusal(&cluster->nodes[i], RLK_OP_ACQUIRE, now_us);
+			rlk_node_refusal(&core->nodes[i], RLK_OP_ACQUIRE, now_us);
 
 		lost |= (uint32_t)(kind == RLK_UNREACHABLE || kind == RLK_BARRED) << i;
 	}
-	return !rlk_lists_agree(&change->lists, ~(lost & rlk_lists_nodes(&cluster->given)));
+	return !rlk_lists_agree(&change->lists, ~(lost & rlk_lists_nodes(&core->given)));
 }
 
 /* Returns the nodes that have failed, and are not connected again yet. */
-static uint32_t find_failed(const struct rlk_cluster *cluster)
+static uint32_t find_failed(const struct rlk_core *core)
 {
 	uint32_t failed = 0;
 
-	for (unsigned i = 0; i < cluster->node_count; i++) {
-		failed |= (uint32_t)(cluster->nodes[i].state != RLK_UP &&
-				     cluster->nodes[i].failed_us != 0)
-			  << i;
+	for (unsigned i = 0; i < core->node_count; i++) {
+		failed |=
+			(uint32_t)(core->nodes[i].state != RLK_UP && core->nodes[i].failed_us != 0)
+			<< i;
 	}
 	return failed;
 }
@@ -137,10 +137,10 @@ static uint32_t find_failed(const struct rlk_cluster *cluster)
  * awaited is no progress, because every acquire in an outage may start one. */
 static void warn_if_stuck(struct redlock_client *client, struct call *call)
 {
-	uint64_t now_us = rlk_now(&client->cluster);
+	uint64_t now_us = rlk_now(&client->core);
 
 	if (call->warn_us == 0 ||
-	    !needs_lost_nodes(&client->cluster, &call->change, find_failed(&client->cluster))) {
+	    !needs_lost_nodes(&client->core, &call->change, find_failed(&client->core))) {
 		call->warn_us = now_us + WARN_AFTER_US;
 	} else if (now_us >= call->warn_us) {
 		rlk_warn(&client->links, REDLOCK_WARNING_CHANGE_STUCK, 0, "",
@@ -151,20 +151,19 @@ static void warn_if_stuck(struct redlock_client *client, struct call *call)
 
 void rlk_set_nodes_advise(const struct redlock_client *client, struct redlock_error *error)
 {
-	const struct rlk_node_change *change = client->cluster.changes;
+	const struct rlk_node_change *change = client->core.changes;
 
-	if (error != NULL && change != NULL && needs_lost_nodes(&client->cluster, change, 0)) {
+	if (error != NULL && change != NULL && needs_lost_nodes(&client->core, change, 0)) {
 		rlk_error(error, error->status, "%s; " RLK_RESTART_ADVICE, error->text);
 	}
 }
 
 bool rlk_set_nodes_check(struct redlock_client *client)
 {
-	bool ended = rlk_node_change_poll(&client->cluster, rlk_client_refusal(client));
+	bool ended = rlk_node_change_poll(&client->core, rlk_client_refusal(client));
 
-	if (client->cluster.changes != NULL) {
-		warn_if_stuck(client,
-			      RLK_CONTAINER_OF(client->cluster.changes, struct call, change));
+	if (client->core.changes != NULL) {
+		warn_if_stuck(client, RLK_CONTAINER_OF(client->core.changes, struct call, change));
 	}
 	return ended;
 }
@@ -179,7 +178,7 @@ static void explain_too_few(struct redlock_client *client, const struct rlk_node
 	rlk_error(error, REDLOCK_ENOQUORUM,
 		  "too few of these nodes can vote yet, so the client keeps using the previous "
 		  "ones%s",
-		  needs_lost_nodes(&client->cluster, change, 0) ? " (" RLK_RESTART_ADVICE ")" : "");
+		  needs_lost_nodes(&client->core, change, 0) ? " (" RLK_RESTART_ADVICE ")" : "");
 	rlk_report_set(client, rlk_lists_nodes(&change->lists), &report);
 	rlk_explain_nodes(error, &report);
 	if (error != NULL) {
@@ -190,13 +189,13 @@ static void explain_too_few(struct redlock_client *client, const struct rlk_node
 bool rlk_set_nodes_leave(struct redlock_client *client, const void *data,
 			 struct redlock_error *error)
 {
-	struct rlk_node_change *change = client->cluster.changes; /* Only the newest is pending. */
+	struct rlk_node_change *change = client->core.changes; /* Only the newest is pending. */
 	struct call *call = change != NULL ? RLK_CONTAINER_OF(change, struct call, change) : NULL;
 
 	if (call == NULL || call->data != data || rlk_client_refusal(client) != 0) {
 		return false;
 	}
-	switch (rlk_node_change_obstacle(&client->cluster, change)) {
+	switch (rlk_node_change_obstacle(&client->core, change)) {
 	case RLK_TOO_FEW_VOTERS:
 		explain_too_few(client, change, error);
 		break;
@@ -239,7 +238,7 @@ static int begin(struct redlock_client *client, const struct rlk_parsed_nodes *g
 	}
 	if (status == 0) {
 		set_addresses(client, given, &plan);
-		rlk_node_change_begin(&client->cluster, &call->change, &plan);
+		rlk_node_change_begin(&client->core, &call->change, &plan);
 		rlk_client_wake(client);
 	}
 	return status;

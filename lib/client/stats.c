@@ -20,12 +20,12 @@ static void hand_out(void *to, size_t to_size, const void *from, size_t from_siz
 	memcpy(to, from, to_size < from_size ? to_size : from_size);
 }
 
-static void count_locks(const struct rlk_cluster *cluster, struct redlock_stats *stats)
+static void count_locks(const struct rlk_core *core, struct redlock_stats *stats)
 {
-	uint64_t now_us = rlk_now(cluster);
+	uint64_t now_us = rlk_now(core);
 	const struct rlk_lock *lock;
 
-	for (lock = cluster->locks; lock != NULL; lock = lock->next) {
+	for (lock = core->locks; lock != NULL; lock = lock->next) {
 		stats->locks_now++;
 		stats->waiting_now += rlk_lock_wants(lock);
 		stats->losses += rlk_lock_has_expired(lock, now_us);
@@ -49,7 +49,7 @@ int redlock_client_stats_sized(const struct redlock_client *client, struct redlo
 	if (client == NULL || stats == NULL) {
 		return REDLOCK_EINVAL;
 	}
-	counts = &client->cluster.counts;
+	counts = &client->core.counts;
 	all = (struct redlock_stats){
 		.attempts = counts->rounds,
 		.grants = counts->grants,
@@ -67,8 +67,8 @@ int redlock_client_stats_sized(const struct redlock_client *client, struct redlo
 		.wait_timeouts = counts->wait_timeouts,
 		.wait_sum_us = counts->waited_us,
 	};
-	count_locks(&client->cluster, &all);
-	for (i = 0; i < client->cluster.node_count; i++) {
+	count_locks(&client->core, &all);
+	for (i = 0; i < client->core.node_count; i++) {
 		all.debts_now += client->nodes[i].debt_count;
 	}
 	hand_out(stats, size, &all, sizeof all);
@@ -98,7 +98,7 @@ int redlock_client_node_stats_sized(const struct redlock_client *client, size_t 
 		.disconnects = node->counts.downs,
 		.in_flight_now = node->in_flight,
 		.debts_now = node->debt_count,
-		.guard_now_ms = rlk_until(node->guard_until_us, rlk_now(node->cluster)) / 1000,
+		.guard_now_ms = rlk_until(node->guard_until_us, rlk_now(node->core)) / 1000,
 		.rtt_sum_us = node->counts.rtt_sum_us,
 		.can_vote_now = rlk_node_can_vote(node),
 	};
@@ -341,7 +341,7 @@ static bool is_up(const struct redlock_client *client, size_t index)
 	const struct rlk_node *node = &client->nodes[client->shown[index]];
 
 	return rlk_node_state_of(node) == REDLOCK_NODE_UP &&
-	       !rlk_early_withholds(node, rlk_now(node->cluster));
+	       !rlk_early_withholds(node, rlk_now(node->core));
 }
 
 /* A node whose first connection is under way is left out: it is not known to be down. */

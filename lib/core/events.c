@@ -10,7 +10,7 @@
 
 void rlk_event_add(struct rlk_lock *lock, enum rlk_event news, int status)
 {
-	struct rlk_cluster *cluster = lock->cluster;
+	struct rlk_core *core = lock->core;
 
 	lock->events = (uint8_t)(lock->events | 1U << news);
 	lock->status[news] = (int8_t)status;
@@ -19,12 +19,12 @@ void rlk_event_add(struct rlk_lock *lock, enum rlk_event news, int status)
 	}
 	lock->in_events = true;
 	lock->next_event = NULL;
-	if (cluster->news_tail != NULL) {
-		cluster->news_tail->next_event = lock;
+	if (core->news_tail != NULL) {
+		core->news_tail->next_event = lock;
 	} else {
-		cluster->news = lock;
+		core->news = lock;
 	}
-	cluster->news_tail = lock;
+	core->news_tail = lock;
 }
 
 bool rlk_event_is_due(const struct rlk_lock *lock, enum rlk_event news)
@@ -42,10 +42,10 @@ void rlk_event_withdraw_lease(struct rlk_lock *lock)
 
 static void bury(struct rlk_lock *lock)
 {
-	rlk_timer_stop(&lock->cluster->timers, &lock->alarm);
+	rlk_timer_stop(&lock->core->timers, &lock->alarm);
 	RLK_LIST_REMOVE(lock);
-	rlk_name_drop(lock->cluster, lock->name);
-	memset(lock->votes + lock->cluster->room, 0, lock->config.token_len);
+	rlk_name_drop(lock->core, lock->name);
+	memset(lock->votes + lock->core->room, 0, lock->config.token_len);
 	lock->user->gone(lock);
 }
 
@@ -74,17 +74,17 @@ static bool tell_all(struct rlk_lock *lock)
 	return told;
 }
 
-bool rlk_cluster_deliver(struct rlk_cluster *cluster)
+bool rlk_core_deliver(struct rlk_core *core)
 {
-	struct rlk_lock *lock, *last = cluster->news_tail;
+	struct rlk_lock *lock, *last = core->news_tail;
 	bool told = false;
 
 	/* Stop at the lock that is last now, not when the list is empty: a callback that tries
 	 * again at once, and fails at once, must not keep the loop from turning. */
-	while ((lock = cluster->news) != NULL) {
-		cluster->news = lock->next_event;
-		if (cluster->news == NULL) {
-			cluster->news_tail = NULL;
+	while ((lock = core->news) != NULL) {
+		core->news = lock->next_event;
+		if (core->news == NULL) {
+			core->news_tail = NULL;
 		}
 		lock->in_events = false;
 		lock->delivering = true;

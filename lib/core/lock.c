@@ -13,12 +13,12 @@
 #include "validity.h"
 #include "votes.h"
 
-void rlk_lock_init(struct rlk_lock *lock, struct rlk_cluster *cluster, struct rlk_name *name,
+void rlk_lock_init(struct rlk_lock *lock, struct rlk_core *core, struct rlk_name *name,
 		   const struct rlk_lock_config *config, const struct rlk_lock_user *user)
 {
-	char *token = (char *)lock + rlk_lock_size(cluster->room, 0);
+	char *token = (char *)lock + rlk_lock_size(core->room, 0);
 
-	lock->cluster = cluster;
+	lock->core = core;
 	lock->name = name;
 	lock->config = *config;
 	if (config->token_len > 0) {
@@ -32,8 +32,8 @@ void rlk_lock_init(struct rlk_lock *lock, struct rlk_cluster *cluster, struct rl
 void rlk_lock_enter(struct rlk_lock *lock)
 {
 	lock->name->shared = lock->config.shared;
-	lock->name = rlk_name_intern(lock->cluster, lock->name);
-	RLK_LIST_ADD(lock->cluster->locks, lock);
+	lock->name = rlk_name_intern(lock->core, lock->name);
+	RLK_LIST_ADD(lock->core->locks, lock);
 }
 
 /* Release what an idle lock still has of a lost lease. */
@@ -46,7 +46,7 @@ static void release_remains(struct rlk_lock *lock)
 
 int rlk_lock_acquire(struct rlk_lock *lock, uint64_t wait_ms)
 {
-	if (lock->cluster->closing || lock->cluster->draining) {
+	if (lock->core->closing || lock->core->draining) {
 		return REDLOCK_ECLOSED;
 	}
 	/* One after the other: refuse until the events of the last operation are delivered. The end
@@ -57,7 +57,7 @@ int rlk_lock_acquire(struct rlk_lock *lock, uint64_t wait_ms)
 		return REDLOCK_EBUSY;
 	}
 	release_remains(lock);
-	lock->asked_us = rlk_now(lock->cluster);
+	lock->asked_us = rlk_now(lock->core);
 	lock->attempts = lock->failures = 0;
 	lock->reason = 0;
 	lock->is_hindered = false;
@@ -71,7 +71,7 @@ int rlk_lock_acquire(struct rlk_lock *lock, uint64_t wait_ms)
 
 int rlk_lock_park(struct rlk_lock *lock, uint64_t deadline_us)
 {
-	if (lock->cluster->closing || lock->cluster->draining) {
+	if (lock->core->closing || lock->core->draining) {
 		return REDLOCK_ECLOSED;
 	}
 	lock->acquiring = (struct rlk_acquiring){.deadline_us = deadline_us};
@@ -93,9 +93,9 @@ static bool end_if_over(struct rlk_lock *lock, uint64_t now_us)
 
 int rlk_lock_extend(struct rlk_lock *lock)
 {
-	uint64_t now_us = rlk_now(lock->cluster);
+	uint64_t now_us = rlk_now(lock->core);
 
-	if (lock->cluster->closing) {
+	if (lock->core->closing) {
 		return REDLOCK_ECLOSED;
 	}
 	if (lock->user_extends || rlk_event_is_due(lock, RLK_EXTENDED) ||
@@ -109,7 +109,7 @@ int rlk_lock_extend(struct rlk_lock *lock)
 		if (lock->config.token_len == 0) {
 			return REDLOCK_EEXPIRED;
 		}
-		if (lock->cluster->draining) {
+		if (lock->core->draining) {
 			return REDLOCK_ECLOSED;
 		}
 		/* Go on with the lease of another process: it is ours as soon as a quorum has
@@ -130,13 +130,13 @@ int rlk_lock_extend(struct rlk_lock *lock)
 
 int rlk_lock_release(struct rlk_lock *lock, bool tell)
 {
-	if (lock->cluster->closing) {
+	if (lock->core->closing) {
 		return REDLOCK_ECLOSED;
 	}
 	if (rlk_lock_is_in_transit(lock)) {
 		return REDLOCK_EBUSY;
 	}
-	lock->asked_us = rlk_now(lock->cluster);
+	lock->asked_us = rlk_now(lock->core);
 	end_if_over(lock, lock->asked_us);
 	release_remains(lock);
 	if (lock->attempt == NULL && (lock->config.token_len == 0 || lock->has_left)) {
@@ -154,9 +154,9 @@ int rlk_lock_release(struct rlk_lock *lock, bool tell)
 /* The user gives up the lease, but not its keys. Returns 0 if there is one to give up. */
 static int prepare_to_leave(struct rlk_lock *lock)
 {
-	uint64_t now_us = rlk_now(lock->cluster);
+	uint64_t now_us = rlk_now(lock->core);
 
-	if (lock->cluster->closing) {
+	if (lock->core->closing) {
 		return REDLOCK_ECLOSED;
 	}
 	if (rlk_lock_is_in_transit(lock) || rlk_lock_is_adopting(lock)) {
@@ -186,7 +186,7 @@ int rlk_lock_keep(struct rlk_lock *lock)
 	int status = prepare_to_leave(lock);
 
 	if (status == 0) {
-		lock->asked_us = rlk_now(lock->cluster);
+		lock->asked_us = rlk_now(lock->core);
 		lock->has_left = lock->user_releases = true;
 		rlk_lock_run(lock, rlk_step(RLK_KEEP, 0));
 	}
@@ -209,7 +209,7 @@ int rlk_lock_remember(struct rlk_lock *lock, uint32_t duration_ms)
 								       : prepare_to_leave(lock);
 
 	if (status == 0) {
-		lock->asked_us = rlk_now(lock->cluster);
+		lock->asked_us = rlk_now(lock->core);
 		lock->record_until_us = rlk_later(lock->asked_us, rlk_us(duration_ms));
 		lock->user_releases = true;
 		rlk_lock_run(lock, rlk_step(RLK_REMEMBER, 0));
@@ -219,7 +219,7 @@ int rlk_lock_remember(struct rlk_lock *lock, uint32_t duration_ms)
 
 void rlk_lock_check_expiry(struct rlk_lock *lock)
 {
-	end_if_over(lock, rlk_now(lock->cluster));
+	end_if_over(lock, rlk_now(lock->core));
 }
 
 int rlk_lock_cancel(struct rlk_lock *lock)
@@ -252,8 +252,7 @@ void rlk_lock_hold_back(struct rlk_lock *lock, bool held_back)
 	if (held_back && lock->state == RLK_WAITING) {
 		rlk_lock_run(lock, rlk_step(RLK_BACK_OFF, 0));
 	} else if (goes_on && lock->state == RLK_PAUSING) {
-		rlk_timer_set(&lock->cluster->timers, &lock->alarm,
-			      rlk_later(rlk_now(lock->cluster), 1));
+		rlk_timer_set(&lock->core->timers, &lock->alarm, rlk_later(rlk_now(lock->core), 1));
 	}
 }
 
@@ -278,37 +277,37 @@ void rlk_lock_free(struct rlk_lock *lock)
 	rlk_event_end(lock);
 }
 
-void rlk_cluster_renew(struct rlk_cluster *cluster)
+void rlk_core_renew(struct rlk_core *core)
 {
-	uint64_t now_us = rlk_now(cluster);
+	uint64_t now_us = rlk_now(core);
 	struct rlk_lock *lock;
 
-	if (rlk_timers_next_us(&cluster->timers) > now_us) {
+	if (rlk_timers_next_us(&core->timers) > now_us) {
 		return;
 	}
-	for (lock = cluster->locks; lock != NULL; lock = lock->next) {
+	for (lock = core->locks; lock != NULL; lock = lock->next) {
 		if (lock->state == RLK_HELD && lock->alarm.armed && lock->alarm.at_us <= now_us) {
-			rlk_timer_stop(&cluster->timers, &lock->alarm);
+			rlk_timer_stop(&core->timers, &lock->alarm);
 			lock->alarm.fire(&lock->alarm, now_us);
 		}
 	}
 }
 
-void rlk_cluster_drain(struct rlk_cluster *cluster)
+void rlk_core_drain(struct rlk_core *core)
 {
 	struct rlk_lock *lock;
 
-	cluster->draining = true;
-	for (lock = cluster->locks; lock != NULL; lock = lock->next) {
+	core->draining = true;
+	for (lock = core->locks; lock != NULL; lock = lock->next) {
 		if (rlk_lock_wants(lock)) {
 			rlk_lock_end(lock, REDLOCK_ECLOSED);
 		}
 	}
 }
 
-static bool is_any(const struct rlk_cluster *cluster, bool (*test)(const struct rlk_lock *))
+static bool is_any(const struct rlk_core *core, bool (*test)(const struct rlk_lock *))
 {
-	const struct rlk_lock *lock = cluster->locks;
+	const struct rlk_lock *lock = core->locks;
 
 	while (lock != NULL && !test(lock)) {
 		lock = lock->next;
@@ -321,9 +320,9 @@ static bool is_in_use(const struct rlk_lock *lock)
 	return lock->state != RLK_IDLE || lock->events != 0 || lock->delivered != 0;
 }
 
-bool rlk_cluster_is_drained(const struct rlk_cluster *cluster)
+bool rlk_core_is_drained(const struct rlk_core *core)
 {
-	return !is_any(cluster, is_in_use);
+	return !is_any(core, is_in_use);
 }
 
 static bool is_awaited(const struct rlk_lock *lock)
@@ -334,20 +333,20 @@ static bool is_awaited(const struct rlk_lock *lock)
 	return is_in_use(lock);
 }
 
-bool rlk_cluster_is_at_rest(const struct rlk_cluster *cluster)
+bool rlk_core_is_at_rest(const struct rlk_core *core)
 {
-	return !is_any(cluster, is_awaited);
+	return !is_any(core, is_awaited);
 }
 
-void rlk_cluster_close(struct rlk_cluster *cluster)
+void rlk_core_close(struct rlk_core *core)
 {
 	struct rlk_lock *lock;
 
-	cluster->closing = true;
-	for (lock = cluster->locks; lock != NULL; lock = lock->next) {
+	core->closing = true;
+	for (lock = core->locks; lock != NULL; lock = lock->next) {
 		rlk_lock_run(lock, rlk_step(RLK_CLOSE, REDLOCK_ECLOSED));
 	}
-	rlk_notices_close(cluster);
+	rlk_notices_close(core);
 }
 
 static bool has_attempt(const struct rlk_lock *lock)
@@ -355,7 +354,7 @@ static bool has_attempt(const struct rlk_lock *lock)
 	return lock->attempt != NULL;
 }
 
-bool rlk_cluster_has_scopes(const struct rlk_cluster *cluster)
+bool rlk_core_has_scopes(const struct rlk_core *core)
 {
-	return is_any(cluster, has_attempt);
+	return is_any(core, has_attempt);
 }

@@ -37,7 +37,7 @@ void rlk_votes_note_no_expiry(struct rlk_lock *lock, unsigned node, bool no_expi
 /* Returns true if the nodes that may ever grant the lock are too few. */
 static inline bool rlk_votes_never_free(const struct rlk_lock *lock)
 {
-	return !rlk_lists_agree(&lock->cluster->lists, ~lock->name->no_expiry);
+	return !rlk_lists_agree(&lock->core->lists, ~lock->name->no_expiry);
 }
 
 /* Call when a node confirms our key in the current round. Returns true, and records how long the

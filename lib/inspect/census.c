@@ -123,8 +123,8 @@ static struct rlk_survey *ask(struct rlk_census *census, struct rlk_survey *mode
 	}
 	model->tail_len = rlk_key_tail_len(client);
 	model->data = census;
-	survey = rlk_survey_spawn(model, &client->cluster, key);
-	rlk_name_drop(&client->cluster, key);
+	survey = rlk_survey_spawn(model, &client->core, key);
+	rlk_name_drop(&client->core, key);
 	if (survey != NULL) {
 		rlk_survey_skip(survey, skipped);
 		rlk_client_wake(client);
@@ -153,7 +153,7 @@ static void drop(struct rlk_census *census, unsigned node, bool has_failed)
 void rlk_census_drop_silent(struct rlk_census *census, const struct rlk_survey *survey,
 			    uint32_t asked)
 {
-	asked &= rlk_lists_nodes(&survey->cluster->lists);
+	asked &= rlk_lists_nodes(&survey->core->lists);
 	for (unsigned i = 0; i < survey->node_count; i++) {
 		const struct rlk_finding *finding = &survey->findings[i];
 
@@ -218,7 +218,7 @@ static void heard_names(struct rlk_survey *survey, unsigned node, const struct r
 	struct rlk_finding *finding = &survey->findings[node];
 	/* A cursor means nothing to another process, which a new connection may lead to. */
 	bool is_stale =
-		finding->cursor != 0 && survey->cluster->nodes[node].lost_us >= census->scan_us;
+		finding->cursor != 0 && survey->core->nodes[node].lost_us >= census->scan_us;
 
 	finding->answered = finding->answered && answer->text != NULL && !is_stale &&
 			    note_names(census, node, answer->text, answer->text + answer->text_len);
@@ -230,17 +230,16 @@ static void heard_names(struct rlk_survey *survey, unsigned node, const struct r
 /* A node that has restarted may lack a lock, so it does not make the search of others needless. */
 static bool has_scanned_enough(const struct rlk_census *census)
 {
-	const struct rlk_cluster *cluster = &census->client->cluster;
+	const struct rlk_core *core = &census->client->core;
 	uint32_t scanned = census->scanned & ~census->dropped;
 
-	if ((rlk_lists_nodes(&cluster->lists) & ~(census->scanned | census->dropped)) == 0) {
+	if ((rlk_lists_nodes(&core->lists) & ~(census->scanned | census->dropped)) == 0) {
 		return true;
 	}
-	for (unsigned i = 0; i < cluster->node_count; i++) {
-		scanned &=
-			~((uint32_t)rlk_node_is_young(&cluster->nodes[i], rlk_now(cluster)) << i);
+	for (unsigned i = 0; i < core->node_count; i++) {
+		scanned &= ~((uint32_t)rlk_node_is_young(&core->nodes[i], rlk_now(core)) << i);
 	}
-	return rlk_lists_agree(&cluster->lists, scanned);
+	return rlk_lists_agree(&core->lists, scanned);
 }
 
 static void scanned(struct rlk_survey *survey, bool closed)
@@ -259,7 +258,7 @@ static void scanned(struct rlk_survey *survey, bool closed)
 		return;
 	}
 	sort_and_merge(census);
-	if (status == 0 && !rlk_lists_agree(&survey->cluster->lists, census->scanned)) {
+	if (status == 0 && !rlk_lists_agree(&survey->core->lists, census->scanned)) {
 		status = REDLOCK_ENOQUORUM;
 	}
 	census->done(census, status);
@@ -279,7 +278,7 @@ static bool scan_on(struct rlk_census *census)
 bool rlk_census_scan(struct rlk_census *census, rlk_census_cb *done)
 {
 	census->done = done;
-	census->scan_us = rlk_now(&census->client->cluster);
+	census->scan_us = rlk_now(&census->client->core);
 	return scan_on(census);
 }
 
@@ -356,7 +355,7 @@ static void heard_tenants(struct rlk_survey *survey, unsigned node, const struct
 
 static void judge_tenant(struct rlk_tenant *tenant, const struct rlk_survey *survey)
 {
-	const struct rlk_lists *lists = &survey->cluster->lists;
+	const struct rlk_lists *lists = &survey->core->lists;
 	uint64_t left_ms[RLK_NODES_MAX];
 
 	for (unsigned i = 0; i < RLK_NODES_MAX; i++) {

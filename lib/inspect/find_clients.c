@@ -124,10 +124,10 @@ static int64_t quorum_value(const struct redlock_client *client, const int64_t *
 	uint64_t shifted[REDLOCK_NODES_MAX] = {0};
 	unsigned i;
 
-	for (i = 0; i < client->cluster.node_count; i++) {
+	for (i = 0; i < client->core.node_count; i++) {
 		shifted[i] = (uint64_t)(values[i] + 1);
 	}
-	return (int64_t)rlk_lists_most(&client->cluster.lists, shifted, UINT32_MAX) - 1;
+	return (int64_t)rlk_lists_most(&client->core.lists, shifted, UINT32_MAX) - 1;
 }
 
 static size_t quorum_count(const struct redlock_client *client, const size_t *counts)
@@ -135,7 +135,7 @@ static size_t quorum_count(const struct redlock_client *client, const size_t *co
 	int64_t values[REDLOCK_NODES_MAX] = {0};
 	size_t i;
 
-	for (i = 0; i < client->cluster.node_count; i++) {
+	for (i = 0; i < client->core.node_count; i++) {
 		values[i] = (int64_t)counts[i];
 	}
 	return (size_t)quorum_value(client, values);
@@ -162,7 +162,7 @@ static bool comes_before(const struct party *a, const struct party *b,
 /* Returns how many parties are on a quorum of the nodes. */
 static size_t sort(struct parties *parties)
 {
-	const struct rlk_lists *lists = &parties->client->cluster.lists;
+	const struct rlk_lists *lists = &parties->client->core.lists;
 	struct party *party, *next, **at, *sorted = NULL;
 	size_t count = 0;
 
@@ -207,7 +207,7 @@ static void finish_search(struct rlk_identification *all, int status)
 	struct redlock_client *client = all->client;
 	struct redlock_clients clients = {
 		.node_count = client->shown_count,
-		.quorum = rlk_lists_fewest(&client->cluster.lists),
+		.quorum = rlk_lists_fewest(&client->core.lists),
 		.answers = search->parties.answers,
 		.count = all->count,
 		.clients = search->list,
@@ -287,12 +287,12 @@ int redlock_find_clients(struct redlock_client *client, const void *resource, si
 	holders.data = search = rlk_calloc(client, sizeof *search);
 	name = rlk_key(client, resource, resource_len);
 	if (search == NULL || name == NULL ||
-	    rlk_survey_spawn(&holders, &client->cluster, name) == NULL) {
+	    rlk_survey_spawn(&holders, &client->core, name) == NULL) {
 		rlk_free(client, name);
 		rlk_free(client, search);
 		return REDLOCK_ENOMEM;
 	}
-	rlk_name_drop(&client->cluster, name);
+	rlk_name_drop(&client->core, name);
 	*search = (struct search){.cb = cb,
 				  .data = data,
 				  .parties.client = client,

@@ -103,7 +103,7 @@ static void complete(const struct rlk_identification *all, struct rlk_party *par
 
 static void finish(struct rlk_identification *all, int status)
 {
-	uint64_t now_s = all->client->cluster.ports->wall_us(all->client) / 1000000;
+	uint64_t now_s = all->client->core.ports->wall_us(all->client) / 1000000;
 
 	for (size_t i = 1; i < all->count; i++) {
 		if (compare_marks((void *)&all->parties[i - 1], (void *)&all->parties[i]) == 0) {
@@ -138,7 +138,7 @@ void rlk_identify(struct rlk_identification *all)
 	}
 	/* NOLINTNEXTLINE(*-sizeof-expression): it is an array of pointers. */
 	qsort((void *)all->parties, all->count, sizeof *all->parties, compare_marks);
-	if (rlk_survey_spawn(&survey, &all->client->cluster, NULL) == NULL) {
+	if (rlk_survey_spawn(&survey, &all->client->core, NULL) == NULL) {
 		finish(all, REDLOCK_ENOMEM);
 		return;
 	}

@@ -98,10 +98,10 @@ static void deliver(struct rlk_identification *all, int status)
 	struct rlk_listing *listing = RLK_CONTAINER_OF(all, struct rlk_listing, all);
 	struct redlock_client *client = all->client;
 	struct rlk_census *census = &listing->census;
-	uint64_t now_us = rlk_now(&client->cluster);
+	uint64_t now_us = rlk_now(&client->core);
 	const struct redlock_locks locks = {
 		.node_count = client->shown_count,
-		.answers = rlk_count(rlk_lists_nodes(&client->cluster.lists) & ~census->dropped),
+		.answers = rlk_count(rlk_lists_nodes(&client->core.lists) & ~census->dropped),
 		.error = census->error.text,
 		.error_code = census->error.code,
 		.count = all->count,

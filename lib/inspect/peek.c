@@ -44,7 +44,7 @@ static int status_of(const struct peek *peek, const struct rlk_survey *survey,
 		     const struct rlk_ruling *ruling)
 {
 	if (survey->closed) {
-		return rlk_client_refusal(survey->cluster->world);
+		return rlk_client_refusal(survey->core->world);
 	}
 	if (!ruling->known) {
 		return REDLOCK_ENOQUORUM;
@@ -56,7 +56,7 @@ static int status_of(const struct peek *peek, const struct rlk_survey *survey,
 static void end_search(struct peek *peek, const struct rlk_survey *survey,
 		       const struct rlk_ruling *ruling)
 {
-	struct redlock_client *client = survey->cluster->world;
+	struct redlock_client *client = survey->core->world;
 	int status = status_of(peek, survey, ruling);
 	struct redlock_report report;
 
@@ -81,7 +81,7 @@ static void end_search(struct peek *peek, const struct rlk_survey *survey,
 /* Note a line of holders.lua, if it is about a permit. */
 static void note_line(const struct rlk_survey *survey, unsigned node, const char *line)
 {
-	struct rlk_cluster *cluster = survey->cluster;
+	struct rlk_core *core = survey->core;
 	struct peek *peek = survey->data;
 	char digest[DIGEST_LEN + 1] = "";
 	unsigned slot;
@@ -92,7 +92,7 @@ static void note_line(const struct rlk_survey *survey, unsigned node, const char
 		return;
 	}
 	if (peek->keys == NULL) {
-		peek->keys = rlk_calloc(cluster->world, cluster->room * sizeof *peek->keys);
+		peek->keys = rlk_calloc(core->world, core->room * sizeof *peek->keys);
 	}
 	if (peek->keys == NULL) {
 		peek->failure = REDLOCK_ENOMEM;
@@ -179,13 +179,13 @@ static void find_permits(const struct rlk_query *query, const struct rlk_survey 
 	struct peek *peek = query->data;
 	const struct rlk_survey permits = {
 		.look = RLK_LOOK_HOLDERS,
-		.tail_len = rlk_key_tail_len(first->cluster->world),
+		.tail_len = rlk_key_tail_len(first->core->world),
 		.heard = on_permits,
 		.done = on_permits_done,
 		.data = peek,
 	};
 
-	if (rlk_survey_spawn(&permits, first->cluster, first->name) != NULL) {
+	if (rlk_survey_spawn(&permits, first->core, first->name) != NULL) {
 		peek->pending++;
 	} else {
 		peek->failure = REDLOCK_ENOMEM;
@@ -221,7 +221,7 @@ static int start(struct redlock_client *client, const void *resource, size_t res
 	*peek = *given;
 	peek->pending = 1;
 	name = rlk_key(client, resource, resource_len);
-	status = name == NULL ? REDLOCK_ENOMEM : rlk_query_start(&client->cluster, name, &query);
+	status = name == NULL ? REDLOCK_ENOMEM : rlk_query_start(&client->core, name, &query);
 	if (status != 0) {
 		rlk_free(client, peek);
 	}

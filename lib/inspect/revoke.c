@@ -86,7 +86,7 @@ static void on_revoked(struct rlk_revocation *revocation, int status, const stru
 		}
 	}
 	rlk_census_drop_silent(census, last, UINT32_MAX);
-	rlk_name_drop(last->cluster, revocation->name);
+	rlk_name_drop(last->core, revocation->name);
 	finish_one(lease->search, status);
 }
 
@@ -104,7 +104,7 @@ static void mark(struct search *search, struct lease *lease)
 	lease->search = search;
 	revocation->name = rlk_keys(client, resources, lease->count);
 	revocation->done = on_revoked;
-	if (revocation->name != NULL && rlk_revocation_start(revocation, &client->cluster) == 0) {
+	if (revocation->name != NULL && rlk_revocation_start(revocation, &client->core) == 0) {
 		search->unfinished++;
 		rlk_client_wake(client);
 	} else {
@@ -141,7 +141,7 @@ static bool collect(struct search *search, const struct rlk_tenant *owner)
 	for (size_t i = 0; i < census->count; i++) {
 		struct rlk_census_entry *entry = census->entries[i];
 
-		if (!belong_together(owner, find_owner(entry), &census->client->cluster.lists)) {
+		if (!belong_together(owner, find_owner(entry), &census->client->core.lists)) {
 			continue;
 		}
 		if (lease->count == RLK_PARTS_MAX) {

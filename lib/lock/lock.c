@@ -151,7 +151,7 @@ static void on_event(struct rlk_lock *core, enum rlk_event event, int status)
 static void free_extras(struct redlock_lock *lock)
 {
 	if (lock->unless_held != NULL && lock->unless_held->key != NULL) {
-		rlk_name_drop(&lock->client->cluster, lock->unless_held->key);
+		rlk_name_drop(&lock->client->core, lock->unless_held->key);
 	}
 	rlk_free(lock->client, lock->unless_held);
 	rlk_free(lock->client, lock->wait);
@@ -519,9 +519,9 @@ static struct redlock_lock *allocate(struct redlock_client *client, size_t token
 				     const struct redlock_resource *resources, size_t count)
 {
 	size_t len = write_names(NULL, resources, count);
-	size_t size = offsetof(struct redlock_lock, core) +
-		      rlk_lock_size(client->cluster.room,
-				    (token_len > 0 ? token_len : RLK_TOKEN_LEN) + 1);
+	size_t size =
+		offsetof(struct redlock_lock, core) +
+		rlk_lock_size(client->core.room, (token_len > 0 ? token_len : RLK_TOKEN_LEN) + 1);
 	struct redlock_lock *lock = rlk_calloc(client, size + len + 1);
 
 	if (lock != NULL) {
@@ -581,7 +581,7 @@ static int create_sorted(struct redlock_lock **out, struct redlock_client *clien
 	*rlk_data_of(lock, RLK_LOST) = options->data;
 	lock->quorum_wait_ms = options->quorum_wait_ms;
 	lock->has_chosen_ttl = has_chosen_ttl(client, options);
-	rlk_lock_init(&lock->core, &client->cluster, name, &config, &lock_user);
+	rlk_lock_init(&lock->core, &client->core, name, &config, &lock_user);
 	*out = lock;
 	return 0;
 }

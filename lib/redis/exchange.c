@@ -21,7 +21,7 @@ static void on_exchanged(void *owner, const redisReply *reply, void *data)
 {
 	struct rlk_link *link = owner;
 	struct rlk_found_others *found = &link->found;
-	uint64_t server_us = 0, now_us = rlk_now(link->all->cluster);
+	uint64_t server_us = 0, now_us = rlk_now(link->all->core);
 
 	(void)data;
 	if (link->liveness.state != RLK_LIVENESS_NONE) {
@@ -54,8 +54,8 @@ bool rlk_exchange_send(struct rlk_link *link, const struct rlk_own_notice *notic
 		rlk_scripts[RLK_SCRIPT_CLIENTS].text,
 		"1",
 		rlk_link_incarnation_key(link),
-		[4 + RLK_RECORDS_ARGS] = all->cluster->caller,
-		kinds[kind][all->cluster->closing],
+		[4 + RLK_RECORDS_ARGS] = all->core->caller,
+		kinds[kind][all->core->closing],
 		for_ms,
 		ttl_ms,
 	};

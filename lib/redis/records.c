@@ -19,9 +19,9 @@
 /* ---- Our profile ----------------------------------------------------------------------------- */
 
 /* The nodes of the first list precede those that are only in the second. */
-unsigned rlk_records_position(const struct rlk_cluster *cluster, unsigned node)
+unsigned rlk_records_position(const struct rlk_core *core, unsigned node)
 {
-	const uint32_t *lists = cluster->given.nodes;
+	const uint32_t *lists = core->given.nodes;
 	uint32_t bit = UINT32_C(1) << node, before = bit - 1;
 
 	if ((lists[0] & bit) != 0) {
@@ -63,8 +63,8 @@ static char *add_list(const struct rlk_links *all, char *end, unsigned list, con
 	char before = list == 0 ? ' ' : '|';
 	unsigned i;
 
-	for (i = 0; i < all->cluster->node_count; i++) {
-		if ((all->cluster->given.nodes[list] >> i & 1) != 0) {
+	for (i = 0; i < all->core->node_count; i++) {
+		if ((all->core->given.nodes[list] >> i & 1) != 0) {
 			end = add_node(end, before, &all->links[i].url, host);
 			before = ',';
 		}
@@ -98,9 +98,9 @@ bool rlk_records_list_a_cluster(const struct rlk_links *all)
 {
 	unsigned i;
 
-	for (i = 0; i < all->cluster->node_count; i++) {
+	for (i = 0; i < all->core->node_count; i++) {
 		if (all->links[i].url.group == RLK_URL_CLUSTER &&
-		    rlk_records_position(all->cluster, i) != 0) {
+		    rlk_records_position(all->core, i) != 0) {
 			return true;
 		}
 	}
@@ -123,9 +123,9 @@ static const char *write_own_profile(struct rlk_links *all, const struct rlk_lin
 	const char *name = all->others.identity + strlen("host=");
 
 	snprintf(host, sizeof host, "%.*s", (int)strcspn(name, "/"), name);
-	start += sprintf(start, "0%u ", rlk_records_position(all->cluster, link->node->index));
+	start += sprintf(start, "0%u ", rlk_records_position(all->core, link->node->index));
 	end = stpcpy(start, is_quiet(all) ? "0" : "");
-	end = rlk_profile_begin(end, all->cluster->config.max_ttl_ms, key_format);
+	end = rlk_profile_begin(end, all->core->config.max_ttl_ms, key_format);
 	end = add_list(all, end, 0, host);
 	add_list(all, end, 1, host);
 	return start;
@@ -197,7 +197,7 @@ bool rlk_records_next(const struct rlk_links *all, const char **at, struct rlk_r
 		record->name = (struct rlk_word){name, (size_t)(end - name)};
 		record->profile =
 			(struct rlk_word){text, name > text ? (size_t)(name - text) - 1 : 0};
-		read_notices(all->cluster->caller, record);
+		read_notices(all->core->caller, record);
 		return true;
 	}
 	return false;
@@ -288,7 +288,7 @@ bool rlk_records_keep(struct rlk_link *link, uint64_t server_us, redisReply *con
 			strstr(records, "\n?") != NULL || (was_there && first_seen_us == server_us),
 		.records = records,
 		.room = link->found.room,
-		.received_us = rlk_now(link->all->cluster),
+		.received_us = rlk_now(link->all->core),
 		.server_us = server_us,
 	};
 	return true;

@@ -4,7 +4,7 @@
 
 #include <hiredis/hiredis.h>
 
-#include "../core/cluster.h"
+#include "../core/core.h"
 #include "mismatch_rules.h"
 
 /* The number of arguments with which the login script stores our record and reads the others. */
@@ -36,7 +36,7 @@ struct rlk_record {
 };
 
 /* Returns the position of @node in our profile, starting at 1, or 0 if it is in neither list. */
-unsigned rlk_records_position(const struct rlk_cluster *cluster, unsigned node);
+unsigned rlk_records_position(const struct rlk_core *core, unsigned node);
 /* Returns our profile, which is valid until the next call of a function in this file. */
 const char *rlk_records_profile(struct rlk_links *all);
 bool rlk_records_list_a_cluster(const struct rlk_links *all);

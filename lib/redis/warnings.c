@@ -104,7 +104,7 @@ void rlk_warnings_close(struct rlk_links *all)
 void rlk_warn(struct rlk_links *all, enum redlock_warning_kind kind, uint64_t cause,
 	      const char *subject, const char *format, ...)
 {
-	const struct rlk_cluster *cluster = all->cluster;
+	const struct rlk_core *core = all->core;
 	struct rlk_warnings *warnings = &all->warnings;
 	char traced[sizeof PREFIX + TEXT_MAX], *text;
 	va_list args;
@@ -130,8 +130,8 @@ void rlk_warn(struct rlk_links *all, enum redlock_warning_kind kind, uint64_t ca
 	if (warnings->queue != NULL && kind != REDLOCK_WARNING_MAX_HOLD) {
 		warnings->queue(text, warnings->data);
 	}
-	if (cluster->ports->trace != NULL) { /* rlk_trace() would truncate the line. */
-		cluster->ports->trace(cluster->world, traced);
+	if (core->ports->trace != NULL) { /* rlk_trace() would truncate the line. */
+		core->ports->trace(core->world, traced);
 	}
 }
 

@@ -57,7 +57,7 @@ static void on_timer(struct rlk_timer *fired, uint64_t now_us)
 	int status;
 
 	ticks++;
-	rlk_timer_set(&rlk_wasm_client->cluster.timers, fired, now_us + TICK_US);
+	rlk_timer_set(&rlk_wasm_client->core.timers, fired, now_us + TICK_US);
 	for (each = waiters; each != NULL; each = each->next) {
 		status = why_it_waits(each, &report);
 		if (status == REDLOCK_EHELD) {
@@ -76,7 +76,7 @@ void rlk_waiter_add(struct rlk_waiter *waiter)
 {
 	waiter->since = ticks;
 	if (waiters == NULL) {
-		rlk_timer_set(&rlk_wasm_client->cluster.timers, &timer, rlk_clock_us() + TICK_US);
+		rlk_timer_set(&rlk_wasm_client->core.timers, &timer, rlk_clock_us() + TICK_US);
 	}
 	RLK_LIST_ADD(waiters, waiter);
 }
@@ -89,6 +89,6 @@ void rlk_waiter_remove(struct rlk_waiter *waiter)
 	RLK_LIST_REMOVE(waiter);
 	waiter->at = NULL;
 	if (waiters == NULL) {
-		rlk_timer_stop(&rlk_wasm_client->cluster.timers, &timer);
+		rlk_timer_stop(&rlk_wasm_client->core.timers, &timer);
 	}
 }

@@ -10,18 +10,18 @@
 struct ear ear;
 static uv_loop_t *loop; /* Of the client that was told to listen last. */
 
-void __real_rlk_node_notified(struct rlk_cluster *cluster, unsigned node,
+void __real_rlk_node_notified(struct rlk_core *core, unsigned node,
 			      const struct rlk_notification *call);
 void __real_rlk_node_subscribed(struct rlk_node *node);
 void __real_rlk_node_unsubscribed(struct rlk_node *node, bool for_good, const char *why);
-void __wrap_rlk_node_notified(struct rlk_cluster *cluster, unsigned node,
+void __wrap_rlk_node_notified(struct rlk_core *core, unsigned node,
 			      const struct rlk_notification *call);
 void __wrap_rlk_node_subscribed(struct rlk_node *node);
 void __wrap_rlk_node_unsubscribed(struct rlk_node *node, bool for_good, const char *why);
 
 /* ---- Noting ---------------------------------------------------------------------------------- */
 
-void __wrap_rlk_node_notified(struct rlk_cluster *cluster, unsigned node,
+void __wrap_rlk_node_notified(struct rlk_core *core, unsigned node,
 			      const struct rlk_notification *call)
 {
 	if (ear.calls < EAR_CALLS_MAX) {
@@ -29,9 +29,9 @@ void __wrap_rlk_node_notified(struct rlk_cluster *cluster, unsigned node,
 	}
 	ear.calls++;
 	ear.node = node;
-	__real_rlk_node_notified(cluster, node, call);
+	__real_rlk_node_notified(core, node, call);
 	if (ear.on_call) {
-		ear.on_call(cluster->world, node);
+		ear.on_call(core->world, node);
 	}
 }
 
@@ -52,7 +52,7 @@ void __wrap_rlk_node_unsubscribed(struct rlk_node *node, bool for_good, const ch
 	(void)snprintf(ear.why, sizeof ear.why, "%s", why ? why : "");
 	__real_rlk_node_unsubscribed(node, for_good, why);
 	if (ear.on_deaf) {
-		ear.on_deaf(node->cluster->world, node->index);
+		ear.on_deaf(node->core->world, node->index);
 	}
 }
 
@@ -63,7 +63,7 @@ void ear_open(struct redlock_client *client, unsigned node)
 	ck_assert_int_eq(client->nodes[node].state, RLK_UP);
 	loop = client->loop;
 	client->nodes[node].subscription = RLK_SUBSCRIBING;
-	client->cluster.ports->listen(client->cluster.world, node);
+	client->core.ports->listen(client->core.world, node);
 }
 
 void ear_reset(void)
@@ -130,6 +130,6 @@ const char *ear_channel(const struct redlock_client *client)
 {
 	static char channel[64];
 
-	(void)snprintf(channel, sizeof channel, "redlock:wake:%s", client->cluster.caller);
+	(void)snprintf(channel, sizeof channel, "redlock:wake:%s", client->core.caller);
 	return channel;
 }

@@ -32,7 +32,7 @@ static void check_report(const struct sim_lock *lock)
 			      << i;
 	}
 	sim_fail_if(lock->status[RLK_ACQUIRED] != 0 &&
-			    rlk_lists_agree(&lock->client->cluster.lists, ~in_the_way),
+			    rlk_lists_agree(&lock->client->core.lists, ~in_the_way),
 		    "client %u is refused, and its report leaves a quorum open",
 		    lock->client->index);
 }

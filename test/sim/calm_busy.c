@@ -48,7 +48,7 @@ static void on_stop(void *data)
 {
 	struct calm_loop *loop = data;
 
-	if (loop->client->cluster.ready_us == RLK_NEVER && calm.unfinished > 0) {
+	if (loop->client->core.ready_us == RLK_NEVER && calm.unfinished > 0) {
 		leave_loop(loop, loop->stop_us);
 	}
 }

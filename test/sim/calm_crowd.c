@@ -266,8 +266,8 @@ static void draw_crowd(struct sim_dice *dice)
 	sim->config.max_in_flight =
 		IN_FLIGHT_MAX + (calm.permits == 0 ? 4 * (uint32_t)calm.trip_us / 1000 : 0);
 	for (unsigned i = 0; i < crowd.clients; i++) {
-		chaos->clients[i]->cluster.config.max_in_flight = sim->config.max_in_flight;
-		chaos->clients[i]->cluster.config.pace = IN_FLIGHT_MAX / 4;
+		chaos->clients[i]->core.config.max_in_flight = sim->config.max_in_flight;
+		chaos->clients[i]->core.config.pace = IN_FLIGHT_MAX / 4;
 	}
 }
 
@@ -305,7 +305,7 @@ void calm_play_crowd(struct sim_dice *dice)
 		sim_fail_if(sim->now_us > crowd.begun_us + TASKS * rlk_us(1000) || !sim_step(),
 			    "a task never gets its turn");
 	}
-	sim_fail_if(renewing->client->cluster.counts.renewals_failed > 0 && calm.restarts == 0,
+	sim_fail_if(renewing->client->core.counts.renewals_failed > 0 && calm.restarts == 0,
 		    "a renewal beside a crowd fails");
 	check_commands();
 	check_use();

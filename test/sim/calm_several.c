@@ -161,8 +161,8 @@ static struct player *new_player(uint64_t hold_us)
 		several.shares_clients
 			? chaos->clients[dice_between(several.dice, 0, chaos->client_count - 1)]
 			: calm_draw_client(several.dice);
-	if (player->client->cluster.config.hand_max > HAND_MAX) {
-		player->client->cluster.config.hand_max = HAND_MAX;
+	if (player->client->core.config.hand_max > HAND_MAX) {
+		player->client->core.config.hand_max = HAND_MAX;
 	}
 	return player;
 }

@@ -51,8 +51,8 @@ static void draw_players(struct sim_dice *dice)
 			.fence = i < turns.writers && dice_chance(dice, 20),
 		};
 
-		if (client->cluster.config.hand_max > HAND_MAX) {
-			client->cluster.config.hand_max = HAND_MAX;
+		if (client->core.config.hand_max > HAND_MAX) {
+			client->core.config.hand_max = HAND_MAX;
 		}
 		player->reads = config.shared;
 		player->lock = sim_lock_new(client, NAME, &config);

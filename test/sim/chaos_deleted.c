@@ -49,7 +49,7 @@ static bool cast(void)
 
 static uint32_t listed(const struct sim_client *client)
 {
-	return rlk_lists_nodes(&client->cluster.lists);
+	return rlk_lists_nodes(&client->core.lists);
 }
 
 static bool is_connected(const struct sim_client *client)
@@ -132,7 +132,7 @@ static void expect(const char *what, int status)
 	const struct sim_client *client = deletion.lock->client;
 	unsigned count = rlk_count(deletion.nodes & listed(client));
 	bool is_lost =
-		!deletion.restarts && rlk_lists_any_agrees(&client->cluster.lists, deletion.nodes);
+		!deletion.restarts && rlk_lists_any_agrees(&client->core.lists, deletion.nodes);
 
 	sim_fail_if(status != REDLOCK_EEXPIRED && status != (is_lost ? REDLOCK_ELOST : REDLOCK_OK),
 		    "%u of %u nodes %s the key of a held lock, and %s it says: %s", count,

@@ -139,7 +139,7 @@ static void lead(struct sim_client *client, unsigned address, unsigned server)
 	sim_note("client %u: address %u leads to node %u", client->index, address, server);
 	chaos->detour_us[address] = chaos->detour_us[client->leads_to[address]] = sim->now_us;
 	client->leads_to[address] = server;
-	for (unsigned i = 0; i < client->cluster.node_count; i++) {
+	for (unsigned i = 0; i < client->core.node_count; i++) {
 		if (client->route[i] == address) {
 			sim_break(client, i);
 		}

@@ -83,7 +83,7 @@ static bool check_names_a_client(void)
 	struct rlk_lists lists;
 
 	for (client = sim->clients; client != NULL; client = client->next) {
-		lists = sim_servers_of(client, &client->cluster.given);
+		lists = sim_servers_of(client, &client->core.given);
 		if (!client->stopped && !client->killed &&
 		    sim_status_names(&change.lists[BOTH], &lists)) {
 			return true;

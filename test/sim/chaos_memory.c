@@ -111,7 +111,7 @@ static void forget_server(struct sim_client *client, unsigned server)
 			return;
 		}
 	}
-	for (i = 0; i < client->cluster.node_count; i++) {
+	for (i = 0; i < client->core.node_count; i++) {
 		if (client->route[i] == server) {
 			client->links[i].seen.number = 0;
 			client->links[i].met = (struct sim_acquaintance){0};

@@ -231,7 +231,7 @@ static uint32_t working_nodes(void)
 /* Law of loss: a server that has lost data behind an idle connection is yet to begin its guard. */
 static uint64_t unseen_guard_ms(const struct sim_client *client)
 {
-	for (unsigned i = 0; i < client->cluster.node_count; i++) {
+	for (unsigned i = 0; i < client->core.node_count; i++) {
 		const struct sim_conn *conn = client->links[i].conn;
 
 		if (conn != NULL && conn->run != sim->servers[conn->server].runs) {

@@ -57,7 +57,7 @@ static void on_tell(struct sim_lock *lock, enum rlk_event news, int status)
 	if (news != RLK_ACQUIRED) {
 		return;
 	}
-	sim->tally.beside += status == 0 && lock->client->cluster.neighbors.count > 0;
+	sim->tally.beside += status == 0 && lock->client->core.neighbors.count > 0;
 	sim->tally.hindered += status != 0 && lock->core->is_hindered;
 	sim_fail_if(world.is_calm && status == REDLOCK_EMISMATCH &&
 			    !has_had_lease_since(lock->client, lock->asked_us[RLK_ACQUIRED]),

@@ -48,7 +48,7 @@ static uint32_t nodes_near(uint64_t fence)
 
 bool chaos_no_fence_fits(const struct sim_lock *lock, uint32_t working)
 {
-	struct rlk_lists lists = sim_servers_of(lock->client, &lock->client->cluster.given);
+	struct rlk_lists lists = sim_servers_of(lock->client, &lock->client->core.given);
 
 	if (!lock->core->config.fence || 1000 * chaos_spread_ms() < 2 * RLK_FENCE_DELTA_US) {
 		return false;
@@ -181,7 +181,7 @@ static void check_client(const struct sim_client *client)
 	}
 	sim_fail_if(client->closing && !client->stopped, "client %u does not close", client->index);
 	sim_judge_change_calm(client);
-	for (i = 0; i < client->cluster.node_count; i++) {
+	for (i = 0; i < client->core.node_count; i++) {
 		node = &client->nodes[i];
 		sim_fail_if(node->debt_count != 0 || node->in_flight != 0,
 			    "client %u has %u debts and %u requests at node %u", client->index,
@@ -266,15 +266,14 @@ static void check_memory(const struct sim_client *client)
 	const void *piece;
 	long spare = 0;
 
-	for (piece = client->cluster.pool.blocks.first; piece != NULL;
+	for (piece = client->core.pool.blocks.first; piece != NULL; piece = *(void *const *)piece) {
+		spare++;
+	}
+	for (piece = client->core.pool.attempts.first; piece != NULL;
 	     piece = *(void *const *)piece) {
 		spare++;
 	}
-	for (piece = client->cluster.pool.attempts.first; piece != NULL;
-	     piece = *(void *const *)piece) {
-		spare++;
-	}
-	for (unsigned i = 0; i < client->cluster.node_count; i++) {
+	for (unsigned i = 0; i < client->core.node_count; i++) {
 		spare += client->nodes[i].check.held.at != NULL;
 	}
 	sim_fail_if(!client->gone && !client->killed && client->blocks != spare,
@@ -288,7 +287,7 @@ static bool is_settled(const struct sim_client *client)
 	if (client->killed || client->stopped) {
 		return true;
 	}
-	for (unsigned i = 0; i < client->cluster.node_count; i++) {
+	for (unsigned i = 0; i < client->core.node_count; i++) {
 		const struct rlk_node *node = &client->nodes[i];
 
 		settled &= (node->left && node->debt_count == 0) ||

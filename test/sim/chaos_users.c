@@ -80,7 +80,7 @@ void chaos_close_drained(void)
 	unsigned i;
 
 	for (i = 0; i < chaos->client_count; i++) {
-		if (chaos->clients[i]->cluster.draining) {
+		if (chaos->clients[i]->core.draining) {
 			chaos_close_client(i, &dice);
 		}
 	}
@@ -89,7 +89,7 @@ void chaos_close_drained(void)
 /* A client is closed at once, or is drained first. */
 static void end_client(unsigned client, struct sim_dice *dice)
 {
-	if (!chaos->clients[client]->cluster.draining && dice_chance(dice, 40)) {
+	if (!chaos->clients[client]->core.draining && dice_chance(dice, 40)) {
 		sim_drain(chaos->clients[client]);
 	} else {
 		chaos_close_client(client, dice);

@@ -77,7 +77,7 @@ static void check_keys(const struct sim_lock *lock)
 	sim_fail_if(!sim_is_quorum(&lock->basis.lists, nodes),
 		    "client %u holds %s as %.4s with its key on %u of %u nodes", client->index,
 		    lock->resource, lock->core->attempt->token, rlk_count(nodes),
-		    client->cluster.node_count);
+		    client->core.node_count);
 	/* The client decides by these lists whether it may take the next step of a change. */
 	if (client->changes.begun > 0 &&
 	    !sim_was_astray(client, lock->leases[0].since_us - lock->leases[0].ttl_us)) {

@@ -21,7 +21,7 @@ unsigned sim_judge_change_begun(struct sim_client *client, const struct rlk_list
 
 static bool has_wanted_lists(const struct sim_client *client)
 {
-	struct rlk_lists has = sim_servers_of(client, &client->cluster.given);
+	struct rlk_lists has = sim_servers_of(client, &client->core.given);
 
 	return has.nodes[0] == client->changes.wanted.nodes[0] &&
 	       has.nodes[1] == client->changes.wanted.nodes[1];
@@ -63,14 +63,14 @@ static uint32_t excuse_busy(struct sim_client *client)
 	uint32_t aliased = 0, excused = 0;
 	unsigned i;
 
-	for (i = 0; i < client->cluster.node_count; i++) {
+	for (i = 0; i < client->core.node_count; i++) {
 		const struct rlk_node *node = &client->nodes[i];
 
 		if (node->is_duplicate) {
 			aliased |= UINT32_C(1) << node->same_as;
 		}
 	}
-	for (i = 0; i < client->cluster.node_count; i++) {
+	for (i = 0; i < client->core.node_count; i++) {
 		const struct rlk_node *node = &client->nodes[i];
 		bool was_busy = node->in_flight > 0 || node->counts.asked != changes->finished[i];
 
@@ -86,9 +86,9 @@ static uint32_t excuse_busy(struct sim_client *client)
 
 void sim_judge_change_turn(struct sim_client *client)
 {
-	const struct rlk_config *config = &client->cluster.config;
+	const struct rlk_config *config = &client->core.config;
 	const struct sim_changes *changes = &client->changes;
-	struct rlk_lists listed = sim_servers_of(client, &client->cluster.given);
+	struct rlk_lists listed = sim_servers_of(client, &client->core.given);
 	uint32_t needed = rlk_lists_nodes(&listed) | rlk_lists_nodes(&changes->wanted), has = 0;
 	uint64_t life_us = rlk_key_life_us(config->max_ttl_ms, config->drift_ppm);
 	unsigned i;
@@ -99,7 +99,7 @@ void sim_judge_change_turn(struct sim_client *client)
 	if (client->closing) {
 		return;
 	}
-	for (i = 0; i < client->cluster.node_count; i++) {
+	for (i = 0; i < client->core.node_count; i++) {
 		has |= (uint32_t)!client->nodes[i].left << client->route[i];
 	}
 	sim_fail_if((needed & ~has) != 0, "client %u has left the servers %x, which it needs",

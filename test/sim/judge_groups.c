@@ -227,7 +227,7 @@ void sim_groups_turn(const struct sim_client *client)
 			check_leaving(client, client->groups[i]);
 		}
 	}
-	for (unsigned i = 0; sim->group_count > 0 && i < client->cluster.node_count; i++) {
+	for (unsigned i = 0; sim->group_count > 0 && i < client->core.node_count; i++) {
 		const struct sim_conn *conn = client->links[i].conn;
 
 		if (conn != NULL && conn->epoch != 0) {

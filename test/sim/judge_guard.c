@@ -24,17 +24,17 @@ static uint64_t later(uint64_t a_us, uint64_t b_us)
 
 static uint64_t with_drift_us(const struct sim_conn *conn, uint64_t us)
 {
-	return us + (us * conn->client->cluster.config.drift_ppm + 999999) / 1000000 + 2000;
+	return us + (us * conn->client->core.config.drift_ppm + 999999) / 1000000 + 2000;
 }
 
 static uint64_t max_ttl_us(const struct sim_conn *conn)
 {
-	return rlk_us(conn->client->cluster.config.max_ttl_ms);
+	return rlk_us(conn->client->core.config.max_ttl_ms);
 }
 
 static bool has_guard(const struct sim_conn *conn)
 {
-	const struct rlk_config *config = &conn->client->cluster.config;
+	const struct rlk_config *config = &conn->client->core.config;
 
 	return conn->epoch != 0 ? config->guard || config->durable
 				: config->guard && !config->durable;
@@ -117,8 +117,8 @@ void sim_guard_enrolled(struct sim_conn *conn, const struct rlk_enrolment *enrol
 	struct sim_standing *standing = &conn->standing;
 	uint64_t born_us = enrolment->born_us;
 	bool has_taken_over = enrolment->history.other_us > server->started_us + UPTIME_GRAIN_US;
-	bool may_be_early = !conn->client->cluster.config.may_change &&
-			    server->intact_us < born_us && !has_taken_over;
+	bool may_be_early = !conn->client->core.config.may_change && server->intact_us < born_us &&
+			    !has_taken_over;
 
 	standing->login_us = sim->now_us;
 	if (!enrolment->enrolled || !has_guard(conn)) {
@@ -184,7 +184,7 @@ void sim_guard_rechecked(struct sim_conn *conn)
 
 bool sim_was_astray(const struct sim_client *client, uint64_t since_us)
 {
-	for (unsigned i = 0; i < client->cluster.node_count; i++) {
+	for (unsigned i = 0; i < client->core.node_count; i++) {
 		if (client->links[i].met.is_detour) {
 			return true;
 		}
@@ -231,7 +231,7 @@ static void check_short_enough(const struct sim_conn *conn, const struct rlk_enr
 	const struct sim_client *client = conn->client;
 	const struct rlk_node *node = &client->nodes[conn->node];
 	uint64_t born_us = enrolment->born_us;
-	uint64_t age_us = client->cluster.config.may_change
+	uint64_t age_us = client->core.config.may_change
 				  ? 0
 				  : rlk_history_age_us(&enrolment->history, born_us);
 

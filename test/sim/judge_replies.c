@@ -115,11 +115,11 @@ void sim_replies_checked(struct sim_conn *conn)
 void sim_replies_free(const struct sim_client *client, const char *resource, uint64_t asked_us)
 {
 	const struct sim_read *reads = client->reads[index_of(resource)];
-	const struct rlk_lists *lists = &client->cluster.lists;
+	const struct rlk_lists *lists = &client->core.lists;
 	uint32_t early = 0, ordinary = 0;
 	unsigned i;
 
-	for (i = 0; i < client->cluster.node_count; i++) {
+	for (i = 0; i < client->core.node_count; i++) {
 		early |= (uint32_t)(reads[i].early_us > asked_us) << i;
 		ordinary |= (uint32_t)(reads[i].ordinary_us > asked_us) << i;
 	}
@@ -148,7 +148,7 @@ static void check_rival_is_gone(const struct sim_lock *lock)
 	unsigned i;
 
 	/* Law of one vote: a reply may not count if another server can be behind the address. */
-	if (lock->client->cluster.moved_us >= lock->core->asked_us) {
+	if (lock->client->core.moved_us >= lock->core->asked_us) {
 		return;
 	}
 	for (i = 0; i < SIM_NODES_MAX; i++) {

@@ -27,7 +27,7 @@
 static uint64_t slack_us(const struct sim_lock *lock)
 {
 	return rlk_us(5 * (uint64_t)lock->core->config.ttl_ms + 20) +
-	       (lock->core->cluster->neighbors.culprit != 0 ? RLK_NOTICE_INTERVAL_US * 3 / 2 : 0);
+	       (lock->core->core->neighbors.culprit != 0 ? RLK_NOTICE_INTERVAL_US * 3 / 2 : 0);
 }
 
 void sim_rules_asked(struct sim_lock *lock, uint64_t wait_ms)
@@ -158,8 +158,7 @@ static void check_enough(const struct sim_lock *lock, uint64_t until_us)
 {
 	const struct sim_client *client = lock->client;
 	const struct rlk_lock_config *config = &lock->core->config;
-	uint64_t least_us =
-		rlk_us(config->ttl_ms) / 100 * client->cluster.config.min_validity_percent;
+	uint64_t least_us = rlk_us(config->ttl_ms) / 100 * client->core.config.min_validity_percent;
 
 	sim_fail_if(rlk_term_ms(config->ttl_ms, config->max_hold_ms) == config->ttl_ms &&
 			    lock->pending[RLK_ACQUIRED] > 0 && lock->rules.adoption == NULL &&

@@ -57,8 +57,7 @@ struct sim_unanswered {
 
 uint64_t sim_validity_us(const struct sim_client *client, uint32_t ttl_ms)
 {
-	return rlk_until((uint64_t)ttl_ms * (1000000 - client->cluster.config.drift_ppm) / 1000,
-			 2000);
+	return rlk_until((uint64_t)ttl_ms * (1000000 - client->core.config.drift_ppm) / 1000, 2000);
 }
 
 /* ---- Quorums --------------------------------------------------------------------------------- */

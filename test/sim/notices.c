@@ -11,10 +11,10 @@
 
 static struct sim_notice profile_of(const struct sim_client *client)
 {
-	struct rlk_lists lists = sim_servers_of(client, &client->cluster.given);
+	struct rlk_lists lists = sim_servers_of(client, &client->core.given);
 
 	return (struct sim_notice){.lists = {(uint8_t)lists.nodes[0], (uint8_t)lists.nodes[1]},
-				   .max_ttl_ms = client->cluster.config.max_ttl_ms,
+				   .max_ttl_ms = client->core.config.max_ttl_ms,
 				   .client = (uint16_t)client->index};
 }
 
@@ -103,28 +103,28 @@ static void add_notice(struct sim_client *client, unsigned node, const struct si
 		       unsigned *count)
 {
 	const struct sim_notices_read *view = &client->links[node].view;
-	struct rlk_neighbor *neighbor = client->cluster.neighbors.at;
+	struct rlk_neighbor *neighbor = client->core.neighbors.at;
 	struct rlk_lists shared = {0};
 	unsigned list, i;
 
-	while (neighbor < client->cluster.neighbors.at + *count &&
+	while (neighbor < client->core.neighbors.at + *count &&
 	       neighbor->profile != digest_of(notice)) {
 		neighbor++;
 	}
-	if (neighbor == client->cluster.neighbors.at + *count) {
+	if (neighbor == client->core.neighbors.at + *count) {
 		sim_fail_if(++*count > RLK_NEIGHBORS_MAX, "too many neighbors");
 		*neighbor = (struct rlk_neighbor){.profile = digest_of(notice)};
 	}
 	for (list = 0; list < RLK_LISTS_MAX; list++) {
 		neighbor->sizes[list] = (uint8_t)rlk_count(notice->lists[list]);
-		for (i = 0; i < client->cluster.node_count; i++) {
+		for (i = 0; i < client->core.node_count; i++) {
 			bool is_known = i == node || !sim->names_differ;
 
 			shared.nodes[list] |=
 				(uint32_t)(notice->lists[list] >> client->route[i] & is_known) << i;
 		}
 	}
-	shared = rlk_guard_lists(&client->cluster, &shared);
+	shared = rlk_guard_lists(&client->core, &shared);
 	neighbor->nodes[0] |= shared.nodes[0];
 	neighbor->nodes[1] |= shared.nodes[1];
 	*(notice->is_bound ? &neighbor->bound : &neighbor->loose) |= UINT32_C(1) << node;
@@ -137,7 +137,7 @@ void sim_notices_compare(struct sim_client *client)
 	const struct sim_notice own = profile_of(client), *at;
 	unsigned node, count = 0;
 
-	for (node = 0; node < client->cluster.node_count; node++) {
+	for (node = 0; node < client->core.node_count; node++) {
 		const struct sim_notices_read *view = &client->links[node].view;
 
 		for (at = view->notices.at; at < view->notices.at + SIM_NOTICES; at++) {
@@ -147,7 +147,7 @@ void sim_notices_compare(struct sim_client *client)
 			}
 		}
 	}
-	rlk_neighbors_set(&client->cluster, count);
+	rlk_neighbors_set(&client->core, count);
 }
 
 void sim_notices_arrive_at_client(struct sim_conn *conn, const struct sim_message *message)

@@ -61,7 +61,7 @@ static void ask(struct sim_client *client, const char *resource, bool thorough)
 	*question = (struct question){client, name != NULL ? sim_resource(resource) : NULL,
 				      sim->now_us};
 	client->answer = SIM_UNANSWERED;
-	if (rlk_query_start(&client->cluster, name, &query) != 0) {
+	if (rlk_query_start(&client->core, name, &query) != 0) {
 		free(question);
 		return;
 	}
@@ -84,7 +84,7 @@ void sim_peek(struct sim_client *client, const char *resource)
 void sim_drain(struct sim_client *client)
 {
 	sim_note("client %u drains", client->index);
-	rlk_cluster_drain(&client->cluster);
+	rlk_core_drain(&client->core);
 	sim_judge(client);
 	sim_client_wake(client);
 }
@@ -93,10 +93,10 @@ void sim_drain_look(struct sim_client *client)
 {
 	const struct sim_lock *lock;
 
-	if (!client->cluster.draining) {
+	if (!client->core.draining) {
 		return;
 	}
-	if (!client->drained && rlk_cluster_is_drained(&client->cluster)) {
+	if (!client->drained && rlk_core_is_drained(&client->core)) {
 		sim_note("client %u is drained", client->index);
 		sim->tally.drains++;
 		client->drained = true;

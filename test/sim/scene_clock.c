@@ -57,7 +57,7 @@ TEST(leases_do_not_mind_how_long_the_machine_has_been_up)
 		scene_new(3);
 		alice = sim_client_new();
 		alice->clock.base_us = turns_us[i] - 5 * S;
-		rlk_cluster_start(&alice->cluster);
+		rlk_core_start(&alice->core);
 		sim_client_wake(alice);
 		sim_run(10 * MS);
 		renewed = scene_renewed(alice);

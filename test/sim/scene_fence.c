@@ -314,7 +314,7 @@ TEST(a_repair_does_not_lift_the_ceiling_of_a_slow_node)
 	alice->wall.base_us += 64 * S;
 	lock = scene_holding(scene_fenced(alice));
 	ck_assert_uint_eq(scene_keys_after(200 * MS), 3);
-	bob->cluster.proposed_fence = sim_fence(lock);
+	bob->core.proposed_fence = sim_fence(lock);
 	ck_assert_int_eq(sim_released(lock), REDLOCK_OK);
 	sim_run(5 * MS);
 
@@ -404,7 +404,7 @@ TEST(a_client_that_comes_back_under_an_own_token_gets_another_fencing_token)
 	sim->loose = sim->forgot = true;
 	scene_taken(0, 3, 0);
 	bob->wall.base_us -= 600 * S;
-	bob->cluster.proposed_fence = fence - 1; /* So that he proposes the same. */
+	bob->core.proposed_fence = fence - 1; /* So that he proposes the same. */
 	ck_assert_uint_gt(sim_fence(scene_holding(fenced_ours(bob))), fence);
 }
 

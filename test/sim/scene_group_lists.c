@@ -432,7 +432,7 @@ TEST(a_new_client_with_both_lists_corrects_its_fencing_token_in_a_try)
 	struct sim_lock *lock;
 
 	scene_migration(PLAIN, 0);
-	alice->cluster.fence_skew_us = 30 * S;
+	alice->core.fence_skew_us = 30 * S;
 	lock = scene_holding(sim_lock_new(alice, JOB, &fenced));
 	ck_assert_int_eq(sim_released(lock), REDLOCK_OK);
 	sim->lists = sim_lists(PLAIN, GROUP);

@@ -94,7 +94,7 @@ TEST(a_job_that_finds_the_winner_no_longer_reports_an_outage)
 	scene_guarded(1);
 	scene_restart(0, 1, SIM_FORGETS_ALL);
 	lock = unless_held(bob);
-	bob->cluster.config.node_timeout_ms = 3000;
+	bob->core.config.node_timeout_ms = 3000;
 	ck_assert_int_eq(sim_acquire(lock, 60000), 0);
 	sim_run(9 * S);
 	ck_assert_int_eq(rlk_votes_why_waiting(lock->core), REDLOCK_ENOQUORUM);

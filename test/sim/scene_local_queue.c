@@ -317,7 +317,7 @@ TEST(what_a_crowd_needed_is_freed)
 	unsigned i;
 
 	scene(5);
-	spares = &alice->cluster.pool;
+	spares = &alice->core.pool;
 	for (i = 0; i < 300; i++) {
 		ck_assert_int_eq(sim_acquire(scene_lock(alice), 0), 0);
 	}

@@ -12,12 +12,12 @@ TEST(the_place_of_a_node_that_has_left_is_used_again)
 	scene_both_move(OLD, 14);
 	sim_run(LEAVES_US);
 	scene_both_move(14, NOTHING);
-	ck_assert_uint_eq(rlk_cluster_find_place(&alice->cluster, 0), 4);
+	ck_assert_uint_eq(rlk_core_find_place(&alice->core, 0), 4);
 	sim_run(LEAVES_US);
 	ck_assert(alice->nodes[0].left);
-	ck_assert_uint_eq(rlk_cluster_find_place(&alice->cluster, 0), 0);
+	ck_assert_uint_eq(rlk_core_find_place(&alice->core, 0), 0);
 	scene_both_move(14, 28);
-	ck_assert_uint_eq(alice->cluster.node_count, 4);
+	ck_assert_uint_eq(alice->core.node_count, 4);
 	ck_assert_uint_eq(alice->route[0], 4);
 	sim_run(4 * S);
 	ck_assert_uint_eq(scene_keys_at(30), 4);
@@ -147,7 +147,7 @@ TEST(and_goes_on_voting_when_its_old_address_has_left)
 	sim_move_nodes(alice, &lists);
 	sim_run(LEAVES_US + 1 * S);
 	ck_assert(!alice->nodes[3].is_duplicate);
-	ck_assert_uint_eq(alice->cluster.lists.nodes[0], NEW);
+	ck_assert_uint_eq(alice->core.lists.nodes[0], NEW);
 	ck_assert(alice->nodes[2].left);
 	scene_pause(3, 4);
 	sim_run(20 * S);

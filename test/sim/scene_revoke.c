@@ -16,7 +16,7 @@ static int outcome;
 static void on_done(struct rlk_revocation *done, int status, const struct rlk_survey *last)
 {
 	outcome = status;
-	rlk_name_drop(last->cluster, done->name);
+	rlk_name_drop(last->core, done->name);
 }
 
 /* Revoke the lease with this ID on the first @count names. */
@@ -29,7 +29,7 @@ static void start_revoking(const char *lease_id, unsigned count)
 	memcpy(revocation.lease_id, lease_id, RLK_LEASE_ID_LEN);
 	outcome = UNTOLD;
 	sim->revokes = true;
-	ck_assert_int_eq(rlk_revocation_start(&revocation, &bob->cluster), 0);
+	ck_assert_int_eq(rlk_revocation_start(&revocation, &bob->core), 0);
 	sim_client_wake(bob);
 }
 
@@ -123,7 +123,7 @@ TEST(a_mark_lasts_as_long_as_the_lease_of_a_client_with_a_longer_ttl)
 	lock = scene_holding(scene_lock_ttl(alice, 300000));
 	sim->config.max_ttl_ms = 60000;
 	bob = scene_client();
-	bob->cluster.neighbors.max_ttl_ms = sim->config.max_ttl_ms = 300000;
+	bob->core.neighbors.max_ttl_ms = sim->config.max_ttl_ms = 300000;
 	sim_run(10 * MS);
 	ck_assert_int_eq(revoke(lock->core->attempt->token), 0);
 	ck_assert_uint_eq(scene_keys_after(299 * S), 3);

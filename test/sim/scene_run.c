@@ -178,7 +178,7 @@ TEST(a_job_is_skipped_for_a_short_lease_that_outlasts_a_reservation)
 	const struct rlk_lock_config config = {.ttl_ms = 300, .auto_renew = true};
 
 	scene(3);
-	bob->cluster.config.node_timeout_ms = 50;
+	bob->core.config.node_timeout_ms = 50;
 	scene_holding(sim_lock_new(alice, JOB, &config));
 	expect(bob_asks(0, 0), REDLOCK_EHELD, 0);
 }

@@ -374,7 +374,7 @@ TEST(a_crowd_of_readers_has_one_ticket_and_one_turn_which_latecomers_do_not_prol
 	struct sim_lock *writer = alice_holds(3, scene_lock), *crowd[100], *next, *late;
 	unsigned asked;
 
-	bob->cluster.config.pace = 4;
+	bob->core.config.pace = 4;
 	for (size_t i = 0; i < COUNT(crowd); i++) {
 		crowd[i] = scene_waiting(quick_reader(bob));
 	}

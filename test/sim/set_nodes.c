@@ -29,7 +29,7 @@ struct rlk_lists sim_servers_of(const struct sim_client *client, const struct rl
 	uint32_t first = 0, second = 0;
 	unsigned i;
 
-	for (i = 0; i < client->cluster.node_count; i++) {
+	for (i = 0; i < client->core.node_count; i++) {
 		first |= (nodes->nodes[0] >> i & 1) << client->route[i];
 		second |= (nodes->nodes[1] >> i & 1) << client->route[i];
 	}
@@ -58,20 +58,20 @@ bool sim_node_has_left(const struct sim_client *client, unsigned node)
 
 unsigned sim_add_node(struct sim_client *client, unsigned server)
 {
-	unsigned node = rlk_cluster_find_place(&client->cluster, 0);
+	unsigned node = rlk_core_find_place(&client->core, 0);
 
 	sim_fail_if(node == RLK_NODES_MAX, "client %u has no room for node %u", client->index,
 		    server);
 	set_address(client, node, server);
-	rlk_cluster_add_node(&client->cluster, node);
+	rlk_core_add_node(&client->core, node);
 	return node;
 }
 
 /* ---- A change -------------------------------------------------------------------------------- */
 
-static void on_over(struct rlk_cluster *cluster, struct rlk_node_change *change, int status)
+static void on_over(struct rlk_core *core, struct rlk_node_change *change, int status)
 {
-	struct sim_client *client = cluster->world;
+	struct sim_client *client = core->world;
 	struct move *move = RLK_CONTAINER_OF(change, struct move, change);
 
 	if (status == 0) {
@@ -96,14 +96,14 @@ static bool begin(struct sim_client *client, const struct rlk_lists *lists,
 		if ((rlk_lists_nodes(lists) >> i & 1) == 0) {
 			continue;
 		}
-		for (node = 0; node < client->cluster.node_count; node++) {
+		for (node = 0; node < client->core.node_count; node++) {
 			plan.same[plan.count] |= (uint32_t)(addresses[node] == i) << node;
 		}
 		plan.lists[0] |= (lists->nodes[0] >> i & 1) << plan.count;
 		plan.lists[1] |= (lists->nodes[1] >> i & 1) << plan.count;
 		listed[plan.count++] = i;
 	}
-	if (rlk_node_change_plan(&client->cluster, &plan) != RLK_PLAN_OK) {
+	if (rlk_node_change_plan(&client->core, &plan) != RLK_PLAN_OK) {
 		return false;
 	}
 	for (i = 0; i < plan.count; i++) {
@@ -113,7 +113,7 @@ static bool begin(struct sim_client *client, const struct rlk_lists *lists,
 	}
 	move = sim_alloc(sizeof *move);
 	move->change.over = on_over;
-	rlk_node_change_begin(&client->cluster, &move->change, &plan);
+	rlk_node_change_begin(&client->core, &move->change, &plan);
 	move->number = sim_judge_change_begun(client, &plan.next);
 	client->moves = true;
 	sim_client_wake(client);
@@ -142,8 +142,8 @@ void sim_move_look(struct sim_client *client)
 	if (client->changes.begun == 0) {
 		return;
 	}
-	rlk_node_change_poll(&client->cluster, client->closing ? REDLOCK_ECLOSED : 0);
-	client->moves = client->cluster.changes != NULL;
+	rlk_node_change_poll(&client->core, client->closing ? REDLOCK_ECLOSED : 0);
+	client->moves = client->core.changes != NULL;
 	sim_judge_change_turn(client);
 }
 
@@ -216,9 +216,9 @@ void sim_move_begin(struct sim_client *client)
 	if (listed == 0) {
 		return;
 	}
-	client->cluster.node_count = last_of(listed) + 1;
-	rlk_cluster_set_lists(&client->cluster, sim->node_count, &sim->lists);
-	for (i = 0; i < client->cluster.node_count; i++) {
+	client->core.node_count = last_of(listed) + 1;
+	rlk_core_set_lists(&client->core, sim->node_count, &sim->lists);
+	for (i = 0; i < client->core.node_count; i++) {
 		client->nodes[i].left = (listed >> i & 1) == 0;
 	}
 }
@@ -227,7 +227,7 @@ void sim_client_start(struct sim_client *client)
 {
 	unsigned i;
 
-	for (i = 0; i < client->cluster.node_count; i++) {
+	for (i = 0; i < client->core.node_count; i++) {
 		if (!client->nodes[i].left) {
 			sim_group_prepare(client, i);
 			rlk_node_connect(&client->nodes[i]);

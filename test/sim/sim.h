@@ -151,7 +151,7 @@ struct sim_client {
 	struct sim_client *next;
 	unsigned index;
 	struct sim_clock clock, wall;
-	struct rlk_cluster cluster;
+	struct rlk_core core;
 	struct rlk_node nodes[SIM_NODES_MAX];
 	struct sim_link links[SIM_NODES_MAX];
 	unsigned route[SIM_NODES_MAX];	  /* The address of each node: a place. */

@@ -48,7 +48,7 @@ static void gone(struct rlk_lock *core)
 	sim_fail_if(!lock->freed, "a lock is gone that nobody has freed");
 	sim_judge(lock->client); /* Its lease has ended, or now. */
 	if (lock->unless_held != NULL) {
-		rlk_name_drop(core->cluster, lock->unless_held->key);
+		rlk_name_drop(core->core, lock->unless_held->key);
 		free(lock->unless_held);
 	}
 	lock->core = NULL;
@@ -90,7 +90,7 @@ struct rlk_name *sim_name_of(struct sim_client *client, const char *const *resou
 	for (i = 0; i < count; i++) {
 		len += strlen(resources[i]) + (count > 1 ? RLK_PART_HEAD : 0);
 	}
-	name = client->cluster.ports->alloc(client, sizeof *name + len + 1);
+	name = client->core.ports->alloc(client, sizeof *name + len + 1);
 	if (name == NULL) {
 		return NULL;
 	}
@@ -131,7 +131,7 @@ struct sim_lock *sim_lock_new_all(struct sim_client *client, const char *const *
 	static const struct rlk_lock_config fallback = {.ttl_ms = 10000, .at_risk_ms = 3333};
 	size_t token_len = config != NULL ? config->token_len : 0;
 	struct body *body = sim_alloc(offsetof(struct body, core) +
-				      rlk_lock_size(client->cluster.room, token_len));
+				      rlk_lock_size(client->core.room, token_len));
 	struct rlk_name *name = sim_name_of(client, resources, count);
 
 	if (name == NULL) { /* As redlock_lock_new() would say. */
@@ -143,7 +143,7 @@ struct sim_lock *sim_lock_new_all(struct sim_client *client, const char *const *
 	lock->core = &body->core;
 	describe(lock, resources, count);
 	body->lock = lock;
-	rlk_lock_init(&body->core, &client->cluster, name, config != NULL ? config : &fallback,
+	rlk_lock_init(&body->core, &client->core, name, config != NULL ? config : &fallback,
 		      &the_user);
 	rlk_lock_enter(&body->core);
 	if (body->core.config.ttl_ms < sim->shortest_ttl_ms) {

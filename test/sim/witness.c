@@ -197,7 +197,7 @@ static void note_last_address(struct sim_group_link *link, const struct rlk_witn
 	if (!is_stranger || link->url->count > 2) {
 		link->outnumbered_us = 0;
 	} else if (link->outnumbered_us == 0) {
-		link->outnumbered_us = rlk_now(link->core.cluster);
+		link->outnumbered_us = rlk_now(link->core.core);
 	}
 }
 
@@ -314,7 +314,7 @@ static void ask(struct rlk_group *group, struct rlk_witness *witness)
 		return;
 	}
 	question = entry->question = sim_alloc(sizeof *question);
-	question->client = group->cluster->world;
+	question->client = group->core->world;
 	question->link = link;
 	question->entry = entry;
 	question->machine = machine;
@@ -347,7 +347,7 @@ static void explain(const struct rlk_group *group, unsigned voter, struct rlk_no
 
 static struct sim_group_link *link_of(const struct rlk_group *group)
 {
-	const struct sim_client *client = group->cluster->world;
+	const struct sim_client *client = group->core->world;
 
 	return client->groups[((const struct sim_group_link *)group)->url - sim->urls];
 }
@@ -379,7 +379,7 @@ static void open_link(struct sim_client *client, struct sim_group_link *link,
 	struct rlk_address addresses[SIM_HOSTS];
 
 	*link = (struct sim_group_link){.url = url};
-	rlk_group_init(&link->core, &client->cluster, &ports, url->group->kind == SIM_SENTINEL,
+	rlk_group_init(&link->core, &client->core, &ports, url->group->kind == SIM_SENTINEL,
 		       url->tags_keys);
 	for (unsigned i = 0; i < url->count; i++) {
 		addresses[i] = url->by_name

@@ -252,7 +252,7 @@ static void close_all(void)
 		}
 	}
 	for (client = sim->clients; client != NULL; client = client->next) {
-		if (!client->stopped && client->cluster.grace.is_prolonged) {
+		if (!client->stopped && client->core.grace.is_prolonged) {
 			sim_run(1000 * ((uint64_t)sim->config.connect_timeout_ms +
 					sim->config.node_timeout_ms));
 		}

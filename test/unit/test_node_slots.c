@@ -55,11 +55,11 @@ static void leave_all_but_three(void)
 	both[FIRST] = "|";
 	memcpy(both + FIRST + 1, urls + FIRST, MORE * sizeof *urls);
 	ck_assert_int_eq(set_nodes(both, FIRST + MORE + 1), 0);
-	ck_assert_uint_eq(client->cluster.node_count, REDLOCK_NODES_MAX);
+	ck_assert_uint_eq(client->core.node_count, REDLOCK_NODES_MAX);
 	for (i = 3; i < REDLOCK_NODES_MAX; i++) {
 		client->nodes[i].left = true;
 	}
-	rlk_lists_set(&client->cluster.given, 0, 7);
+	rlk_lists_set(&client->core.given, 0, 7);
 }
 
 TEST(new_nodes_in_the_places_of_others_count_in_the_next_list)
@@ -148,7 +148,7 @@ static void expect_files(const char *files)
 {
 	unsigned i;
 
-	ck_assert_uint_eq(client->cluster.node_count, strlen(files));
+	ck_assert_uint_eq(client->core.node_count, strlen(files));
 	for (i = 0; files[i] != '\0'; i++) {
 		ck_assert_str_eq(client->link[i].credentials_file, path_of(files[i]));
 	}

@@ -9,13 +9,13 @@
 #include <stdbool.h>
 #include <string.h>
 
-#include "../cluster.h"
+#include "../core.h"
 #include "hash.h"
 
 /* FNV-1a, from a start that no one outside can know. */
-static uint64_t hash_of(const struct rlk_cluster *cluster, const struct rlk_name *name)
+static uint64_t hash_of(const struct rlk_core *core, const struct rlk_name *name)
 {
-	return rlk_hash(cluster->names_seed, name->bytes, name->len);
+	return rlk_hash(core->names_seed, name->bytes, name->len);
 }
 
 static struct rlk_name **bucket_of(struct rlk_names *names, uint64_t hash)
@@ -39,13 +39,13 @@ static void move_to(struct rlk_names *names, struct rlk_name **from, size_t coun
 	}
 }
 
-static void grow(struct rlk_cluster *cluster)
+static void grow(struct rlk_core *core)
 {
-	struct rlk_names *names = &cluster->names;
+	struct rlk_names *names = &core->names;
 	struct rlk_name **old = names->buckets;
 	size_t old_count = old != NULL ? names->mask + 1 : RLK_NAMES_FEW;
 	struct rlk_name **buckets =
-		cluster->ports->alloc(cluster->world, 4 * old_count * sizeof *buckets);
+		core->ports->alloc(core->world, 4 * old_count * sizeof *buckets);
 
 	if (buckets == NULL) {
 		return; /* Longer chains, then. */
@@ -54,7 +54,7 @@ static void grow(struct rlk_cluster *cluster)
 	names->mask = 4 * old_count - 1;
 	move_to(names, old != NULL ? old : names->few, old_count);
 	if (old != NULL) {
-		cluster->ports->free(cluster->world, old);
+		core->ports->free(core->world, old);
 	}
 }
 
@@ -64,22 +64,22 @@ static bool is_same(const struct rlk_name *a, const struct rlk_name *b)
 	       a->len == b->len && memcmp(a->bytes, b->bytes, a->len) == 0;
 }
 
-struct rlk_name *rlk_name_intern(struct rlk_cluster *cluster, struct rlk_name *name)
+struct rlk_name *rlk_name_intern(struct rlk_core *core, struct rlk_name *name)
 {
-	struct rlk_names *names = &cluster->names;
+	struct rlk_names *names = &core->names;
 	struct rlk_name **bucket, *known;
 
-	name->hash = hash_of(cluster, name);
+	name->hash = hash_of(core, name);
 	bucket = bucket_of(names, name->hash);
 	for (known = *bucket; known != NULL; known = known->next) {
 		if (is_same(known, name)) {
 			rlk_name_hold(known);
-			rlk_name_drop(cluster, name);
+			rlk_name_drop(core, name);
 			return known;
 		}
 	}
 	if (names->count > (names->buckets != NULL ? names->mask : RLK_NAMES_FEW)) {
-		grow(cluster);
+		grow(core);
 		bucket = bucket_of(names, name->hash);
 	}
 	name->listed = true;
@@ -89,10 +89,10 @@ struct rlk_name *rlk_name_intern(struct rlk_cluster *cluster, struct rlk_name *n
 	return name;
 }
 
-struct rlk_name *rlk_name_next(struct rlk_cluster *cluster, uint32_t hash, struct rlk_name *after)
+struct rlk_name *rlk_name_next(struct rlk_core *core, uint32_t hash, struct rlk_name *after)
 {
 	/* Buckets go by the last digits. */
-	struct rlk_name *name = after != NULL ? after->next : *bucket_of(&cluster->names, hash);
+	struct rlk_name *name = after != NULL ? after->next : *bucket_of(&core->names, hash);
 
 	while (name != NULL && (uint32_t)name->hash != hash) {
 		name = name->next;
@@ -117,21 +117,21 @@ static void unlist(struct rlk_names *names, const struct rlk_name *name)
 	names->count--;
 }
 
-void rlk_name_drop(struct rlk_cluster *cluster, struct rlk_name *name)
+void rlk_name_drop(struct rlk_core *core, struct rlk_name *name)
 {
 	if (--name->refs > 0) {
 		return;
 	}
 	if (name->listed) {
-		unlist(&cluster->names, name);
+		unlist(&core->names, name);
 	}
-	cluster->ports->free(cluster->world, name);
+	core->ports->free(core->world, name);
 }
 
-void rlk_names_free(struct rlk_cluster *cluster)
+void rlk_names_free(struct rlk_core *core)
 {
-	assert(cluster->names.count == 0);
-	if (cluster->names.buckets != NULL) {
-		cluster->ports->free(cluster->world, cluster->names.buckets);
+	assert(core->names.count == 0);
+	if (core->names.buckets != NULL) {
+		core->ports->free(core->world, core->names.buckets);
 	}
 }

@@ -7,7 +7,7 @@
 
 #include <limits.h>
 
-#include "../cluster.h"
+#include "../core.h"
 #include "../validity.h"
 
 /* This many pieces of each kind stay. */
@@ -18,11 +18,10 @@
 #define PORTION 2048
 #define POOL_SOON_US 50000
 
-static void look_in(struct rlk_cluster *cluster, uint64_t us)
+static void look_in(struct rlk_core *core, uint64_t us)
 {
-	if (!cluster->pool.alarm.armed) {
-		rlk_timer_set(&cluster->timers, &cluster->pool.alarm,
-			      rlk_later(rlk_now(cluster), us));
+	if (!core->pool.alarm.armed) {
+		rlk_timer_set(&core->timers, &core->pool.alarm, rlk_later(rlk_now(core), us));
 	}
 }
 
@@ -31,7 +30,7 @@ static bool is_much(const struct rlk_pool *pool)
 	return pool->blocks.count > BLOCKS_KEPT || pool->attempts.count > ATTEMPTS_KEPT;
 }
 
-void *rlk_pool_take(struct rlk_cluster *cluster, struct rlk_spares *spares, size_t size)
+void *rlk_pool_take(struct rlk_core *core, struct rlk_spares *spares, size_t size)
 {
 	void *piece = spares->first;
 
@@ -39,20 +38,19 @@ void *rlk_pool_take(struct rlk_cluster *cluster, struct rlk_spares *spares, size
 		spares->first = *(void **)piece;
 		return piece;
 	}
-	piece = cluster->ports->alloc(cluster->world, size);
+	piece = core->ports->alloc(core->world, size);
 	if (piece != NULL) {
 		spares->count++;
-		cluster->pool.has_grown = true;
-		if (is_much(&cluster->pool)) {
-			look_in(cluster, POOL_LOOK_US);
+		core->pool.has_grown = true;
+		if (is_much(&core->pool)) {
+			look_in(core, POOL_LOOK_US);
 		}
 	}
 	return piece;
 }
 
 /* Free at most @most unused pieces, but keep the @kept that were used last. Returns how many. */
-static unsigned trim(struct rlk_cluster *cluster, struct rlk_spares *spares, unsigned kept,
-		     unsigned most)
+static unsigned trim(struct rlk_core *core, struct rlk_spares *spares, unsigned kept, unsigned most)
 {
 	void **at = &spares->first, *piece;
 	unsigned i, freed = 0;
@@ -62,7 +60,7 @@ static unsigned trim(struct rlk_cluster *cluster, struct rlk_spares *spares, uns
 	}
 	while ((piece = *at) != NULL && freed < most) {
 		*at = *(void **)piece;
-		cluster->ports->free(cluster->world, piece);
+		core->ports->free(core->world, piece);
 		freed++;
 	}
 	spares->count -= freed;
@@ -71,37 +69,37 @@ static unsigned trim(struct rlk_cluster *cluster, struct rlk_spares *spares, uns
 
 static void on_alarm(struct rlk_timer *timer, uint64_t now_us)
 {
-	struct rlk_cluster *cluster = RLK_CONTAINER_OF(timer, struct rlk_cluster, pool.alarm);
-	struct rlk_pool *pool = &cluster->pool;
+	struct rlk_core *core = RLK_CONTAINER_OF(timer, struct rlk_core, pool.alarm);
+	struct rlk_pool *pool = &core->pool;
 	unsigned blocks, attempts;
 
 	(void)now_us;
 	if (pool->has_grown) { /* The burst is not over. */
 		pool->has_grown = false;
-		look_in(cluster, POOL_LOOK_US);
+		look_in(core, POOL_LOOK_US);
 		return;
 	}
-	blocks = trim(cluster, &pool->blocks, BLOCKS_KEPT, PORTION);
-	attempts = trim(cluster, &pool->attempts, ATTEMPTS_KEPT, PORTION);
+	blocks = trim(core, &pool->blocks, BLOCKS_KEPT, PORTION);
+	attempts = trim(core, &pool->attempts, ATTEMPTS_KEPT, PORTION);
 	if (is_much(pool)) {
-		look_in(cluster,
+		look_in(core,
 			blocks == PORTION || attempts == PORTION ? POOL_SOON_US : POOL_LOOK_US);
 	}
 }
 
-void rlk_pool_init(struct rlk_cluster *cluster)
+void rlk_pool_init(struct rlk_core *core)
 {
-	cluster->pool.alarm.fire = on_alarm;
+	core->pool.alarm.fire = on_alarm;
 }
 
-void rlk_pool_stop(struct rlk_cluster *cluster)
+void rlk_pool_stop(struct rlk_core *core)
 {
-	rlk_timer_stop(&cluster->timers, &cluster->pool.alarm);
+	rlk_timer_stop(&core->timers, &core->pool.alarm);
 }
 
-void rlk_pool_free(struct rlk_cluster *cluster)
+void rlk_pool_free(struct rlk_core *core)
 {
-	rlk_pool_stop(cluster);
-	trim(cluster, &cluster->pool.blocks, 0, UINT_MAX);
-	trim(cluster, &cluster->pool.attempts, 0, UINT_MAX);
+	rlk_pool_stop(core);
+	trim(core, &core->pool.blocks, 0, UINT_MAX);
+	trim(core, &core->pool.attempts, 0, UINT_MAX);
 }

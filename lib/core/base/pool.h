@@ -6,7 +6,7 @@
 #include "list.h"
 #include "timers.h"
 
-struct rlk_cluster;
+struct rlk_core;
 
 /* A free list of pieces of memory that all have the same size. */
 struct rlk_spares {
@@ -36,16 +36,16 @@ static inline struct rlk_block *rlk_block_of(struct rlk_request *request)
 }
 
 /* Returns an uninitialized piece of @size bytes, or NULL if memory cannot be allocated. */
-void *rlk_pool_take(struct rlk_cluster *cluster, struct rlk_spares *spares, size_t size);
+void *rlk_pool_take(struct rlk_core *core, struct rlk_spares *spares, size_t size);
 static inline void rlk_pool_put(struct rlk_spares *spares, void *piece)
 {
 	*(void **)piece = spares->first;
 	spares->first = piece;
 }
 
-void rlk_pool_init(struct rlk_cluster *cluster);
+void rlk_pool_init(struct rlk_core *core);
 /* Stop the timer that gradually frees unused pieces. rlk_pool_free() frees the rest. */
-void rlk_pool_stop(struct rlk_cluster *cluster);
-void rlk_pool_free(struct rlk_cluster *cluster);
+void rlk_pool_stop(struct rlk_core *core);
+void rlk_pool_free(struct rlk_core *core);
 
 #endif

@@ -2,18 +2,18 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "../cluster.h"
+#include "../core.h"
 
-void rlk_trace(const struct rlk_cluster *cluster, const char *format, ...)
+void rlk_trace(const struct rlk_core *core, const char *format, ...)
 {
 	char line[256];
 	va_list args;
 
-	if (cluster->ports->trace == NULL) {
+	if (core->ports->trace == NULL) {
 		return;
 	}
 	va_start(args, format);
 	vsnprintf(line, sizeof line, format, args);
 	va_end(args);
-	cluster->ports->trace(cluster->world, line);
+	core->ports->trace(core->world, line);
 }

@@ -43,7 +43,7 @@ static const struct rlk_node_error silent = {REDLOCK_NODE_ERROR_NO_ANSWER, "no a
 
 static uint64_t connect_deadline_us(const struct rlk_group *group, uint64_t now_us)
 {
-	return rlk_later(now_us, rlk_us(group->cluster->config.connect_timeout_ms));
+	return rlk_later(now_us, rlk_us(group->core->config.connect_timeout_ms));
 }
 
 /* ---- Asking the witnesses -------------------------------------------------------------------- */
@@ -99,7 +99,7 @@ static void drop(struct rlk_group *group, struct rlk_witness *witness)
 static bool is_due(const struct rlk_group *group, const struct rlk_witness *witness)
 {
 	unsigned doublings = witness->failures < DOUBLINGS_MAX ? witness->failures : DOUBLINGS_MAX;
-	bool backs_off = doublings > 0 && !group->cluster->search.armed;
+	bool backs_off = doublings > 0 && !group->core->search.armed;
 	uint64_t pause_us = backs_off ? (uint64_t)FAST_POLL_US << doublings : 1;
 
 	/* The first failure may only mean that an idle connection was closed. */
@@ -226,7 +226,7 @@ static void begin_poll(struct rlk_group *group, uint64_t now_us)
 static void disconnect(struct rlk_node *node)
 {
 	if (!node->term.seeking) {
-		node->cluster->ports->disconnect(node->cluster->world, node->index);
+		node->core->ports->disconnect(node->core->world, node->index);
 	}
 }
 
@@ -262,7 +262,7 @@ static void confirm(struct rlk_node *node, const struct rlk_tally *tally, uint64
 	struct rlk_master *master = &group->masters[node->term.voter];
 
 	if (rlk_succession_confirm(node, tally, now_us)) {
-		rlk_trace(node->cluster, "node %u: the master is %s:%u, in epoch %" PRIu64,
+		rlk_trace(node->core, "node %u: the master is %s:%u, in epoch %" PRIu64,
 			  node->index + 1, tally->master->server.address.host,
 			  tally->master->server.address.port, tally->master->epoch);
 		node->term.trusted_until_us = 0;
@@ -288,7 +288,7 @@ static void stop_waiting(struct rlk_node *node, uint64_t now_us)
 	if (node->term.confirm_by_us != 0) {
 		node->term.confirm_by_us = 0;
 		node->term.patient_until_us =
-			rlk_later(now_us, rlk_us(node->cluster->config.node_timeout_ms));
+			rlk_later(now_us, rlk_us(node->core->config.node_timeout_ms));
 		rlk_node_rearm(node);
 	}
 }
@@ -296,7 +296,7 @@ static void stop_waiting(struct rlk_node *node, uint64_t now_us)
 /* The master is trusted: continue with whatever has waited for that. */
 static void resume(struct rlk_node *node, uint64_t now_us)
 {
-	struct rlk_cluster *cluster = node->cluster;
+	struct rlk_core *core = node->core;
 	struct rlk_term *term = &node->term;
 	struct rlk_deferred *copy = term->deferred, *next;
 
@@ -304,12 +304,12 @@ static void resume(struct rlk_node *node, uint64_t now_us)
 	for (term->deferred = NULL; copy != NULL; copy = next) {
 		next = copy->next;
 		rlk_node_answer(node, copy->request, &copy->answer, now_us);
-		cluster->ports->free(cluster->world, copy);
+		core->ports->free(core->world, copy);
 	}
 	if (term->seeking) {
 		term->seeking = false;
 		term->check_us = now_us;
-		cluster->ports->connect(cluster->world, node->index);
+		core->ports->connect(core->world, node->index);
 	}
 }
 
@@ -375,11 +375,11 @@ static void give_up(struct rlk_node *node, uint64_t now_us)
  * have begun only during that step, because answers are read before timers run. */
 static void end_step(struct rlk_group *group, uint64_t now_us)
 {
-	struct rlk_cluster *cluster = group->cluster;
+	struct rlk_core *core = group->core;
 	uint64_t latest_us = connect_deadline_us(group, now_us);
 	uint64_t begin_us = rlk_min_us(group->ticked_us, group->tick.at_us);
 	uint64_t by_us =
-		rlk_timers_excuse(&cluster->timers, begin_us, rlk_connect_step_us(cluster), now_us);
+		rlk_timers_excuse(&core->timers, begin_us, rlk_connect_step_us(core), now_us);
 	unsigned i;
 
 	for (i = 0; i < group->witnesses.count; i++) {
@@ -401,7 +401,7 @@ static uint64_t end_waits(struct rlk_group *group, const struct census *census, 
 	bool is_hopeless =
 		census->busy == 0 && (group->witnesses.disputed ||
 				      census->answering < rlk_witnesses_needed(&group->witnesses));
-	uint64_t soon_us = now_us + rlk_min_us(FAST_POLL_US, rlk_connect_step_us(group->cluster));
+	uint64_t soon_us = now_us + rlk_min_us(FAST_POLL_US, rlk_connect_step_us(group->core));
 	uint64_t at_us = census->busy > 0 ? soon_us : RLK_NEVER;
 	unsigned i;
 
@@ -462,7 +462,7 @@ static void on_tick(struct rlk_timer *timer, uint64_t now_us)
 			follow(group->voters[i], polls, now_us);
 		}
 	}
-	rlk_cluster_drop_overlaps(group->cluster);
+	rlk_core_drop_overlaps(group->core);
 	ask_witnesses(group, now_us);
 	census = take_census(group);
 	warn_of_missing(group, &census);
@@ -470,17 +470,17 @@ static void on_tick(struct rlk_timer *timer, uint64_t now_us)
 	at_us = end_waits(group, &census, now_us);
 	group->ticked_us = at_us != RLK_NEVER ? now_us : RLK_NEVER;
 	if (!timer->armed) { /* If it is armed, something has woken the group again. */
-		rlk_timer_set(&group->cluster->timers, timer,
+		rlk_timer_set(&group->core->timers, timer,
 			      rlk_min_us(at_us, next_poll_us(group, now_us)));
 	}
 }
 
 /* ---- Setup and teardown ---------------------------------------------------------------------- */
 
-void rlk_group_init(struct rlk_group *group, struct rlk_cluster *cluster,
+void rlk_group_init(struct rlk_group *group, struct rlk_core *core,
 		    const struct rlk_group_ports *ports, uint64_t name, bool tags_keys)
 {
-	group->cluster = group->witnesses.cluster = cluster;
+	group->core = group->witnesses.core = core;
 	group->ports = ports;
 	group->name = name;
 	group->tags_keys = tags_keys;
@@ -505,7 +505,7 @@ bool rlk_group_list(struct rlk_group *group, const struct rlk_address *addresses
 void rlk_group_attach(struct rlk_group *group, unsigned voter, struct rlk_node *node)
 {
 	group->voters[voter] = node;
-	group->idle_from_us = rlk_now(group->cluster) + RLK_GROUP_IDLE_US;
+	group->idle_from_us = rlk_now(group->core) + RLK_GROUP_IDLE_US;
 	node->term.group = group;
 	node->term.voter = (uint8_t)voter;
 }
@@ -525,5 +525,5 @@ void rlk_group_close(struct rlk_group *group)
 	while (group->witnesses.count > 0) {
 		drop(group, group->witnesses.at[0]);
 	}
-	rlk_timer_stop(&group->cluster->timers, &group->tick);
+	rlk_timer_stop(&group->core->timers, &group->tick);
 }

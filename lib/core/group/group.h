@@ -2,7 +2,7 @@
 #ifndef RLK_GROUP_H
 #define RLK_GROUP_H
 
-#include "../cluster.h"
+#include "../core.h"
 #include "witnesses.h"
 
 /* A group is idle after this long without a request. Its witnesses are then asked less often. */
@@ -30,7 +30,7 @@ struct rlk_group_ports {
 };
 
 struct rlk_group {
-	struct rlk_cluster *cluster;
+	struct rlk_core *core;
 	const struct rlk_group_ports *ports;
 	/* Distinguishes the groups that the same Sentinels monitor. It is 0 for a Cluster. */
 	uint64_t name;
@@ -47,7 +47,7 @@ struct rlk_group {
 };
 
 /* @group must be zeroed. */
-void rlk_group_init(struct rlk_group *group, struct rlk_cluster *cluster,
+void rlk_group_init(struct rlk_group *group, struct rlk_core *core,
 		    const struct rlk_group_ports *ports, uint64_t name, bool tags_keys);
 /* Sets or replaces the addresses from the URL. Returns false if out of memory. */
 bool rlk_group_list(struct rlk_group *group, const struct rlk_address *addresses, unsigned count);

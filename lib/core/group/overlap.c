@@ -21,7 +21,7 @@ static uint64_t digest(const char *text, unsigned number)
 
 static bool share_a_list(const struct rlk_node *a, const struct rlk_node *b)
 {
-	const uint32_t *lists = a->cluster->given.nodes;
+	const uint32_t *lists = a->core->given.nodes;
 	uint32_t both = UINT32_C(1) << a->index | UINT32_C(1) << b->index;
 
 	return (lists[0] & both) == both || (lists[1] & both) == both;
@@ -33,8 +33,8 @@ static void find_twins(struct rlk_node *node)
 {
 	unsigned i;
 
-	for (i = 0; i < node->cluster->node_count && node->overlap.process != 0; i++) {
-		struct rlk_node *other = &node->cluster->nodes[i];
+	for (i = 0; i < node->core->node_count && node->overlap.process != 0; i++) {
+		struct rlk_node *other = &node->core->nodes[i];
 
 		if (other != node && !other->left &&
 		    other->overlap.process == node->overlap.process &&
@@ -57,8 +57,8 @@ void rlk_overlap_forget(const struct rlk_node *node)
 {
 	unsigned i;
 
-	for (i = 0; i < node->cluster->node_count; i++) {
-		node->cluster->nodes[i].overlap.twins &= ~(UINT32_C(1) << node->index);
+	for (i = 0; i < node->core->node_count; i++) {
+		node->core->nodes[i].overlap.twins &= ~(UINT32_C(1) << node->index);
 	}
 }
 
@@ -116,13 +116,13 @@ static bool is_part_of(const struct rlk_node *node, const struct rlk_node *voter
 
 bool rlk_overlap_bars(struct rlk_node *node, struct rlk_node_error *why)
 {
-	const struct rlk_cluster *cluster = node->cluster;
+	const struct rlk_core *core = node->core;
 	unsigned i = 0;
 
-	while (i < cluster->node_count && !is_part_of(node, &cluster->nodes[i])) {
+	while (i < core->node_count && !is_part_of(node, &core->nodes[i])) {
 		i++;
 	}
-	node->overlap.part_of = i < cluster->node_count ? i + 1 : 0;
+	node->overlap.part_of = i < core->node_count ? i + 1 : 0;
 	if (node->overlap.part_of == 0) {
 		return false;
 	}

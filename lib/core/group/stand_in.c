@@ -9,21 +9,21 @@
  * lists. So the former stand-in has no vote in those rounds (votes.c). */
 #include "stand_in.h"
 
-#include "../cluster.h"
+#include "../core.h"
 #include "../validity.h"
 
 static const struct rlk_node *find_principal(const struct rlk_node *node)
 {
-	const struct rlk_cluster *cluster = node->cluster;
+	const struct rlk_core *core = node->core;
 	unsigned i;
 
-	for (i = 0; i < cluster->node_count; i++) {
-		const struct rlk_node *other = &cluster->nodes[i];
+	for (i = 0; i < core->node_count; i++) {
+		const struct rlk_node *other = &core->nodes[i];
 
 		if (other->is_duplicate && other->state == RLK_UP &&
 		    other->same_as == node->index &&
 		    (other->term.group == NULL) != (node->term.group == NULL) &&
-		    (rlk_lists_nodes(&cluster->given) >> i & 1) != 0) {
+		    (rlk_lists_nodes(&core->given) >> i & 1) != 0) {
 			return other;
 		}
 	}
@@ -34,26 +34,26 @@ static void adopt_term(struct rlk_node *node, const struct rlk_node *voter)
 {
 	rlk_raise_to(&node->guard_until_us, voter->guard_until_us);
 	rlk_raise_to(&node->young_until_us, voter->young_until_us);
-	rlk_raise_to(&node->cluster->last_fence, voter->term.fence_floor);
+	rlk_raise_to(&node->core->last_fence, voter->term.fence_floor);
 	node->term.alone_from_us = voter->term.alone_from_us;
 }
 
 static void dismiss(struct rlk_node *node, uint64_t now_us)
 {
-	node->stand_in.until_us = node->cluster->moved_us = now_us;
+	node->stand_in.until_us = node->core->moved_us = now_us;
 	/* A new login gives a plain node its own guard back. */
 	if (node->term.group == NULL && node->state == RLK_UP && rlk_node_guarded(node, now_us)) {
 		node->look_again_us = now_us;
-		rlk_timer_set(&node->cluster->timers, &node->alarm, now_us);
+		rlk_timer_set(&node->core->timers, &node->alarm, now_us);
 	}
 }
 
-void rlk_stand_ins_update(struct rlk_cluster *cluster, uint64_t now_us)
+void rlk_stand_ins_update(struct rlk_core *core, uint64_t now_us)
 {
 	unsigned i;
 
-	for (i = 0; i < cluster->node_count; i++) {
-		struct rlk_node *node = &cluster->nodes[i];
+	for (i = 0; i < core->node_count; i++) {
+		struct rlk_node *node = &core->nodes[i];
 		const struct rlk_node *principal = find_principal(node);
 
 		if (node->stand_in.principal != NULL && node->stand_in.principal != principal) {

@@ -5,6 +5,6 @@
 #include "../node/node.h"
 
 /* Call when the lists, a node's connection or its guard have changed. */
-void rlk_stand_ins_update(struct rlk_cluster *cluster, uint64_t now_us);
+void rlk_stand_ins_update(struct rlk_core *core, uint64_t now_us);
 
 #endif

@@ -9,7 +9,7 @@
  *                     Once its whole group is gone, it chooses again, and waits out a guard. */
 #include "strangers.h"
 
-#include "../cluster.h"
+#include "../core.h"
 #include "../validity.h"
 
 static bool includes(const struct rlk_roster *roster, uint64_t id)
@@ -82,7 +82,7 @@ static bool is_awaited(const struct rlk_witnesses *all, const struct rlk_witness
 {
 	return witness->listed && witness->answer == 0 && witness->failures == 0 &&
 	       rlk_until(witness->deadline_us, now_us) >
-		       rlk_us(all->cluster->config.connect_timeout_ms) / 2;
+		       rlk_us(all->core->config.connect_timeout_ms) / 2;
 }
 
 /* Fills in @group from the URL's addresses that are in the same group as @first. Returns true if

@@ -50,10 +50,10 @@ bool rlk_succession_confirm(struct rlk_node *node, const struct rlk_tally *tally
 static uint64_t asked_us(const struct rlk_node *node, const struct rlk_enrolment *found,
 			 uint64_t until_us)
 {
-	uint64_t ago_us = rlk_until(rlk_now(node->cluster) + rlk_us(RLK_TRUST_MS), until_us);
+	uint64_t ago_us = rlk_until(rlk_now(node->core) + rlk_us(RLK_TRUST_MS), until_us);
 
 	return rlk_until(found->node_now_us,
-			 rlk_on_fast_clock_us(ago_us, node->cluster->config.drift_ppm));
+			 rlk_on_fast_clock_us(ago_us, node->core->config.drift_ppm));
 }
 
 bool rlk_succession_claim(struct rlk_node *node, const struct rlk_enrolment *found,

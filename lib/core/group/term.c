@@ -16,10 +16,10 @@
 
 void rlk_term_wake(struct rlk_group *group)
 {
-	uint64_t now_us = rlk_now(group->cluster);
+	uint64_t now_us = rlk_now(group->core);
 
 	if (!group->tick.armed || group->tick.at_us > now_us) {
-		rlk_timer_set(&group->cluster->timers, &group->tick, now_us);
+		rlk_timer_set(&group->core->timers, &group->tick, now_us);
 	}
 }
 
@@ -40,7 +40,7 @@ void rlk_term_await(struct rlk_node *node, uint64_t now_us)
 
 	if (term->confirm_by_us == 0) {
 		term->confirm_by_us =
-			rlk_later(now_us, rlk_us(node->cluster->config.connect_timeout_ms));
+			rlk_later(now_us, rlk_us(node->core->config.connect_timeout_ms));
 		term->patient_until_us = RLK_NEVER;
 	}
 }
@@ -52,7 +52,7 @@ void rlk_term_check(struct rlk_node *node, uint64_t now_us)
 	if (node->state == RLK_UP && !term->checking && term->checked_until_us != RLK_NEVER) {
 		term->checking = true;
 		term->check_us = now_us;
-		node->cluster->ports->recheck(node->cluster->world, node->index);
+		node->core->ports->recheck(node->core->world, node->index);
 	}
 }
 
@@ -60,7 +60,7 @@ void rlk_term_checked(struct rlk_node *node, bool is_unchanged)
 {
 	struct rlk_term *term = &node->term;
 	uint64_t until_us =
-		rlk_valid_until_us(term->check_us, RLK_TRUST_MS, node->cluster->config.drift_ppm);
+		rlk_valid_until_us(term->check_us, RLK_TRUST_MS, node->core->config.drift_ppm);
 
 	term->checking = false;
 	term->outdated |= !is_unchanged;
@@ -74,7 +74,7 @@ static void defer(struct rlk_node *node, struct rlk_request *request,
 	struct rlk_term *term = &node->term;
 	size_t len = answer->text != NULL ? answer->text_len : 0;
 	struct rlk_deferred *copy =
-		node->cluster->ports->alloc(node->cluster->world, sizeof *copy + len + 1);
+		node->core->ports->alloc(node->core->world, sizeof *copy + len + 1);
 
 	if (copy == NULL) {
 		term->overflowed = true;
@@ -139,7 +139,7 @@ void rlk_term_lost(struct rlk_node *node)
 
 	while ((copy = term->deferred) != NULL) {
 		term->deferred = copy->next;
-		node->cluster->ports->free(node->cluster->world, copy);
+		node->core->ports->free(node->core->world, copy);
 	}
 	term->seeking = term->overflowed = term->checking = term->outdated = false;
 	term->process = term->checked_until_us = 0;

@@ -78,7 +78,7 @@ struct rlk_witness {
 };
 
 struct rlk_witnesses {
-	struct rlk_cluster *cluster;
+	struct rlk_core *core;
 	size_t size;	   /* The size of one entry, including the driver's members. */
 	unsigned fewest;   /* The lower bound of total. */
 	unsigned reported; /* The highest reported total that still applies. */

@@ -6,40 +6,40 @@
 
 #include <string.h>
 
-#include "../cluster.h"
+#include "../core.h"
 
 #define ROOM_MIN 8
 
-static bool grow(struct rlk_cluster *cluster, struct rlk_answers *answers)
+static bool grow(struct rlk_core *core, struct rlk_answers *answers)
 {
 	unsigned count = rlk_answers_count(answers), room = 2 * count + ROOM_MIN;
-	struct rlk_kept_answer *at = cluster->ports->alloc(cluster->world, room * sizeof *at);
+	struct rlk_kept_answer *at = core->ports->alloc(core->world, room * sizeof *at);
 
 	if (at == NULL) {
 		return false;
 	}
 	if (answers->at != NULL) {
 		memcpy(at, answers->at + answers->first, count * sizeof *at);
-		cluster->ports->free(cluster->world, answers->at);
+		core->ports->free(core->world, answers->at);
 	}
 	*answers = (struct rlk_answers){.at = at, .end = count, .room = room};
 	return true;
 }
 
-bool rlk_answers_add(struct rlk_cluster *cluster, struct rlk_answers *answers,
+bool rlk_answers_add(struct rlk_core *core, struct rlk_answers *answers,
 		     struct rlk_request *request, const struct rlk_answer *answer)
 {
 	struct rlk_kept_answer *kept;
 	char *text;
 
-	if (answers->end == answers->room && !grow(cluster, answers)) {
+	if (answers->end == answers->room && !grow(core, answers)) {
 		return false;
 	}
 	kept = &answers->at[answers->end];
 	*kept = (struct rlk_kept_answer){request, *answer};
 	kept->answer.text = "";
 	if (answer->text_len > 0) {
-		text = cluster->ports->alloc(cluster->world, answer->text_len + 1);
+		text = core->ports->alloc(core->world, answer->text_len + 1);
 		if (text == NULL) {
 			return false;
 		}
@@ -49,22 +49,22 @@ bool rlk_answers_add(struct rlk_cluster *cluster, struct rlk_answers *answers,
 	return true;
 }
 
-void rlk_answers_done(struct rlk_cluster *cluster, const struct rlk_kept_answer *kept)
+void rlk_answers_done(struct rlk_core *core, const struct rlk_kept_answer *kept)
 {
 	if (kept->answer.text_len > 0) {
-		cluster->ports->free(cluster->world, (char *)kept->answer.text);
+		core->ports->free(core->world, (char *)kept->answer.text);
 	}
 }
 
-void rlk_answers_clear(struct rlk_cluster *cluster, struct rlk_answers *answers)
+void rlk_answers_clear(struct rlk_core *core, struct rlk_answers *answers)
 {
 	unsigned i;
 
 	for (i = answers->first; i < answers->end; i++) {
-		rlk_answers_done(cluster, &answers->at[i]);
+		rlk_answers_done(core, &answers->at[i]);
 	}
 	if (answers->at != NULL) {
-		cluster->ports->free(cluster->world, answers->at);
+		core->ports->free(core->world, answers->at);
 	}
 	*answers = (struct rlk_answers){0};
 }

@@ -4,7 +4,7 @@
 
 #include "../ports.h"
 
-struct rlk_cluster;
+struct rlk_core;
 
 struct rlk_kept_answer {
 	struct rlk_request *request;
@@ -23,7 +23,7 @@ static inline unsigned rlk_answers_count(const struct rlk_answers *answers)
 }
 
 /* Appends a copy of @answer. Returns false if there is no memory. */
-bool rlk_answers_add(struct rlk_cluster *cluster, struct rlk_answers *answers,
+bool rlk_answers_add(struct rlk_core *core, struct rlk_answers *answers,
 		     struct rlk_request *request, const struct rlk_answer *answer);
 
 /* Removes the oldest entry, which must exist. Pass it to rlk_answers_done() after use. */
@@ -37,8 +37,8 @@ static inline struct rlk_kept_answer rlk_answers_take(struct rlk_answers *answer
 	return oldest;
 }
 
-void rlk_answers_done(struct rlk_cluster *cluster, const struct rlk_kept_answer *kept);
+void rlk_answers_done(struct rlk_core *core, const struct rlk_kept_answer *kept);
 /* Discards all entries, and frees the queue's memory. */
-void rlk_answers_clear(struct rlk_cluster *cluster, struct rlk_answers *answers);
+void rlk_answers_clear(struct rlk_core *core, struct rlk_answers *answers);
 
 #endif

@@ -20,7 +20,7 @@
 
 #include <string.h>
 
-#include "../cluster.h"
+#include "../core.h"
 #include "../validity.h"
 #include "erasure.h"
 #include "guard.h"
@@ -50,7 +50,7 @@ void rlk_check_now(struct rlk_node *node)
 	const struct rlk_check *check = &node->check;
 
 	if (check->on && check->unanswered == 0 && !check->reviewing) {
-		rlk_node_send_check(node, rlk_now(node->cluster));
+		rlk_node_send_check(node, rlk_now(node->core));
 	}
 }
 
@@ -59,7 +59,7 @@ void rlk_check_now(struct rlk_node *node)
 /* The server has answered in time, so a further question gets a timeout of its own. */
 static void excuse(struct rlk_node *node, uint64_t now_us)
 {
-	node->excused_until_us = rlk_later(now_us, rlk_us(node->cluster->config.node_timeout_ms));
+	node->excused_until_us = rlk_later(now_us, rlk_us(node->core->config.node_timeout_ms));
 }
 
 /* A refusal or an error gives nobody a lease, whatever the server has lost. However, a renewal that
@@ -84,7 +84,7 @@ void rlk_check_answer(struct rlk_node *node, struct rlk_request *request,
 	}
 	if (rlk_answers_count(&check->held) == 0 && !relies_on_data(check, request, answer)) {
 		rlk_node_answer(node, request, answer, came_us);
-	} else if (!rlk_answers_add(node->cluster, &check->held, request, answer)) {
+	} else if (!rlk_answers_add(node->core, &check->held, request, answer)) {
 		fail(node, &no_memory, came_us);
 	} else if (check->unanswered == 0) { /* Usually a check is under way already. */
 		excuse(node, came_us);
@@ -112,7 +112,7 @@ static void pass_on(struct rlk_node *node, unsigned count, const struct rlk_answ
 		kept = rlk_answers_take(held);
 		rlk_node_answer(node, kept.request,
 				relies && instead != NULL ? instead : &kept.answer, now_us);
-		rlk_answers_done(node->cluster, &kept);
+		rlk_answers_done(node->core, &kept);
 	}
 }
 
@@ -143,15 +143,15 @@ static bool take_reply(struct rlk_check *check)
 
 static void review(struct rlk_node *node, const struct rlk_reading *reading, uint64_t now_us)
 {
-	struct rlk_cluster *cluster = node->cluster;
+	struct rlk_core *core = node->core;
 	struct rlk_check *check = &node->check;
 
-	rlk_trace(cluster, "node %u: has changed since the login", node->index + 1);
+	rlk_trace(core, "node %u: has changed since the login", node->index + 1);
 	check->reviewing = true;
 	check->differing = *reading;
 	check->reviewed = rlk_answers_count(&check->held);
 	excuse(node, now_us);
-	cluster->ports->review(cluster->world, node->index);
+	core->ports->review(core->world, node->index);
 }
 
 void rlk_check_read(struct rlk_node *node, const struct rlk_reading *reading, uint64_t came_us)
@@ -234,7 +234,7 @@ void rlk_check_reviewed(struct rlk_node *node, const struct rlk_enrolment *enrol
 	const struct rlk_node_error *why = why_log_in_again(node, enrolment);
 	struct rlk_check *check = &node->check;
 	const struct rlk_changes changes = find_changes(check, enrolment);
-	uint64_t now_us = rlk_now(node->cluster);
+	uint64_t now_us = rlk_now(node->core);
 
 	if (check->failure != NULL) {
 		return;

@@ -24,7 +24,7 @@
  * for. */
 #include "early_votes.h"
 
-#include "../cluster.h"
+#include "../core.h"
 
 /* The state of a client's nodes, as bit sets. */
 struct nodes {
@@ -34,13 +34,13 @@ struct nodes {
 	uint32_t local;
 };
 
-static struct nodes classify_nodes(const struct rlk_cluster *cluster, uint64_t now_us)
+static struct nodes classify_nodes(const struct rlk_core *core, uint64_t now_us)
 {
 	struct nodes nodes = {0};
 	unsigned i;
 
-	for (i = 0; i < cluster->node_count; i++) {
-		const struct rlk_node *node = &cluster->nodes[i];
+	for (i = 0; i < core->node_count; i++) {
+		const struct rlk_node *node = &core->nodes[i];
 		bool is_guarded = rlk_node_guarded(node, now_us);
 		bool is_absent = !rlk_node_is_reachable(node) || node->barred || node->suspect;
 
@@ -81,19 +81,19 @@ static uint32_t find_alone(const struct rlk_lists *lists, const struct nodes *no
 
 uint64_t rlk_early_from_us(const struct rlk_node *node, uint64_t now_us)
 {
-	const struct rlk_cluster *cluster = node->cluster;
-	struct nodes nodes = classify_nodes(cluster, now_us);
-	uint32_t needed = find_needed(&cluster->lists, &nodes);
-	uint32_t alone = find_alone(&cluster->lists, &nodes) & ~nodes.ordinary;
+	const struct rlk_core *core = node->core;
+	struct nodes nodes = classify_nodes(core, now_us);
+	uint32_t needed = find_needed(&core->lists, &nodes);
+	uint32_t alone = find_alone(&core->lists, &nodes) & ~nodes.ordinary;
 	uint64_t from_us = 0;
 	unsigned i;
 
 	if ((needed >> node->index & 1) == 0 || (needed & nodes.absent) != 0 || alone != 0) {
 		return node->guard_until_us;
 	}
-	for (i = 0; i < cluster->node_count; i++) {
-		if ((needed >> i & 1) != 0 && cluster->nodes[i].young_until_us > from_us) {
-			from_us = cluster->nodes[i].young_until_us;
+	for (i = 0; i < core->node_count; i++) {
+		if ((needed >> i & 1) != 0 && core->nodes[i].young_until_us > from_us) {
+			from_us = core->nodes[i].young_until_us;
 		}
 	}
 	return from_us < node->guard_until_us ? from_us : node->guard_until_us;
@@ -101,8 +101,8 @@ uint64_t rlk_early_from_us(const struct rlk_node *node, uint64_t now_us)
 
 enum rlk_early_obstacle rlk_early_obstacle(const struct rlk_node *node, uint64_t now_us)
 {
-	const struct rlk_lists *lists = &node->cluster->lists;
-	struct nodes nodes = classify_nodes(node->cluster, now_us);
+	const struct rlk_lists *lists = &node->core->lists;
+	struct nodes nodes = classify_nodes(node->core, now_us);
 	uint32_t needed = find_needed(lists, &nodes), bit = UINT32_C(1) << node->index;
 
 	if ((find_alone(lists, &nodes) & bit) != 0) {
@@ -113,18 +113,18 @@ enum rlk_early_obstacle rlk_early_obstacle(const struct rlk_node *node, uint64_t
 		       : RLK_EARLY_OTHER;
 }
 
-uint32_t rlk_early_guarded(const struct rlk_cluster *cluster, uint64_t now_us)
+uint32_t rlk_early_guarded(const struct rlk_core *core, uint64_t now_us)
 {
-	return classify_nodes(cluster, now_us).guarded;
+	return classify_nodes(core, now_us).guarded;
 }
 
-uint32_t rlk_early_nodes(const struct rlk_cluster *cluster, uint64_t now_us)
+uint32_t rlk_early_nodes(const struct rlk_core *core, uint64_t now_us)
 {
 	uint32_t early = 0;
 	unsigned i;
 
-	for (i = 0; i < cluster->node_count; i++) {
-		const struct rlk_node *node = &cluster->nodes[i];
+	for (i = 0; i < core->node_count; i++) {
+		const struct rlk_node *node = &core->nodes[i];
 		bool is_early =
 			rlk_node_guarded(node, now_us) && !rlk_early_withholds(node, now_us);
 
@@ -133,7 +133,7 @@ uint32_t rlk_early_nodes(const struct rlk_cluster *cluster, uint64_t now_us)
 	return early;
 }
 
-struct rlk_lists rlk_early_needed(const struct rlk_cluster *cluster, uint64_t now_us)
+struct rlk_lists rlk_early_needed(const struct rlk_core *core, uint64_t now_us)
 {
-	return rlk_lists_needed(&cluster->lists, rlk_early_nodes(cluster, now_us));
+	return rlk_lists_needed(&core->lists, rlk_early_nodes(core, now_us));
 }

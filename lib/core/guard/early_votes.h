@@ -9,10 +9,10 @@
  * guard expires, or sooner if it may vote early. */
 uint64_t rlk_early_from_us(const struct rlk_node *node, uint64_t now_us);
 /* These return the nodes that are in their restart guard, and the subset that votes early. */
-uint32_t rlk_early_guarded(const struct rlk_cluster *cluster, uint64_t now_us);
-uint32_t rlk_early_nodes(const struct rlk_cluster *cluster, uint64_t now_us);
+uint32_t rlk_early_guarded(const struct rlk_core *core, uint64_t now_us);
+uint32_t rlk_early_nodes(const struct rlk_core *core, uint64_t now_us);
 /* Returns the votes that a lease needs at @now_us. See rlk_lists_needed(). */
-struct rlk_lists rlk_early_needed(const struct rlk_cluster *cluster, uint64_t now_us);
+struct rlk_lists rlk_early_needed(const struct rlk_core *core, uint64_t now_us);
 
 enum rlk_early_obstacle {
 	RLK_EARLY_OTHER,     /* A node is young, or early votes are not needed. */

@@ -14,7 +14,7 @@
 #include <string.h>
 
 #include "../base/hash.h"
-#include "../cluster.h"
+#include "../core.h"
 #include "../validity.h"
 #include "guard.h"
 
@@ -74,7 +74,7 @@ static bool is_born_since(const struct rlk_node *node, const struct rlk_enrolmen
 	uint64_t passed_us = rlk_until(now_us, since_us);
 
 	age_us -= age_us >= RLK_ADMITTED_AGE_US ? RLK_ADMITTED_AGE_US : 0;
-	return age_us <= rlk_on_fast_clock_us(passed_us, node->cluster->config.drift_ppm);
+	return age_us <= rlk_on_fast_clock_us(passed_us, node->core->config.drift_ppm);
 }
 
 void rlk_erasure_reviewed(struct rlk_node *node, const struct rlk_enrolment *enrolment,

@@ -21,7 +21,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../cluster.h"
+#include "../core.h"
 #include "../group/group.h"
 #include "../group/overlap.h"
 #include "../group/stand_in.h"
@@ -85,7 +85,7 @@ uint64_t rlk_guard_born_us(const struct rlk_node *node, const struct rlk_enrolme
 static void set_for_term(struct rlk_node *node, const struct rlk_enrolment *enrolment,
 			 uint64_t now_us)
 {
-	const struct rlk_config *config = &node->cluster->config;
+	const struct rlk_config *config = &node->core->config;
 	uint64_t from_us = passed_us(config, enrolment, alone_us(enrolment), now_us);
 	uint64_t born_us = rlk_guard_born_us(node, enrolment);
 	uint64_t until_us = outlived_us(config, enrolment, born_us, now_us);
@@ -104,7 +104,7 @@ static void set_for_term(struct rlk_node *node, const struct rlk_enrolment *enro
 
 bool rlk_guard_applies(const struct rlk_node *node)
 {
-	const struct rlk_config *config = &node->cluster->config;
+	const struct rlk_config *config = &node->core->config;
 
 	return node->term.group != NULL ? config->guard || config->durable
 					: config->guard && !config->durable;
@@ -112,7 +112,7 @@ bool rlk_guard_applies(const struct rlk_node *node)
 
 void rlk_guard_set(struct rlk_node *node, const struct rlk_enrolment *enrolment, uint64_t now_us)
 {
-	const struct rlk_config *config = &node->cluster->config;
+	const struct rlk_config *config = &node->core->config;
 	uint64_t born_us = enrolment->born_us;
 	/* If servers are expected to replace each other, a server's age proves nothing. */
 	uint64_t age_us = config->may_change ? 0 : rlk_history_age_us(&enrolment->history, born_us);
@@ -139,13 +139,13 @@ void rlk_guard_set(struct rlk_node *node, const struct rlk_enrolment *enrolment,
 	}
 	rlk_switch_note(node, enrolment, now_us, full_us);
 	if (node->guard_until_us != 0) {
-		rlk_trace(node->cluster, "node %u: does not vote for %" PRIu64 " ms%s",
+		rlk_trace(node->core, "node %u: does not vote for %" PRIu64 " ms%s",
 			  node->index + 1, (node->guard_until_us - now_us) / 1000,
 			  node->young_until_us < node->guard_until_us ? ", except early" : "");
 		node->rechecks = false;
 		plan_recheck(node, now_us);
 	}
-	rlk_stand_ins_update(node->cluster, now_us);
+	rlk_stand_ins_update(node->core, now_us);
 }
 
 static void hold_back(struct rlk_node *node, uint64_t until_us)
@@ -172,7 +172,7 @@ void rlk_guard_set_again(struct rlk_node *node, const struct rlk_enrolment *enro
 static uint64_t ended_us(const struct rlk_node *node, const struct rlk_enrolment *enrolment,
 			 uint64_t since_us, uint64_t now_us)
 {
-	const struct rlk_config *config = &node->cluster->config;
+	const struct rlk_config *config = &node->core->config;
 	uint64_t life_us = rlk_key_life_us(config->max_ttl_ms, config->drift_ppm);
 	uint64_t ago_us = rlk_until(enrolment->node_now_us, since_us + life_us);
 
@@ -185,12 +185,11 @@ void rlk_guard_erased(struct rlk_node *node, const struct rlk_enrolment *enrolme
 		      uint64_t since_us, uint64_t now_us)
 {
 	uint64_t until_us =
-		since_us == 0 ? 0
-			      : outlived_us(&node->cluster->config, enrolment, since_us, now_us);
+		since_us == 0 ? 0 : outlived_us(&node->core->config, enrolment, since_us, now_us);
 
 	if (until_us > node->erasure.until_us) {
 		node->erasure.until_us = until_us;
-		rlk_trace(node->cluster,
+		rlk_trace(node->core,
 			  "node %u: may have lost locks, and does not vote for %" PRIu64 " ms",
 			  node->index + 1, (until_us - now_us) / 1000);
 	}
@@ -198,7 +197,7 @@ void rlk_guard_erased(struct rlk_node *node, const struct rlk_enrolment *enrolme
 	if (until_us == 0) {
 		hold_back(node, ended_us(node, enrolment, since_us, now_us));
 	}
-	rlk_stand_ins_update(node->cluster, now_us);
+	rlk_stand_ins_update(node->core, now_us);
 }
 
 void rlk_guard_recheck(struct rlk_node *node, uint64_t now_us)
@@ -206,9 +205,9 @@ void rlk_guard_recheck(struct rlk_node *node, uint64_t now_us)
 	plan_recheck(node, now_us);
 	if (node->term.group != NULL) {
 		rlk_term_check(node, now_us);
-	} else if (!node->rechecks && !node->cluster->closing) {
+	} else if (!node->rechecks && !node->core->closing) {
 		node->rechecks = true;
-		node->cluster->ports->recheck(node->cluster->world, node->index);
+		node->core->ports->recheck(node->core->world, node->index);
 	}
 }
 
@@ -227,13 +226,13 @@ static bool was_admitted(const struct rlk_node *node, const struct rlk_recheck *
 
 bool rlk_guard_rechecked(struct rlk_node *node, const struct rlk_recheck *found)
 {
-	uint64_t now_us = rlk_now(node->cluster);
+	uint64_t now_us = rlk_now(node->core);
 
 	node->rechecks = false;
 	if (!was_admitted(node, found)) {
 		return false;
 	}
-	rlk_trace(node->cluster, "node %u: was admitted%s", node->index + 1,
+	rlk_trace(node->core, "node %u: was admitted%s", node->index + 1,
 		  now_us < node->switch_until_us ? "" : ", and votes");
 	node->recheck_us = RLK_NEVER;
 	if (rlk_node_guarded(node, now_us)) {
@@ -245,18 +244,18 @@ bool rlk_guard_rechecked(struct rlk_node *node, const struct rlk_recheck *found)
 	node->check.expected.born_us = node->kept.born_us = node->kept.started_us = found->born_us;
 	hold_back(node, node->erasure.until_us);
 	rlk_switch_admitted(node, found->born_us, now_us);
-	rlk_stand_ins_update(node->cluster, now_us);
+	rlk_stand_ins_update(node->core, now_us);
 	return true;
 }
 
 /* Returns another node under whose address the same server votes, or NULL. */
 static const struct rlk_node *find_duplicate(const struct rlk_node *node)
 {
-	const struct rlk_cluster *cluster = node->cluster;
+	const struct rlk_core *core = node->core;
 	unsigned i;
 
-	for (i = 0; i < cluster->node_count; i++) {
-		const struct rlk_node *other = &cluster->nodes[i];
+	for (i = 0; i < core->node_count; i++) {
+		const struct rlk_node *other = &core->nodes[i];
 		if (other != node && !other->is_duplicate && rlk_node_is_reachable(other) &&
 		    node->run_id[0] != '\0' && strcmp(other->run_id, node->run_id) == 0) {
 			return other;
@@ -278,37 +277,37 @@ static void use_voting_address(struct rlk_lists *lists, const struct rlk_node *n
 	}
 }
 
-struct rlk_lists rlk_guard_lists(const struct rlk_cluster *cluster, const struct rlk_lists *given)
+struct rlk_lists rlk_guard_lists(const struct rlk_core *core, const struct rlk_lists *given)
 {
 	struct rlk_lists lists = *given;
 	unsigned i;
 
-	for (i = 0; i < cluster->node_count; i++) {
-		if (cluster->nodes[i].is_duplicate && cluster->nodes[i].state == RLK_UP) {
-			use_voting_address(&lists, &cluster->nodes[i]);
+	for (i = 0; i < core->node_count; i++) {
+		if (core->nodes[i].is_duplicate && core->nodes[i].state == RLK_UP) {
+			use_voting_address(&lists, &core->nodes[i]);
 		}
 	}
 	return lists;
 }
 
-static void unbar_former_duplicates(struct rlk_cluster *cluster)
+static void unbar_former_duplicates(struct rlk_core *core)
 {
 	unsigned i;
 
-	for (i = 0; i < cluster->node_count; i++) {
-		struct rlk_node *node = &cluster->nodes[i];
+	for (i = 0; i < core->node_count; i++) {
+		struct rlk_node *node = &core->nodes[i];
 		if (node->state == RLK_UP && node->is_duplicate && find_duplicate(node) == NULL) {
 			node->is_duplicate = node->barred = false;
 			node->error = (struct rlk_node_error){0};
 		}
 	}
-	cluster->lists = rlk_guard_lists(cluster, &cluster->given);
+	core->lists = rlk_guard_lists(core, &core->given);
 }
 
 static void mark_moved(struct rlk_node *node, uint64_t now_us)
 {
 	node->past_run_id[0] = '\0';
-	node->moved_us = node->cluster->moved_us = now_us;
+	node->moved_us = node->core->moved_us = now_us;
 }
 
 void rlk_guard_withdraw(struct rlk_node *node, uint64_t now_us)
@@ -333,11 +332,11 @@ static void change_server(struct rlk_node *node, const char *run_id, uint64_t no
 /* Returns true if the server with @run_id answers at the address of another node. */
 static bool is_elsewhere(const struct rlk_node *node, const char *run_id)
 {
-	const struct rlk_cluster *cluster = node->cluster;
+	const struct rlk_core *core = node->core;
 	unsigned i;
 
-	for (i = 0; i < cluster->node_count; i++) {
-		const struct rlk_node *other = &cluster->nodes[i];
+	for (i = 0; i < core->node_count; i++) {
+		const struct rlk_node *other = &core->nodes[i];
 		if (other != node && run_id[0] != '\0' && strcmp(run_id, other->run_id) == 0) {
 			return true;
 		}
@@ -346,12 +345,12 @@ static bool is_elsewhere(const struct rlk_node *node, const char *run_id)
 }
 
 /* Mark the nodes whose former server now answers at another address. */
-static void find_moved(struct rlk_cluster *cluster, uint64_t now_us)
+static void find_moved(struct rlk_core *core, uint64_t now_us)
 {
 	unsigned i;
 
-	for (i = 0; i < cluster->node_count; i++) {
-		struct rlk_node *node = &cluster->nodes[i];
+	for (i = 0; i < core->node_count; i++) {
+		struct rlk_node *node = &core->nodes[i];
 		if (!rlk_node_is_reachable(node) && is_elsewhere(node, node->run_id)) {
 			node->run_id[0] = '\0'; /* We no longer know where its address leads. */
 			mark_moved(node, now_us);
@@ -361,11 +360,11 @@ static void find_moved(struct rlk_cluster *cluster, uint64_t now_us)
 	}
 }
 
-void rlk_guard_lost(struct rlk_cluster *cluster, uint64_t now_us)
+void rlk_guard_lost(struct rlk_core *core, uint64_t now_us)
 {
-	find_moved(cluster, now_us);
-	unbar_former_duplicates(cluster);
-	rlk_stand_ins_update(cluster, now_us);
+	find_moved(core, now_us);
+	unbar_former_duplicates(core);
+	rlk_stand_ins_update(core, now_us);
 }
 
 /* Nodes with different keys are different voters, even while one server has the keys of both. */
@@ -399,7 +398,7 @@ void rlk_guard_logged_in(struct rlk_node *node, const struct rlk_enrolment *enro
 	identify(node, node->barred ? "" : enrolment->run_id, id);
 	change_server(node, id, now_us);
 	snprintf(node->run_id, sizeof node->run_id, "%s", id);
-	find_moved(node->cluster, now_us);
+	find_moved(node->core, now_us);
 	other_address = find_duplicate(node);
 	if (enrolment->barred != NULL) {
 		node->barred = true;
@@ -412,5 +411,5 @@ void rlk_guard_logged_in(struct rlk_node *node, const struct rlk_enrolment *enro
 		snprintf(node->error.text, sizeof node->error.text,
 			 "same server as node %u of the list", other_address->index + 1);
 	}
-	unbar_former_duplicates(node->cluster);
+	unbar_former_duplicates(node->core);
 }

@@ -13,12 +13,12 @@
 void rlk_guard_logged_in(struct rlk_node *node, const struct rlk_enrolment *enrolment,
 			 uint64_t now_us);
 /* Call when a node has gone down. Its server may then vote under another address. */
-void rlk_guard_lost(struct rlk_cluster *cluster, uint64_t now_us);
+void rlk_guard_lost(struct rlk_core *core, uint64_t now_us);
 /* Withdraw the node's votes from open rounds, because its server votes as another node. */
 void rlk_guard_withdraw(struct rlk_node *node, uint64_t now_us);
 /* A server votes under only one address, although the two lists may use different addresses for it.
  * Returns a copy of @given in which both use the voting address. */
-struct rlk_lists rlk_guard_lists(const struct rlk_cluster *cluster, const struct rlk_lists *given);
+struct rlk_lists rlk_guard_lists(const struct rlk_core *core, const struct rlk_lists *given);
 /* Returns true if a review has found the server process that the node has logged in to. */
 bool rlk_guard_is_same_process(const struct rlk_node *node, const struct rlk_enrolment *enrolment);
 /* Returns false if the options have turned the guard off for this node, and with it the checks. */

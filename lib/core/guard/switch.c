@@ -19,7 +19,7 @@
 
 #include <string.h>
 
-#include "../cluster.h"
+#include "../core.h"
 #include "../validity.h"
 #include "guard.h"
 
@@ -43,7 +43,7 @@ static bool leads_to(const struct rlk_node *node, const struct rlk_occupant *occ
 /* Returns true if @other is a plain node, not a group, and is in every list that @node is in. */
 static bool covers(const struct rlk_node *other, const struct rlk_node *node)
 {
-	const uint32_t *lists = node->cluster->given.nodes;
+	const uint32_t *lists = node->core->given.nodes;
 	unsigned i;
 
 	for (i = 0; i < RLK_LISTS_MAX; i++) {
@@ -77,8 +77,8 @@ static struct rlk_occupant *recognize(struct rlk_node *node, const struct rlk_en
 	if (is_same(&node->occupant, enrolment)) {
 		return &node->occupant;
 	}
-	for (i = 0; i < node->cluster->node_count; i++) {
-		struct rlk_node *other = &node->cluster->nodes[i];
+	for (i = 0; i < node->core->node_count; i++) {
+		struct rlk_node *other = &node->core->nodes[i];
 
 		if (covers(other, node) && is_same(&other->occupant, enrolment)) {
 			if (!may_trade(node, other)) {
@@ -97,8 +97,8 @@ static struct rlk_occupant *find_replaced(struct rlk_node *node)
 {
 	unsigned i = 0;
 
-	while (i < node->cluster->node_count) {
-		struct rlk_node *other = &node->cluster->nodes[i++];
+	while (i < node->core->node_count) {
+		struct rlk_node *other = &node->core->nodes[i++];
 
 		if (may_trade(node, other) && leads_to(other, &node->occupant) &&
 		    !leads_to(other, &other->occupant)) {
@@ -127,7 +127,7 @@ static bool looks_restarted(const struct rlk_node *node, const struct rlk_enrolm
 {
 	uint64_t away_us = rlk_until(enrolment->asked_us, node->lost_us);
 
-	return age_us(enrolment) <= rlk_on_fast_clock_us(away_us, node->cluster->config.drift_ppm);
+	return age_us(enrolment) <= rlk_on_fast_clock_us(away_us, node->core->config.drift_ppm);
 }
 
 static void hold_back(struct rlk_node *node, const struct rlk_occupant *occupant, uint64_t now_us)
@@ -142,15 +142,15 @@ static void hold_back(struct rlk_node *node, const struct rlk_occupant *occupant
 
 /* Apply the guard after a switch to every node that leads to the new server. That server may also
  * have an address in the other list, and vote for both lists under that address. */
-static void apply(struct rlk_cluster *cluster, uint64_t now_us)
+static void apply(struct rlk_core *core, uint64_t now_us)
 {
 	unsigned i, k;
 
-	for (i = 0; i < cluster->node_count; i++) {
-		const struct rlk_occupant *occupant = &cluster->nodes[i].occupant;
+	for (i = 0; i < core->node_count; i++) {
+		const struct rlk_occupant *occupant = &core->nodes[i].occupant;
 
-		for (k = 0; k < cluster->node_count && occupant->switched_us != 0; k++) {
-			struct rlk_node *node = &cluster->nodes[k];
+		for (k = 0; k < core->node_count && occupant->switched_us != 0; k++) {
+			struct rlk_node *node = &core->nodes[k];
 
 			if (node->state == RLK_UP && node->term.group == NULL &&
 			    leads_to(node, occupant)) {
@@ -173,7 +173,7 @@ void rlk_switch_note(struct rlk_node *node, const struct rlk_enrolment *enrolmen
 	if (occupant == NULL) {
 		occupant = find_replaced(node);
 		if (occupant->run_id[0] != '\0' && !looks_restarted(node, enrolment)) {
-			rlk_trace(node->cluster, "node %u: has passed to a server with other data",
+			rlk_trace(node->core, "node %u: has passed to a server with other data",
 				  node->index + 1);
 			occupant->switched_us = enrolment->node_now_us;
 			occupant->until_us = until_us;
@@ -185,7 +185,7 @@ void rlk_switch_note(struct rlk_node *node, const struct rlk_enrolment *enrolmen
 	memcpy(occupant->run_id, node->run_id, sizeof occupant->run_id);
 	occupant->origin = enrolment->origin;
 	occupant->born_us = enrolment->born_us;
-	apply(node->cluster, now_us);
+	apply(node->core, now_us);
 }
 
 void rlk_switch_admitted(struct rlk_node *node, uint64_t born_us, uint64_t now_us)
@@ -193,5 +193,5 @@ void rlk_switch_admitted(struct rlk_node *node, uint64_t born_us, uint64_t now_u
 	if (leads_to(node, &node->occupant)) {
 		node->occupant.born_us = born_us;
 	}
-	apply(node->cluster, now_us);
+	apply(node->core, now_us);
 }

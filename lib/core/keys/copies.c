@@ -34,7 +34,7 @@ uint32_t rlk_copies_missing(const struct rlk_lock *lock)
 	uint32_t nodes = 0;
 	unsigned i;
 
-	for (i = 0; i < lock->cluster->node_count; i++) {
+	for (i = 0; i < lock->core->node_count; i++) {
 		if (lock->attempt->claims[i].state != RLK_CLAIM_SET && !lock->votes[i].failed) {
 			nodes |= UINT32_C(1) << i;
 		}
@@ -46,8 +46,7 @@ uint32_t rlk_copies_missing(const struct rlk_lock *lock)
  * client may have had the lease. */
 static uint32_t wanting(const struct rlk_lock *lock)
 {
-	uint32_t asked =
-		(lock->round.no | lock->round.fault) & rlk_lists_nodes(&lock->cluster->lists);
+	uint32_t asked = (lock->round.no | lock->round.fault) & rlk_lists_nodes(&lock->core->lists);
 
 	return asked == 0 || lock->attempt->taken ? 0 : asked & rlk_copies_missing(lock);
 }
@@ -59,8 +58,8 @@ static uint64_t first_us(const struct rlk_lock *lock, uint32_t nodes)
 	uint64_t us = FIRST_US, trips_us;
 	unsigned i;
 
-	for (i = 0; i < lock->cluster->node_count; i++) {
-		const struct rlk_node *node = &lock->cluster->nodes[i];
+	for (i = 0; i < lock->core->node_count; i++) {
+		const struct rlk_node *node = &lock->core->nodes[i];
 		trips_us = 2 * (uint64_t)node->rtt_us;
 		if (trips_us > us && (nodes >> i & 1) != 0 && node->state == RLK_UP &&
 		    !node->suspect) {
@@ -126,9 +125,9 @@ bool rlk_copies_heard(struct rlk_lock *lock, unsigned node, const struct rlk_ans
 		return false;
 	}
 	if (answer->kind == RLK_FENCE_LOW) {
-		rlk_fence_note_floor(lock->cluster, answer->fence);
+		rlk_fence_note_floor(lock->core, answer->fence);
 	}
-	now_us = rlk_now(lock->cluster);
+	now_us = rlk_now(lock->core);
 	if (lock->holding.copies_us == 0) {
 		plan(lock, now_us);
 	}
@@ -159,7 +158,7 @@ void rlk_copies_set(struct rlk_lock *lock, uint64_t now_us)
 	uint32_t nodes = wanting(lock);
 	unsigned i;
 
-	for (i = 0; i < lock->cluster->node_count; i++) {
+	for (i = 0; i < lock->core->node_count; i++) {
 		if ((nodes >> i & 1) != 0 && lock->attempt->claims[i].unanswered == 0) {
 			rlk_attempt_ask(lock->attempt, i, question(lock, i, now_us),
 					lock->round.serial, now_us);

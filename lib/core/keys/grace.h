@@ -4,7 +4,7 @@
 
 #include "../base/timers.h"
 
-struct rlk_cluster;
+struct rlk_core;
 
 struct rlk_grace {
 	struct rlk_timer timer; /* Ends each step, and is armed for as long as the grace lasts. */
@@ -15,8 +15,8 @@ struct rlk_grace {
 };
 
 /* Call when the releases have been asked for. A grace that has begun before starts afresh. */
-void rlk_grace_begin(struct rlk_cluster *cluster);
+void rlk_grace_begin(struct rlk_core *core);
 /* Returns true if the client must keep its connections open. */
-bool rlk_grace_waits(const struct rlk_cluster *cluster);
+bool rlk_grace_waits(const struct rlk_core *core);
 
 #endif

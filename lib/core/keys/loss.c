@@ -24,7 +24,7 @@
  * again after a later renewal has succeeded and found the key on that node. */
 #include "loss.h"
 
-#include "../cluster.h"
+#include "../core.h"
 #include "../round.h"
 
 bool rlk_loss_is_granted(const struct rlk_attempt *attempt, unsigned node, uint64_t now_us)
@@ -46,13 +46,13 @@ static bool may_have_kept(const struct rlk_attempt *attempt, unsigned node, uint
 
 void rlk_loss_missing(struct rlk_attempt *attempt, unsigned node)
 {
-	uint64_t now_us = rlk_now(attempt->cluster);
+	uint64_t now_us = rlk_now(attempt->core);
 	uint32_t bit = UINT32_C(1) << node;
 
 	attempt->absent_before &= ~bit;
 	/* The lease does not depend on a node that was added to the lists later, because that node
 	 * never had the key. */
-	if (rlk_node_has_restarted(&attempt->cluster->nodes[node], now_us) ||
+	if (rlk_node_has_restarted(&attempt->core->nodes[node], now_us) ||
 	    (rlk_lists_nodes(&attempt->lists) & bit) == 0) {
 		return;
 	}
@@ -70,14 +70,14 @@ bool rlk_loss_had_key(const struct rlk_attempt *attempt, unsigned node)
 
 bool rlk_loss_is_taken(struct rlk_attempt *attempt)
 {
-	uint64_t now_us = rlk_now(attempt->cluster);
+	uint64_t now_us = rlk_now(attempt->core);
 	uint32_t kept = 0;
 	unsigned i;
 
 	if (!attempt->deleted || attempt->taken) {
 		return attempt->taken;
 	}
-	for (i = 0; i < attempt->cluster->node_count; i++) {
+	for (i = 0; i < attempt->core->node_count; i++) {
 		kept |= (uint32_t)may_have_kept(attempt, i, now_us) << i;
 	}
 	attempt->taken = !rlk_lists_exclude(&attempt->lists, kept);

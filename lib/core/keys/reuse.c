@@ -17,7 +17,7 @@
 
 #include <string.h>
 
-#include "../cluster.h"
+#include "../core.h"
 #include "../kinds/parts.h"
 #include "../validity.h"
 
@@ -41,7 +41,7 @@ bool rlk_reuse_leads_to(const struct rlk_node *node, const struct rlk_claim *deb
 
 static bool is_late(const struct rlk_node *node, const struct rlk_claim *debt)
 {
-	return debt->late_until_us != 0 && rlk_now(node->cluster) < debt->late_until_us;
+	return debt->late_until_us != 0 && rlk_now(node->core) < debt->late_until_us;
 }
 
 bool rlk_reuse_may_arrive(const struct rlk_node *node, const struct rlk_claim *debt)
@@ -56,7 +56,7 @@ void rlk_reuse_owe(const struct rlk_node *node, struct rlk_claim *debt)
 	debt->to = addressee_of(node);
 	debt->canceled = false;
 	if (attempt->at == NULL) {
-		RLK_LIST_ADD(node->cluster->released, attempt);
+		RLK_LIST_ADD(node->core->released, attempt);
 	}
 }
 
@@ -67,8 +67,8 @@ void rlk_reuse_broken(const struct rlk_node *node, struct rlk_claim *debt)
 	debt->stray = true;
 	debt->dies_us = RLK_NEVER;
 	debt->late_until_us =
-		rlk_later(rlk_now(node->cluster),
-			  rlk_key_life_us(attempt->longest_ms, node->cluster->config.drift_ppm));
+		rlk_later(rlk_now(node->core),
+			  rlk_key_life_us(attempt->longest_ms, node->core->config.drift_ppm));
 }
 
 void rlk_reuse_follow(const struct rlk_node *node, struct rlk_claim *debt)
@@ -93,11 +93,11 @@ static bool is_in_the_way(const struct rlk_attempt *old, const struct rlk_node *
 	const struct rlk_claim *own = &old->claims[node->index];
 	unsigned i;
 
-	for (i = 0; i < old->cluster->node_count; i++) {
+	for (i = 0; i < old->core->node_count; i++) {
 		const struct rlk_claim *debt = &old->claims[i];
 
 		if (debt->owed && debt->to.process == addressee_of(node).process &&
-		    rlk_reuse_may_arrive(&old->cluster->nodes[i], debt)) {
+		    rlk_reuse_may_arrive(&old->core->nodes[i], debt)) {
 			return true;
 		}
 	}
@@ -106,10 +106,10 @@ static bool is_in_the_way(const struct rlk_attempt *old, const struct rlk_node *
 
 bool rlk_reuse_excludes(const struct rlk_attempt *attempt, unsigned node)
 {
-	const struct rlk_attempt *old = attempt->own_token ? attempt->cluster->released : NULL;
+	const struct rlk_attempt *old = attempt->own_token ? attempt->core->released : NULL;
 
 	while (old != NULL &&
-	       !(share_keys(old, attempt) && is_in_the_way(old, &attempt->cluster->nodes[node]))) {
+	       !(share_keys(old, attempt) && is_in_the_way(old, &attempt->core->nodes[node]))) {
 		old = old->next;
 	}
 	return old != NULL;
@@ -117,21 +117,21 @@ bool rlk_reuse_excludes(const struct rlk_attempt *attempt, unsigned node)
 
 bool rlk_reuse_begin(const struct rlk_attempt *attempt, unsigned node)
 {
-	const struct rlk_cluster *cluster = attempt->cluster;
+	const struct rlk_core *core = attempt->core;
 	struct rlk_attempt *old;
 	unsigned i;
 
 	if (rlk_reuse_excludes(attempt, node)) {
 		return false;
 	}
-	for (old = cluster->released; old != NULL; old = old->next) {
+	for (old = core->released; old != NULL; old = old->next) {
 		if (!share_keys(old, attempt)) {
 			continue;
 		}
 		old->reused = true;
-		for (i = 0; i < cluster->node_count; i++) {
+		for (i = 0; i < core->node_count; i++) {
 			old->claims[i].canceled |=
-				rlk_reuse_leads_to(&cluster->nodes[node], &old->claims[i]);
+				rlk_reuse_leads_to(&core->nodes[node], &old->claims[i]);
 		}
 	}
 	return true;

@@ -40,7 +40,7 @@ static unsigned kind_of(const struct rlk_lock_config *config)
 
 struct rlk_crowd *rlk_crowd_of(const struct rlk_lock *lock, unsigned count)
 {
-	struct rlk_cluster *cluster = lock->cluster;
+	struct rlk_core *core = lock->core;
 	unsigned kind = kind_of(&lock->config);
 	struct rlk_crowd *crowd;
 
@@ -49,9 +49,9 @@ struct rlk_crowd *rlk_crowd_of(const struct rlk_lock *lock, unsigned count)
 			return crowd;
 		}
 	}
-	crowd = cluster->ports->alloc(cluster->world, sizeof *crowd + count * sizeof *crowd->slot);
+	crowd = core->ports->alloc(core->world, sizeof *crowd + count * sizeof *crowd->slot);
 	if (crowd != NULL) {
-		crowd->cluster = cluster;
+		crowd->core = core;
 		crowd->count = count;
 		crowd->kind = kind;
 		RLK_LIST_ADD(lock->name->crowds, crowd);
@@ -61,20 +61,20 @@ struct rlk_crowd *rlk_crowd_of(const struct rlk_lock *lock, unsigned count)
 
 void rlk_crowd_free_if_empty(struct rlk_crowd *crowd)
 {
-	struct rlk_cluster *cluster = crowd->cluster;
+	struct rlk_core *core = crowd->core;
 	unsigned i;
 
 	if (crowd->trying.count + crowd->parked.count + crowd->waiting.count > 0) {
 		return;
 	}
-	rlk_timer_stop(&cluster->timers, &crowd->serve);
+	rlk_timer_stop(&core->timers, &crowd->serve);
 	RLK_LIST_REMOVE(crowd);
 	for (i = 0; i < crowd->count; i++) {
 		if (crowd->slot[i].name != NULL) {
-			rlk_name_drop(cluster, crowd->slot[i].name);
+			rlk_name_drop(core, crowd->slot[i].name);
 		}
 	}
-	cluster->ports->free(cluster->world, crowd);
+	core->ports->free(core->world, crowd);
 }
 
 /* ---- What is known about the slots ----------------------------------------------------------- */
@@ -101,7 +101,7 @@ void rlk_crowd_refused(struct rlk_crowd *crowd, unsigned slot, const struct rlk_
 	crowd->slot[slot].status = status;
 	evidence->slot = slot;
 	evidence->early = lock->round.early;
-	memcpy(evidence->votes, lock->votes, crowd->cluster->node_count * sizeof *lock->votes);
+	memcpy(evidence->votes, lock->votes, crowd->core->node_count * sizeof *lock->votes);
 }
 
 uint64_t rlk_crowd_refusals(const struct rlk_crowd *crowd, uint64_t pass)
@@ -143,6 +143,6 @@ unsigned rlk_crowd_explain(const struct rlk_crowd *crowd, int status, struct rlk
 		status == REDLOCK_EHELD ? &crowd->held : &crowd->failed;
 
 	lock->round.early = evidence->early;
-	memcpy(lock->votes, evidence->votes, crowd->cluster->node_count * sizeof *lock->votes);
+	memcpy(lock->votes, evidence->votes, crowd->core->node_count * sizeof *lock->votes);
 	return evidence->slot;
 }

@@ -32,7 +32,7 @@ struct rlk_crowd_slot {
 
 struct rlk_crowd {
 	struct rlk_crowd *next, **at; /* Links the crowds of one semaphore (see list.h). */
-	struct rlk_cluster *cluster;
+	struct rlk_core *core;
 	unsigned count, kind;
 	struct rlk_crowd_list trying, parked, waiting;
 	/* Bit sets of the slots that a member is trying, and of those that a member waits for. */

@@ -33,9 +33,9 @@
 #define DOUBT_US (MARGIN_US / 2)
 #define WARY_US RLK_FENCE_DELTA_US
 
-static uint64_t clock_of(const struct rlk_cluster *cluster)
+static uint64_t clock_of(const struct rlk_core *core)
 {
-	return cluster->ports->wall_us(cluster->world) + (uint64_t)cluster->fence_skew_us;
+	return core->ports->wall_us(core->world) + (uint64_t)core->fence_skew_us;
 }
 
 /* What a node's clock shows, judging by its last reading. */
@@ -47,18 +47,18 @@ static uint64_t node_clock(const struct rlk_node *node, uint64_t now_us)
 /* The greatest token that the node is taken to accept. */
 static uint64_t ceiling_of(const struct rlk_node *node, uint64_t now_us)
 {
-	uint64_t doubt_us = now_us < node->cluster->fence_wary_us ? DOUBT_US : 0;
+	uint64_t doubt_us = now_us < node->core->fence_wary_us ? DOUBT_US : 0;
 
 	return node_clock(node, now_us) + RLK_FENCE_DELTA_US - doubt_us;
 }
 
-static bool is_within_reach(const struct rlk_cluster *cluster, uint64_t fence)
+static bool is_within_reach(const struct rlk_core *core, uint64_t fence)
 {
-	uint64_t now_us = rlk_now(cluster);
+	uint64_t now_us = rlk_now(core);
 	unsigned i;
 
-	for (i = 0; i < cluster->node_count; i++) {
-		const struct rlk_node *node = &cluster->nodes[i];
+	for (i = 0; i < core->node_count; i++) {
+		const struct rlk_node *node = &core->nodes[i];
 		if (node->state == RLK_UP && node->tells_time &&
 		    fence > node_clock(node, now_us) + REACH_US) {
 			return false;
@@ -68,32 +68,32 @@ static bool is_within_reach(const struct rlk_cluster *cluster, uint64_t fence)
 }
 
 /* Always above the last one: nodes that granted it in an attempt that was lost remember it. */
-uint64_t rlk_fence_propose(struct rlk_cluster *cluster)
+uint64_t rlk_fence_propose(struct rlk_core *core)
 {
-	uint64_t clock_us = clock_of(cluster);
+	uint64_t clock_us = clock_of(core);
 
-	if (cluster->fence_floor >= clock_us && is_within_reach(cluster, cluster->fence_floor)) {
-		clock_us = cluster->fence_floor + 1;
+	if (core->fence_floor >= clock_us && is_within_reach(core, core->fence_floor)) {
+		clock_us = core->fence_floor + 1;
 	}
-	if (cluster->last_fence > cluster->proposed_fence) {
-		cluster->proposed_fence = cluster->last_fence;
+	if (core->last_fence > core->proposed_fence) {
+		core->proposed_fence = core->last_fence;
 	}
-	cluster->proposed_fence =
-		clock_us > cluster->proposed_fence ? clock_us : cluster->proposed_fence + 1;
-	return cluster->proposed_fence;
+	core->proposed_fence =
+		clock_us > core->proposed_fence ? clock_us : core->proposed_fence + 1;
+	return core->proposed_fence;
 }
 
 void rlk_fence_won(struct rlk_lock *lock)
 {
-	if (lock->attempt->fence > lock->cluster->last_fence) {
-		lock->cluster->last_fence = lock->attempt->fence;
+	if (lock->attempt->fence > lock->core->last_fence) {
+		lock->core->last_fence = lock->attempt->fence;
 	}
 }
 
-void rlk_fence_note_floor(struct rlk_cluster *cluster, uint64_t floor)
+void rlk_fence_note_floor(struct rlk_core *core, uint64_t floor)
 {
-	if (floor > cluster->fence_floor && is_within_reach(cluster, floor)) {
-		cluster->fence_floor = floor;
+	if (floor > core->fence_floor && is_within_reach(core, floor)) {
+		core->fence_floor = floor;
 	}
 }
 
@@ -110,14 +110,14 @@ void rlk_fence_refused(struct rlk_lock *lock, unsigned node, const struct rlk_re
 	note->fence = answer->kind == RLK_FENCE_LOW ? RLK_FENCE_TOO_LOW : RLK_FENCE_TOO_HIGH;
 	note->limit = answer->fence;
 	if (answer->kind == RLK_FENCE_LOW) {
-		rlk_fence_note_floor(lock->cluster, answer->fence);
+		rlk_fence_note_floor(lock->core, answer->fence);
 	} else { /* Its clock may have been set back since the log-in. */
-		uint64_t now_us = rlk_now(lock->cluster);
-		struct rlk_node *at = &lock->cluster->nodes[node];
+		uint64_t now_us = rlk_now(lock->core);
+		struct rlk_node *at = &lock->core->nodes[node];
 
 		at->clock_ahead_us = at->queue_ahead_us = answer->fence - now_us;
 		if (lock->attempt->fence <= answer->fence + RLK_FENCE_DELTA_US + MARGIN_US) {
-			lock->cluster->fence_wary_us = rlk_later(now_us, WARY_US);
+			lock->core->fence_wary_us = rlk_later(now_us, WARY_US);
 		}
 	}
 	rlk_votes_note_refusal(lock, node, REDLOCK_VOTE_ERROR, request);
@@ -128,12 +128,12 @@ uint32_t rlk_fence_out_of_reach(const struct rlk_lock *lock)
 	uint32_t nodes = 0;
 	unsigned i;
 
-	for (i = 0; i < lock->cluster->node_count; i++) {
+	for (i = 0; i < lock->core->node_count; i++) {
 		const struct rlk_vote_note *note = &lock->votes[i];
 
 		nodes |= (uint32_t)(note->fence == RLK_FENCE_TOO_HIGH ||
 				    (note->fence == RLK_FENCE_TOO_LOW &&
-				     !is_within_reach(lock->cluster, note->limit)))
+				     !is_within_reach(lock->core, note->limit)))
 			 << i;
 	}
 	return nodes;
@@ -153,7 +153,7 @@ static void count_fence(const struct rlk_lock *lock, struct fence_count *count)
 
 	*count = (struct fence_count){.needed = rlk_round_needed(&lock->round),
 				      .yes = lock->round.yes};
-	for (i = 0; i < lock->cluster->node_count; i++) {
+	for (i = 0; i < lock->core->node_count; i++) {
 		const struct rlk_vote_note *note = &lock->votes[i];
 		count->open |= (uint32_t)(note->vote == REDLOCK_VOTE_NONE) << i;
 		count->low |= (uint32_t)(note->fence == RLK_FENCE_TOO_LOW) << i;
@@ -187,7 +187,7 @@ bool rlk_fence_is_open(const struct rlk_lock *lock)
 
 	count_fence(lock, &count);
 	floor = floor_of_quorum(&count);
-	if (floor > rlk_later(clock_of(lock->cluster), FAR_US)) {
+	if (floor > rlk_later(clock_of(lock->core), FAR_US)) {
 		return count.open != 0;
 	}
 	mine = count.yes | count.low | count.high;
@@ -201,12 +201,12 @@ bool rlk_fence_is_open(const struct rlk_lock *lock)
 static uint64_t fit_window(const struct rlk_lock *lock, const struct fence_count *count,
 			   uint64_t floor)
 {
-	uint64_t tops[RLK_NODES_MAX], top, now_us = rlk_now(lock->cluster);
+	uint64_t tops[RLK_NODES_MAX], top, now_us = rlk_now(lock->core);
 	uint32_t willing = count->yes | count->low;
 	unsigned i;
 
-	for (i = 0; i < lock->cluster->node_count; i++) {
-		top = ceiling_of(&lock->cluster->nodes[i], now_us) - MARGIN_US;
+	for (i = 0; i < lock->core->node_count; i++) {
+		top = ceiling_of(&lock->core->nodes[i], now_us) - MARGIN_US;
 		tops[i] = top > count->limits[i] ? top : count->limits[i];
 		willing &= ~((uint32_t)(count->limits[i] > floor) << i);
 	}
@@ -221,11 +221,11 @@ static uint64_t fit_window(const struct rlk_lock *lock, const struct fence_count
  * node whose clock shows @clock_us accepts that. */
 static uint64_t fit_busy_nodes(const struct rlk_lock *lock, uint64_t clock_us)
 {
-	uint64_t fit_us = clock_us, now_us = rlk_now(lock->cluster);
+	uint64_t fit_us = clock_us, now_us = rlk_now(lock->core);
 	unsigned i;
 
-	for (i = 0; i < lock->cluster->node_count; i++) {
-		const struct rlk_node *node = &lock->cluster->nodes[i];
+	for (i = 0; i < lock->core->node_count; i++) {
+		const struct rlk_node *node = &lock->core->nodes[i];
 		uint64_t top = ceiling_of(node, now_us) - MARGIN_US;
 
 		if (lock->votes[i].vote == REDLOCK_VOTE_HELD && node->tells_time && top < fit_us &&
@@ -241,11 +241,11 @@ static uint64_t fit_busy_nodes(const struct rlk_lock *lock, uint64_t clock_us)
  * passes until then. Doing that every time would let the tokens outrun all clocks. */
 static uint64_t outbid(const struct rlk_lock *lock, uint64_t floor)
 {
-	uint64_t took_us = rlk_until(rlk_now(lock->cluster), lock->round.start_us);
+	uint64_t took_us = rlk_until(rlk_now(lock->core), lock->round.start_us);
 	uint64_t ahead = rlk_later(floor, 2 * took_us);
 	bool is_last = lock->acquiring.fence_retries == HURRIES_MAX - 1;
 
-	return is_last && is_within_reach(lock->cluster, ahead) ? ahead : floor;
+	return is_last && is_within_reach(lock->core, ahead) ? ahead : floor;
 }
 
 /* If a quorum would have granted another fencing token, choose that: above the lowest floor that
@@ -255,7 +255,7 @@ static uint64_t outbid(const struct rlk_lock *lock, uint64_t floor)
  * or has been repeated often enough. */
 bool rlk_fence_mend(struct rlk_lock *lock)
 {
-	struct rlk_cluster *cluster = lock->cluster;
+	struct rlk_core *core = lock->core;
 	struct fence_count count;
 	uint64_t floor;
 
@@ -268,16 +268,15 @@ bool rlk_fence_mend(struct rlk_lock *lock)
 	if (floor != 0) {
 		floor = outbid(lock, floor);
 		/* A proposal, and no more than that: what no node grants is forgotten again. */
-		if (floor > cluster->proposed_fence) {
-			cluster->proposed_fence = floor;
+		if (floor > core->proposed_fence) {
+			core->proposed_fence = floor;
 		}
 	} else if (count.high != 0) {
 		uint64_t clock_us = rlk_lists_kth_largest(&count.needed, count.limits, count.high);
 
 		clock_us = fit_busy_nodes(lock, clock_us);
-		cluster->proposed_fence = cluster->fence_floor = 0; /* It was out of reach. */
-		cluster->fence_skew_us =
-			(int64_t)(clock_us - cluster->ports->wall_us(cluster->world));
+		core->proposed_fence = core->fence_floor = 0; /* It was out of reach. */
+		core->fence_skew_us = (int64_t)(clock_us - core->ports->wall_us(core->world));
 	}
 	/* With a program's own token, a node that has granted this attempt has a pending release,
 	 * and is not asked until that is settled. So pause first. */

@@ -27,7 +27,7 @@ static uint64_t next_round_us(const struct rlk_lock *lock)
 {
 	uint64_t pause_us = lock->round.start_us - lock->asked_us + PAUSE_MIN_US;
 	uint64_t limit_us = rlk_us(lock->config.ttl_ms) / 3;
-	uint64_t retry_us = rlk_us(lock->cluster->config.retry_max_ms);
+	uint64_t retry_us = rlk_us(lock->core->config.retry_max_ms);
 
 	if (lock->round.verdict == RLK_VOTING) {
 		return RLK_NEVER;
@@ -81,7 +81,7 @@ struct rlk_step rlk_record_store(struct rlk_lock *lock, uint64_t now_us)
 
 static void restore(struct rlk_lock *lock, unsigned node)
 {
-	uint64_t now_us = rlk_now(lock->cluster);
+	uint64_t now_us = rlk_now(lock->core);
 	enum rlk_answer_kind kind;
 
 	update_ttl(lock, now_us);

@@ -73,12 +73,12 @@ static uint64_t left_ms(const struct rlk_slots *slots)
 	if (slots->deadline_us == RLK_NEVER) {
 		return REDLOCK_WAIT_FOREVER;
 	}
-	return rlk_later(rlk_until(slots->deadline_us, rlk_now(slots->cluster)), 999) / 1000;
+	return rlk_later(rlk_until(slots->deadline_us, rlk_now(slots->core)), 999) / 1000;
 }
 
 static uint64_t step_us(const struct rlk_slots *slots)
 {
-	return STEP_US + STEP_TRIPS * rlk_nodes_rtt_us(slots->cluster);
+	return STEP_US + STEP_TRIPS * rlk_nodes_rtt_us(slots->core);
 }
 
 /* ---- Ending an acquire ----------------------------------------------------------------------- */
@@ -94,7 +94,7 @@ static void leave(struct rlk_slots *slots)
 {
 	struct rlk_slot *slot;
 
-	rlk_timer_stop(&slots->cluster->timers, &slots->alarm);
+	rlk_timer_stop(&slots->core->timers, &slots->alarm);
 	for (slot = &slots->seat; slot != NULL; slot = slot->next) {
 		if (slot->state == RLK_SLOT_ASKED) {
 			slots->user->cancel(slot);
@@ -247,7 +247,7 @@ static void give_up(struct rlk_slots *slots, uint64_t shared)
 
 static void begin_pass(struct rlk_slots *slots)
 {
-	rlk_timer_stop(&slots->cluster->timers, &slots->alarm);
+	rlk_timer_stop(&slots->core->timers, &slots->alarm);
 	slots->pass = ++slots->crowd->passes;
 	rlk_crowd_move(&slots->member, &slots->crowd->trying);
 }
@@ -257,7 +257,7 @@ static void park(struct rlk_slots *slots)
 	slots->in_queue = true;
 	forget_refusals(slots);
 	rlk_crowd_move(&slots->member, &slots->crowd->parked);
-	rlk_timer_set(&slots->cluster->timers, &slots->alarm, slots->deadline_us);
+	rlk_timer_set(&slots->core->timers, &slots->alarm, slots->deadline_us);
 }
 
 /* Returns false if the pass has to wait for the tries of other members. As with a lock, an acquire
@@ -306,8 +306,8 @@ static void serve_trying(struct rlk_crowd *crowd)
 
 static void join_queues(struct rlk_slots *slots, uint64_t set, unsigned more)
 {
-	rlk_timer_stop(&slots->cluster->timers, &slots->alarm);
-	slots->joined_us = rlk_now(slots->cluster);
+	rlk_timer_stop(&slots->core->timers, &slots->alarm);
+	slots->joined_us = rlk_now(slots->core);
 	slots->overtaken = 0;
 	ask_more(slots, set, more);
 }
@@ -343,7 +343,7 @@ static void widen(struct rlk_slots *slots, uint64_t now_us)
 	delay_us = max_ahead * step_us(slots);
 	due_us = rlk_later(slots->joined_us, delay_us < DELAY_MAX_US ? delay_us : DELAY_MAX_US);
 	if (now_us < due_us) {
-		rlk_timer_set(&slots->cluster->timers, &slots->alarm, due_us);
+		rlk_timer_set(&slots->core->timers, &slots->alarm, due_us);
 	} else if (open != 0 && slots->crowd->parked.count == 0 && left_ms(slots) > 0) {
 		join_queues(slots, open, max_ahead == 0 ? GROWTH * joined : 1);
 	}
@@ -374,7 +374,7 @@ static struct rlk_slots *next_waiter(const struct rlk_crowd *crowd)
 {
 	struct rlk_slots *first = slots_of(crowd->parked.first),
 			 *last = slots_of(crowd->parked.last);
-	bool is_late = rlk_until(first->deadline_us, rlk_now(crowd->cluster)) < step_us(first);
+	bool is_late = rlk_until(first->deadline_us, rlk_now(crowd->core)) < step_us(first);
 
 	return is_late && last->deadline_us > first->deadline_us ? last : first;
 }
@@ -394,7 +394,7 @@ static void serve_waiting(struct rlk_crowd *crowd)
 	for (member = crowd->waiting.first; member != NULL && open != 0; member = member->behind) {
 		slots = slots_of(member);
 		if (!slots->alarm.armed && left_ms(slots) > 0) {
-			rlk_timer_set(&crowd->cluster->timers, &slots->alarm,
+			rlk_timer_set(&crowd->core->timers, &slots->alarm,
 				      rlk_later(slots->joined_us, step_us(slots)));
 		}
 	}
@@ -422,8 +422,8 @@ static void serve_soon(struct rlk_crowd *crowd)
 {
 	if (!crowd->serve.armed) {
 		crowd->serve.fire = on_serve;
-		rlk_timer_set(&crowd->cluster->timers, &crowd->serve,
-			      rlk_later(rlk_now(crowd->cluster), 1));
+		rlk_timer_set(&crowd->core->timers, &crowd->serve,
+			      rlk_later(rlk_now(crowd->core), 1));
 	}
 	rlk_crowd_free_if_empty(crowd);
 }
@@ -458,14 +458,14 @@ static void on_alarm(struct rlk_timer *timer, uint64_t now_us)
 
 int rlk_slots_acquire(struct rlk_slots *slots, uint64_t wait_ms)
 {
-	if (slots->cluster->closing || slots->cluster->draining) {
+	if (slots->core->closing || slots->core->draining) {
 		return REDLOCK_ECLOSED;
 	}
-	slots->asked_us = rlk_now(slots->cluster);
+	slots->asked_us = rlk_now(slots->core);
 	slots->deadline_us = wait_ms == 0 ? 0 : rlk_later(slots->asked_us, rlk_us(wait_ms));
 	slots->attempts = slots->seat.index = 0;
 	slots->in_queue = false;
-	slots->first = (unsigned)(rlk_random(&slots->cluster->random) % slots->count);
+	slots->first = (unsigned)(rlk_random(&slots->core->random) % slots->count);
 	forget_refusals(slots);
 	slots->crowd = rlk_crowd_of(slots->seat.lock, slots->count);
 	if (slots->crowd == NULL) {
@@ -574,7 +574,7 @@ void rlk_slot_vacated(struct rlk_slot *slot)
 void rlk_slots_init(struct rlk_slots *slots, struct rlk_lock *seat,
 		    const struct rlk_slots_user *user, unsigned count)
 {
-	*slots = (struct rlk_slots){.cluster = seat->cluster, .user = user, .count = count};
+	*slots = (struct rlk_slots){.core = seat->core, .user = user, .count = count};
 	slots->seat = (struct rlk_slot){.slots = slots, .lock = seat};
 	slots->alarm.fire = on_alarm;
 }

@@ -33,7 +33,7 @@ struct rlk_slots_user {
 };
 
 struct rlk_slots {
-	struct rlk_cluster *cluster;
+	struct rlk_core *core;
 	const struct rlk_slots_user *user;
 	struct rlk_slot seat; /* Also the head of the list of created slots. */
 	unsigned count;

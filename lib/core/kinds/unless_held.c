@@ -64,7 +64,7 @@ static bool is_ours(const struct rlk_unless_held_look *look, unsigned node)
 		has_owner(finding, lock->config.token, lock->config.token_len)) ||
 	       (lock->attempt != NULL &&
 		has_owner(finding, lock->attempt->token, lock->attempt->token_len)) ||
-	       rlk_attempt_owed_part(&lock->cluster->nodes[node], look->check->key, finding->owner,
+	       rlk_attempt_owed_part(&lock->core->nodes[node], look->check->key, finding->owner,
 				     finding->owner_len);
 }
 
@@ -111,7 +111,7 @@ static bool is_quorum(const struct rlk_unless_held_look *look, const struct rlk_
 	const struct rlk_survey *survey = &look->survey;
 	unsigned i;
 
-	if (rlk_lists_agree(&survey->cluster->lists, voters)) {
+	if (rlk_lists_agree(&survey->core->lists, voters)) {
 		return true;
 	}
 	for (i = 0; i < survey->node_count; i++) {
@@ -120,7 +120,7 @@ static bool is_quorum(const struct rlk_unless_held_look *look, const struct rlk_
 			return false;
 		}
 	}
-	return rlk_lists_any_agrees(&survey->cluster->lists, voters);
+	return rlk_lists_any_agrees(&survey->core->lists, voters);
 }
 
 /* Returns true if the node's connection has broken during this acquire, so that another server may
@@ -135,7 +135,7 @@ static bool may_have_changed(const struct rlk_unless_held *check, const struct r
 static bool may_have_left_key(const struct rlk_unless_held *check, const struct rlk_node *node)
 {
 	return node->moved_us >= check->lock->asked_us ||
-	       (node->term.group != NULL && node->cluster->given.nodes[1] != 0 &&
+	       (node->term.group != NULL && node->core->given.nodes[1] != 0 &&
 		may_have_changed(check, node));
 }
 
@@ -143,18 +143,17 @@ static bool may_have_left_key(const struct rlk_unless_held *check, const struct 
  * counting those whose release is still pending. */
 static bool has_withdrawn(const struct rlk_unless_held *check)
 {
-	const struct rlk_cluster *cluster = check->lock->cluster;
+	const struct rlk_core *core = check->lock->core;
 	uint32_t unreleased = check->lock->name->strays;
 	unsigned i;
 
-	for (i = 0; i < cluster->node_count; i++) {
-		unreleased |=
-			(uint32_t)rlk_attempt_owed_part(&cluster->nodes[i], check->key, NULL, 0)
-			<< i;
-		unreleased |= (uint32_t)may_have_left_key(check, &cluster->nodes[i]) << i;
+	for (i = 0; i < core->node_count; i++) {
+		unreleased |= (uint32_t)rlk_attempt_owed_part(&core->nodes[i], check->key, NULL, 0)
+			      << i;
+		unreleased |= (uint32_t)may_have_left_key(check, &core->nodes[i]) << i;
 	}
 	return check->doubtful != 0 && check->lock->attempt == NULL &&
-	       !rlk_lists_any_agrees(&cluster->lists, unreleased);
+	       !rlk_lists_any_agrees(&core->lists, unreleased);
 }
 
 /* ---- May this machine still run the job? ----------------------------------------------------- */
@@ -169,7 +168,7 @@ static uint32_t find_cleared(const struct rlk_unless_held *check, const struct r
 	}
 	for (unsigned i = 0; i < survey->node_count; i++) {
 		if (survey->findings[i].guarded &&
-		    may_have_changed(check, &survey->cluster->nodes[i])) {
+		    may_have_changed(check, &survey->core->nodes[i])) {
 			cleared &= ~(UINT32_C(1) << i);
 		}
 	}
@@ -182,7 +181,7 @@ static void update_doubt(struct rlk_unless_held *check, const struct rlk_unless_
 			 uint32_t keys, bool is_handover)
 {
 	const struct rlk_survey *survey = &look->survey;
-	const struct rlk_config *config = &survey->cluster->config;
+	const struct rlk_config *config = &survey->core->config;
 	uint64_t attempt_us = rlk_us(config->connect_timeout_ms) + rlk_us(config->node_timeout_ms);
 	uint64_t half_ttl_us = rlk_us(check->lock->config.ttl_ms) / 2;
 
@@ -191,7 +190,7 @@ static void update_doubt(struct rlk_unless_held *check, const struct rlk_unless_
 	}
 	if (check->doubtful == 0 || is_handover) {
 		check->asked_us = survey->start_us;
-		check->seen_us = rlk_now(survey->cluster);
+		check->seen_us = rlk_now(survey->core);
 		check->pause_us = keys != 0 ? LOOK_MIN_US : check->pause_us;
 	}
 	if (keys != 0 && rlk_until(survey->start_us, check->seen_us) >= attempt_us) {
@@ -245,14 +244,14 @@ static bool outlasts_reservation(const struct rlk_rival *rival, const struct rlk
 	uint64_t age_us = rlk_until(survey->start_us, rival->seen_us);
 
 	return rlk_later(age_us, longest_left_us(rival, survey)) >
-		       rlk_key_life_us(RESERVED_MAX_MS, survey->cluster->config.drift_ppm) ||
+		       rlk_key_life_us(RESERVED_MAX_MS, survey->core->config.drift_ppm) ||
 	       rlk_watch_is_done(survey, &rival->key);
 }
 
 static enum sighting follow_rival(struct rlk_rival *rival, const struct rlk_unless_held_look *look)
 {
 	const struct rlk_survey *survey = &look->survey;
-	const struct rlk_config *config = &survey->cluster->config;
+	const struct rlk_config *config = &survey->core->config;
 	uint64_t age_us = rlk_until(survey->start_us, rival->seen_us);
 	/* Only a winner's keys last longer than the longest TTL. */
 	bool has_won = age_us > rlk_key_life_us(config->max_ttl_ms, config->drift_ppm);
@@ -267,7 +266,7 @@ static enum sighting follow_rival(struct rlk_rival *rival, const struct rlk_unle
 	}
 	if (!rival->key.held || !rlk_is_same_owner(&survey->findings[node], &rival->key)) {
 		rival->key = survey->findings[node];
-		rival->seen_us = rlk_now(survey->cluster);
+		rival->seen_us = rlk_now(survey->core);
 		rival->is_lasting = outlasts_reservation(rival, survey);
 		rival->may_be_reserved = false;
 		return was_alone && rival->is_alone ? SEES_HANDOVER : SEES_NO_WINNER;
@@ -288,7 +287,7 @@ static enum sighting follow_rival(struct rlk_rival *rival, const struct rlk_unle
  * as one that is loading its data, do not count: that is an outage, which may be temporary. */
 static bool errors_persist(struct rlk_unless_held *check, const struct rlk_survey *survey)
 {
-	const struct rlk_cluster *cluster = survey->cluster;
+	const struct rlk_core *core = survey->core;
 	uint32_t failed = 0, intact = rlk_holder_intact_nodes(survey);
 	unsigned i;
 
@@ -296,14 +295,14 @@ static bool errors_persist(struct rlk_unless_held *check, const struct rlk_surve
 		failed |= (uint32_t)(survey->findings[i].failed && survey->findings[i].may_vote)
 			  << i;
 	}
-	if (rlk_lists_agree(&cluster->lists, intact) ||
-	    !rlk_lists_agree(&cluster->lists, intact | failed)) {
+	if (rlk_lists_agree(&core->lists, intact) ||
+	    !rlk_lists_agree(&core->lists, intact | failed)) {
 		check->errors_since_us = RLK_NEVER;
 	} else if (check->errors_since_us == RLK_NEVER) {
 		check->errors_since_us = survey->start_us;
 	}
 	return rlk_until(survey->start_us, check->errors_since_us) >=
-	       rlk_us(cluster->config.node_timeout_ms);
+	       rlk_us(core->config.node_timeout_ms);
 }
 
 /* Replace the votes of the last attempt by what the look has found, so that the report names the
@@ -332,7 +331,7 @@ static bool shows_end_of_outage(const struct rlk_unless_held *check)
 	const struct rlk_lock *lock = check->lock;
 
 	return lock->state == RLK_PAUSING && lock->acquiring.last_status == REDLOCK_ENOQUORUM &&
-	       rlk_lists_agree(&lock->cluster->lists, check->rival.voters);
+	       rlk_lists_agree(&lock->core->lists, check->rival.voters);
 }
 
 /* Returns true if keys without a TTL leave no quorum. A look reads only the first of several keys,
@@ -385,7 +384,7 @@ static void end_with(struct rlk_lock *lock, enum rlk_verdict_on_run verdict)
  * alive, or more than a reservation, is known when its keys would have expired. */
 static void await_expiry(struct rlk_unless_held *check, const struct rlk_survey *survey)
 {
-	const struct rlk_config *config = &survey->cluster->config;
+	const struct rlk_config *config = &survey->core->config;
 	uint64_t left_us = check->watch.is_on ? longest_left_us(&check->rival, survey)
 					      : rlk_us(RESERVED_MAX_MS);
 	uint64_t looks_us = LOOK_MAX_US + 2 * rlk_us(config->node_timeout_ms);
@@ -393,7 +392,7 @@ static void await_expiry(struct rlk_unless_held *check, const struct rlk_survey 
 	check->has_prolonged = true;
 	rlk_lock_prolong_wait(
 		check->lock,
-		rlk_later(rlk_now(survey->cluster),
+		rlk_later(rlk_now(survey->core),
 			  rlk_on_fast_clock_us(left_us, config->drift_ppm) + looks_us));
 }
 
@@ -447,16 +446,15 @@ static void decide(struct rlk_unless_held *check, const struct rlk_unless_held_l
 
 static void schedule_look(struct rlk_unless_held *check)
 {
-	struct rlk_cluster *cluster = check->lock->cluster;
-	uint64_t now_us = rlk_now(cluster), at_us = rlk_later(now_us, check->pause_us);
-	uint64_t timeout_us =
-		rlk_later(check->rival.seen_us, rlk_us(cluster->config.node_timeout_ms));
+	struct rlk_core *core = check->lock->core;
+	uint64_t now_us = rlk_now(core), at_us = rlk_later(now_us, check->pause_us);
+	uint64_t timeout_us = rlk_later(check->rival.seen_us, rlk_us(core->config.node_timeout_ms));
 
 	if (check->rival.key.held && now_us < timeout_us && timeout_us < at_us) {
 		at_us = timeout_us;
 	}
 	check->pause_us = 2 * check->pause_us < LOOK_MAX_US ? 2 * check->pause_us : LOOK_MAX_US;
-	rlk_timer_set(&cluster->timers, &check->timer, at_us);
+	rlk_timer_set(&core->timers, &check->timer, at_us);
 }
 
 /* Once a quorum has replied, limit the wait for the other nodes. Otherwise a hung node could delay
@@ -468,19 +466,19 @@ static void schedule_look(struct rlk_unless_held *check)
  * to reply. */
 static void set_look_deadline(struct rlk_unless_held *check, const struct rlk_survey *survey)
 {
-	struct rlk_cluster *cluster = survey->cluster;
+	struct rlk_core *core = survey->core;
 	uint64_t now_us, doubt_us, wait_us = rlk_us(check->lock->config.ttl_ms) / 8;
 
 	if (check->timer.armed || check->may_have_run ||
-	    !rlk_lists_agree(&cluster->lists, rlk_holder_intact_nodes(survey))) {
+	    !rlk_lists_agree(&core->lists, rlk_holder_intact_nodes(survey))) {
 		return;
 	}
-	now_us = rlk_now(cluster);
-	doubt_us = rlk_until(now_us, check->asked_us) + rlk_nodes_patience_us(cluster);
+	now_us = rlk_now(core);
+	doubt_us = rlk_until(now_us, check->asked_us) + rlk_nodes_patience_us(core);
 	if (check->doubtful != 0 && doubt_us < wait_us) {
 		wait_us = doubt_us;
 	}
-	rlk_timer_set(&cluster->timers, &check->timer, rlk_later(now_us, wait_us));
+	rlk_timer_set(&core->timers, &check->timer, rlk_later(now_us, wait_us));
 }
 
 /* Returns true if a quorum rules out every lease, or shows the same other owner as @node. The look
@@ -492,7 +490,7 @@ static bool is_conclusive(const struct rlk_unless_held_look *look, unsigned node
 
 	return (!rlk_holder_may_hold(survey, 0) && find_keys(look) == 0) ||
 	       (has_other_owner(look, node) &&
-		rlk_lists_agree(&survey->cluster->lists, find_voters(survey, node) & before));
+		rlk_lists_agree(&survey->core->lists, find_voters(survey, node) & before));
 }
 
 static void on_survey_answer(struct rlk_survey *survey, unsigned node,
@@ -504,7 +502,7 @@ static void on_survey_answer(struct rlk_survey *survey, unsigned node,
 		return;
 	}
 	if (answer->kind == RLK_VALUE || answer->kind == RLK_ERROR) {
-		look->read_us = rlk_now(survey->cluster);
+		look->read_us = rlk_now(survey->core);
 	}
 	set_look_deadline(look->check, survey);
 	if (is_conclusive(look, node)) {
@@ -530,7 +528,7 @@ static void on_survey_done(struct rlk_survey *survey, bool closed)
 
 static void free_look(struct rlk_survey *survey)
 {
-	survey->cluster->ports->free(survey->cluster->world, look_of(survey));
+	survey->core->ports->free(survey->core->world, look_of(survey));
 }
 
 /* Record the nodes that have refused the lock, because only a look that starts after a refusal can
@@ -541,17 +539,16 @@ static void collect_refusals(struct rlk_unless_held_look *look, struct rlk_lock 
 	look->refusers = lock->acquiring.refusers;
 	lock->acquiring.refusers = 0;
 	if (lock->state == RLK_QUEUED && lock->name->why == REDLOCK_EHELD) {
-		look->refusers |= rlk_lists_nodes(&lock->cluster->lists);
+		look->refusers |= rlk_lists_nodes(&lock->core->lists);
 	}
 }
 
 /* Returns false if memory cannot be allocated. */
 static bool start_look(struct rlk_unless_held *check)
 {
-	struct rlk_cluster *cluster = check->lock->cluster;
-	struct rlk_unless_held_look *look = cluster->ports->alloc(
-		cluster->world,
-		offsetof(struct rlk_unless_held_look, survey) + rlk_survey_size(cluster));
+	struct rlk_core *core = check->lock->core;
+	struct rlk_unless_held_look *look = core->ports->alloc(
+		core->world, offsetof(struct rlk_unless_held_look, survey) + rlk_survey_size(core));
 
 	if (look == NULL) {
 		return false;
@@ -563,7 +560,7 @@ static bool start_look(struct rlk_unless_held *check)
 	look->survey.done = on_survey_done;
 	look->survey.gone = free_look;
 	check->look = look;
-	rlk_survey_start(&look->survey, cluster, rlk_name_hold(check->key));
+	rlk_survey_start(&look->survey, core, rlk_name_hold(check->key));
 	return true;
 }
 
@@ -588,7 +585,7 @@ static void on_timer(struct rlk_timer *timer, uint64_t now_us)
 	if (check->look != NULL) {
 		rlk_survey_settle(&check->look->survey);
 	} else if (!needs_looks(lock) || !start_look(check)) {
-		rlk_timer_set(&lock->cluster->timers, timer, rlk_later(now_us, check->pause_us));
+		rlk_timer_set(&lock->core->timers, timer, rlk_later(now_us, check->pause_us));
 	}
 }
 
@@ -605,14 +602,14 @@ void rlk_unless_held_init(struct rlk_unless_held *check, struct rlk_lock *lock,
 static void prepare_watch(struct rlk_unless_held *check)
 {
 	const struct rlk_lock_config *config = &check->lock->config;
-	const struct rlk_cluster *cluster = check->lock->cluster;
+	const struct rlk_core *core = check->lock->core;
 	uint64_t period_ms = check->once_ms == 0 && config->scope == REDLOCK_SCOPE_KEEPS
-				     ? cluster->config.max_ttl_ms
+				     ? core->config.max_ttl_ms
 				     : check->once_ms;
 
 	check->watch = (struct rlk_run_watch){
 		.period_ms = period_ms,
-		.began_wall_us = cluster->ports->wall_us(cluster->world),
+		.began_wall_us = core->ports->wall_us(core->world),
 		.expects_generated = period_ms != 0 && config->token_len == 0,
 		.expects_hold = check->once_ms != 0,
 	};
@@ -637,7 +634,7 @@ void rlk_unless_held_begin(struct rlk_unless_held *check)
 
 void rlk_unless_held_end(struct rlk_unless_held *check)
 {
-	rlk_timer_stop(&check->lock->cluster->timers, &check->timer);
+	rlk_timer_stop(&check->lock->core->timers, &check->timer);
 	if (check->look != NULL) {
 		check->look->check = NULL;
 		check->look = NULL;

@@ -42,7 +42,7 @@ struct rlk_unless_held {
 };
 
 /* @check must be zeroed, and the caller keeps its reference to @key. This does not modify the
- * cluster, so any thread may call it. */
+ * core, so any thread may call it. */
 void rlk_unless_held_init(struct rlk_unless_held *check, struct rlk_lock *lock,
 			  struct rlk_name *key);
 /* Call when the lock has begun an acquire. */

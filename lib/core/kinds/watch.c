@@ -61,13 +61,13 @@ bool rlk_watch_is_done(const struct rlk_survey *survey, const struct rlk_finding
 static bool is_known(const struct rlk_run_watch *watch, const struct rlk_survey *survey,
 		     unsigned node)
 {
-	return watch->keys[node].read_us > survey->cluster->nodes[node].lost_us;
+	return watch->keys[node].read_us > survey->core->nodes[node].lost_us;
 }
 
 /* Note when the keys on @nodes expire. Returns true if one of them has been renewed. */
 static bool note_keys(struct rlk_run_watch *watch, const struct rlk_survey *survey, uint32_t nodes)
 {
-	uint32_t drift_ppm = survey->cluster->config.drift_ppm;
+	uint32_t drift_ppm = survey->core->config.drift_ppm;
 	bool is_renewed = false;
 
 	for (unsigned i = 0; i < survey->node_count; i++) {
@@ -83,7 +83,7 @@ static bool note_keys(struct rlk_run_watch *watch, const struct rlk_survey *surv
 			is_renewed |= key->earliest_us > key->latest_us;
 		} else {
 			key->read_us = survey->start_us;
-			key->latest_us = rlk_later(rlk_now(survey->cluster),
+			key->latest_us = rlk_later(rlk_now(survey->core),
 						   rlk_key_life_us((uint32_t)left_ms, drift_ppm));
 		}
 	}
@@ -95,7 +95,7 @@ static bool was_released(const struct rlk_run_watch *watch, const struct rlk_sur
 			 uint32_t nodes)
 {
 	uint32_t without = ~rlk_holder_unknown(survey) & ~nodes;
-	uint64_t now_us = rlk_now(survey->cluster);
+	uint64_t now_us = rlk_now(survey->core);
 
 	for (unsigned i = 0; i < survey->node_count; i++) {
 		if ((without >> i & 1) != 0 && is_known(watch, survey, i) &&
@@ -134,7 +134,7 @@ enum rlk_verdict_on_run rlk_watch_begin(struct rlk_run_watch *watch,
 enum rlk_verdict_on_run rlk_watch_go_on(struct rlk_run_watch *watch,
 					const struct rlk_survey *survey)
 {
-	const struct rlk_cluster *cluster = survey->cluster;
+	const struct rlk_core *core = survey->core;
 	uint32_t nodes = find_nodes(survey, watch->token);
 	char mark[RLK_TOKEN_LEN];
 	uint64_t age_ms;
@@ -152,7 +152,7 @@ enum rlk_verdict_on_run rlk_watch_go_on(struct rlk_run_watch *watch,
 	if (!was_released(watch, survey, nodes)) {
 		return RLK_WATCH_DIED;
 	}
-	age_ms = rlk_token_run_age_ms(watch->token, cluster->ports->wall_us(cluster->world));
+	age_ms = rlk_token_run_age_ms(watch->token, core->ports->wall_us(core->world));
 	return watch->expects_hold && age_ms < watch->period_ms ? RLK_WATCH_GAVE_UP
 								: RLK_WATCH_SKIP;
 }

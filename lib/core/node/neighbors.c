@@ -34,14 +34,14 @@
 
 /* Returns the nodes of @lists on which the neighbor has a notice. A node that answers shows when a
  * notice has gone, so time alone ends only those on the other nodes. */
-static uint32_t find_notices(const struct rlk_cluster *cluster, const struct rlk_lists *lists,
+static uint32_t find_notices(const struct rlk_core *core, const struct rlk_lists *lists,
 			     const struct rlk_neighbor *neighbor, uint64_t now_us)
 {
 	uint32_t nodes = (neighbor->loose | neighbor->bound) & rlk_lists_nodes(lists), answer = 0;
 	unsigned i;
 
-	for (i = 0; i < cluster->node_count; i++) {
-		const struct rlk_node *node = &cluster->nodes[i];
+	for (i = 0; i < core->node_count; i++) {
+		const struct rlk_node *node = &core->nodes[i];
 
 		nodes &= ~((uint32_t)node->barred << i);
 		answer |= (uint32_t)(node->state == RLK_UP && !node->suspect) << i;
@@ -81,56 +81,55 @@ static bool fits(const struct rlk_neighbor *neighbor, const struct rlk_lists *li
 	return false;
 }
 
-bool rlk_neighbors_block(const struct rlk_cluster *cluster, uint64_t now_us)
+bool rlk_neighbors_block(const struct rlk_core *core, uint64_t now_us)
 {
-	const struct rlk_neighbor *neighbor = cluster->neighbors.at;
+	const struct rlk_neighbor *neighbor = core->neighbors.at;
 
-	for (; neighbor < cluster->neighbors.at + cluster->neighbors.count; neighbor++) {
-		if ((find_notices(cluster, &cluster->lists, neighbor, now_us) & neighbor->loose) !=
-			    0 &&
-		    !denies(neighbor, rlk_lists_nodes(&cluster->lists))) {
+	for (; neighbor < core->neighbors.at + core->neighbors.count; neighbor++) {
+		if ((find_notices(core, &core->lists, neighbor, now_us) & neighbor->loose) != 0 &&
+		    !denies(neighbor, rlk_lists_nodes(&core->lists))) {
 			return true;
 		}
 	}
 	return false;
 }
 
-bool rlk_neighbors_may_yield(const struct rlk_cluster *cluster, uint64_t now_us)
+bool rlk_neighbors_may_yield(const struct rlk_core *core, uint64_t now_us)
 {
-	uint64_t since_us = rlk_max_us(cluster->neighbors.blocked_us, cluster->notices.since_us);
+	uint64_t since_us = rlk_max_us(core->neighbors.blocked_us, core->notices.since_us);
 
-	return cluster->neighbors.blocked_us != 0 &&
+	return core->neighbors.blocked_us != 0 &&
 	       now_us < since_us + RLK_NOTICE_INTERVAL_US + YIELD_US;
 }
 
-void rlk_neighbors_set(struct rlk_cluster *cluster, unsigned count)
+void rlk_neighbors_set(struct rlk_core *core, unsigned count)
 {
-	struct rlk_neighbors *neighbors = &cluster->neighbors;
-	uint64_t now_us = rlk_now(cluster);
+	struct rlk_neighbors *neighbors = &core->neighbors;
+	uint64_t now_us = rlk_now(core);
 	uint32_t wanted = 0;
 	unsigned i;
 
 	neighbors->count = count;
-	cluster->notices.clear_us = 0;
+	core->notices.clear_us = 0;
 	for (i = 0; i < count; i++) {
 		const struct rlk_neighbor *neighbor = &neighbors->at[i];
 		uint32_t shared = neighbor->nodes[0] | neighbor->nodes[1];
-		uint32_t notices = find_notices(cluster, &cluster->lists, neighbor, now_us);
+		uint32_t notices = find_notices(core, &core->lists, neighbor, now_us);
 
-		if (!neighbor->is_deaf && rlk_lists_agree(&cluster->lists, ~shared)) {
+		if (!neighbor->is_deaf && rlk_lists_agree(&core->lists, ~shared)) {
 			wanted |= shared & notices;
 		}
 		/* Leases may have been won without that reply, although the neighbor came first. */
-		if ((notices & cluster->notices.late) != 0 && !fits(neighbor, &cluster->lists)) {
-			rlk_notices_make_wary(cluster);
+		if ((notices & core->notices.late) != 0 && !fits(neighbor, &core->lists)) {
+			rlk_notices_make_wary(core);
 		}
 	}
-	if (!rlk_neighbors_block(cluster, now_us)) {
+	if (!rlk_neighbors_block(core, now_us)) {
 		neighbors->blocked_us = 0;
 	} else if (neighbors->blocked_us == 0) {
 		neighbors->blocked_us = now_us;
 	}
-	rlk_notices_bind(cluster, wanted);
+	rlk_notices_bind(core, wanted);
 }
 
 /* ---- Longer leases --------------------------------------------------------------------------- */
@@ -138,7 +137,7 @@ void rlk_neighbors_set(struct rlk_cluster *cluster, unsigned count)
 /* Returns a lower bound for the node's clock at @at_us. */
 static uint64_t clock_us(const struct rlk_node *node, uint64_t at_us)
 {
-	uint32_t drift_ppm = node->cluster->config.drift_ppm;
+	uint32_t drift_ppm = node->core->config.drift_ppm;
 	uint64_t after_us = rlk_until(at_us, node->kept.read_us);
 	uint64_t before_us = rlk_until(node->kept.read_us, at_us);
 
@@ -153,7 +152,7 @@ static bool may_have_forgotten(const struct rlk_node *node, const struct rlk_nei
 {
 	uint64_t ago_us = rlk_until(clock_us(node, at_us), lost_us);
 
-	return ago_us < rlk_key_life_us(neighbor->ttl_ms, node->cluster->config.drift_ppm) &&
+	return ago_us < rlk_key_life_us(neighbor->ttl_ms, node->core->config.drift_ppm) &&
 	       (neighbor->since_us == 0 || ago_us < rlk_until(at_us, neighbor->since_us));
 }
 
@@ -173,8 +172,8 @@ static void doubt(const struct rlk_lock *lock, const struct rlk_neighbor *neighb
 	uint64_t start_us = lock->round.start_us;
 	unsigned i;
 
-	for (i = 0; i < lock->cluster->node_count; i++) {
-		const struct rlk_node *node = &lock->cluster->nodes[i];
+	for (i = 0; i < lock->core->node_count; i++) {
+		const struct rlk_node *node = &lock->core->nodes[i];
 		uint32_t bit = UINT32_C(1) << i;
 		bool is_alone =
 			(lists->nodes[0] == bit || lists->nodes[1] == bit) && !node->is_local;
@@ -197,19 +196,19 @@ static void doubt(const struct rlk_lock *lock, const struct rlk_neighbor *neighb
 
 static void find_obstacles(const struct rlk_lock *lock, struct obstacles *obstacles)
 {
-	struct rlk_cluster *cluster = lock->cluster;
+	struct rlk_core *core = lock->core;
 	const struct rlk_lists *lists = &lock->round.lists;
-	uint64_t now_us = rlk_now(cluster);
+	uint64_t now_us = rlk_now(core);
 	unsigned i;
 
-	*obstacles = (struct obstacles){.promised = rlk_notices_promised(cluster, now_us) &
+	*obstacles = (struct obstacles){.promised = rlk_notices_promised(core, now_us) &
 						    rlk_lists_nodes(lists)};
-	for (i = 0; i < cluster->neighbors.count; i++) {
-		const struct rlk_neighbor *neighbor = &cluster->neighbors.at[i];
+	for (i = 0; i < core->neighbors.count; i++) {
+		const struct rlk_neighbor *neighbor = &core->neighbors.at[i];
 
-		obstacles->notices[i] = find_notices(cluster, lists, neighbor, now_us);
+		obstacles->notices[i] = find_notices(core, lists, neighbor, now_us);
 		obstacles->conflicts |= obstacles->notices[i] != 0 && !fits(neighbor, lists);
-		if (obstacles->notices[i] != 0 && neighbor->ttl_ms > cluster->config.max_ttl_ms) {
+		if (obstacles->notices[i] != 0 && neighbor->ttl_ms > core->config.max_ttl_ms) {
 			doubt(lock, neighbor, obstacles);
 		}
 	}
@@ -239,7 +238,7 @@ static bool minds_notices(const struct rlk_lock *lock)
 static uint32_t find_lack(const struct rlk_lock *lock, const struct obstacles *obstacles,
 			  uint32_t yes, const struct rlk_neighbor **by)
 {
-	const struct rlk_neighbors *neighbors = &lock->cluster->neighbors;
+	const struct rlk_neighbors *neighbors = &lock->core->neighbors;
 	const struct rlk_round *round = &lock->round;
 	struct rlk_lists needed =
 		rlk_lists_needed(&round->lists, round->early | obstacles->doubted);
@@ -265,12 +264,12 @@ static uint32_t find_lack(const struct rlk_lock *lock, const struct obstacles *o
 
 static int hinder(struct rlk_lock *lock, const struct rlk_neighbor *by, uint32_t nodes)
 {
-	struct rlk_neighbors *neighbors = &lock->cluster->neighbors;
+	struct rlk_neighbors *neighbors = &lock->core->neighbors;
 	unsigned i;
 
 	lock->is_hindered = true;
 	neighbors->culprit = by != NULL ? by->profile : neighbors->culprit;
-	for (i = 0; i < lock->cluster->node_count; i++) {
+	for (i = 0; i < lock->core->node_count; i++) {
 		if ((nodes >> i & 1) != 0 && lock->votes[i].vote == REDLOCK_VOTE_HELD) {
 			return REDLOCK_EHELD;
 		}
@@ -280,7 +279,7 @@ static int hinder(struct rlk_lock *lock, const struct rlk_neighbor *by, uint32_t
 
 static int judge(struct rlk_lock *lock)
 {
-	struct rlk_cluster *cluster = lock->cluster;
+	struct rlk_core *core = lock->core;
 	const struct rlk_round *round = &lock->round;
 	const struct rlk_neighbor *by;
 	struct obstacles obstacles;
@@ -299,9 +298,8 @@ static int judge(struct rlk_lock *lock)
 		return (nodes & rlk_round_open_votes(round)) != 0 ? RLK_UNDECIDED
 								  : hinder(lock, by, nodes);
 	}
-	if (cluster->neighbors.count == 0 && cluster->notices.promised == 0) {
-		cluster->notices.clear_us =
-			rlk_notices_heard_us(cluster, rlk_lists_nodes(&cluster->lists));
+	if (core->neighbors.count == 0 && core->notices.promised == 0) {
+		core->notices.clear_us = rlk_notices_heard_us(core, rlk_lists_nodes(&core->lists));
 	}
 	lock->attempt->is_wary |= is_new(lock) && (obstacles.conflicts || obstacles.promised != 0);
 	lock->attempt->counted = round->yes & ~obstacles.doubted;
@@ -311,10 +309,10 @@ static int judge(struct rlk_lock *lock)
 
 int rlk_neighbors_judge(struct rlk_lock *lock)
 {
-	const struct rlk_cluster *cluster = lock->cluster;
+	const struct rlk_core *core = lock->core;
 
-	if (lock->round.start_us > cluster->notices.clear_us ||
-	    lock->round.start_us <= cluster->moved_us) {
+	if (lock->round.start_us > core->notices.clear_us ||
+	    lock->round.start_us <= core->moved_us) {
 		return judge(lock);
 	}
 	lock->attempt->counted = lock->round.yes;

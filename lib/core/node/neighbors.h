@@ -9,7 +9,7 @@
 /* Besides 0 and the errors, a result of rlk_neighbors_judge(). */
 #define RLK_UNDECIDED 1
 
-struct rlk_cluster;
+struct rlk_core;
 
 /* The clients that have our key format and share one other list of nodes and longest TTL, as the
  * last exchange with each node has shown them. The sets are of our nodes, and the times are on our
@@ -33,16 +33,16 @@ struct rlk_neighbors {
 	struct rlk_neighbor at[RLK_NEIGHBORS_MAX];
 };
 
-/* The driver calls this when it has filled cluster->neighbors.at anew. */
-void rlk_neighbors_set(struct rlk_cluster *cluster, unsigned count);
+/* The driver calls this when it has filled core->neighbors.at anew. */
+void rlk_neighbors_set(struct rlk_core *core, unsigned count);
 /* Call for an acquire or a renewal that has a majority. Returns 0 if that is enough, and
  * RLK_UNDECIDED if the round must wait. Otherwise the round is *hindered*, and the result is
  * REDLOCK_EHELD if a node that it needs has another key, or else REDLOCK_EMISMATCH. */
 int rlk_neighbors_judge(struct rlk_lock *lock);
 /* Returns true if no votes could win an acquire, because of a loose notice. */
-bool rlk_neighbors_block(const struct rlk_cluster *cluster, uint64_t now_us);
+bool rlk_neighbors_block(const struct rlk_core *core, uint64_t now_us);
 /* Returns true if that is so, but the neighbor may not have read our notice yet. If it is running,
  * it then binds or withdraws its own. */
-bool rlk_neighbors_may_yield(const struct rlk_cluster *cluster, uint64_t now_us);
+bool rlk_neighbors_may_yield(const struct rlk_core *core, uint64_t now_us);
 
 #endif

@@ -25,7 +25,7 @@
 #include <string.h>
 
 #include "../base/sort.h"
-#include "../cluster.h"
+#include "../core.h"
 #include "../guard/early_votes.h"
 #include "../guard/guard.h"
 #include "../validity.h"
@@ -51,7 +51,7 @@ static struct rlk_request *request_new(struct rlk_node *node)
 	struct rlk_request *request;
 
 	if (block == NULL) {
-		block = rlk_pool_take(node->cluster, &node->cluster->pool.blocks, sizeof *block);
+		block = rlk_pool_take(node->core, &node->core->pool.blocks, sizeof *block);
 		if (block == NULL) {
 			return NULL;
 		}
@@ -75,7 +75,7 @@ static void request_drop(struct rlk_node *node, struct rlk_request *request)
 		if (node->block == block) {
 			node->block = NULL;
 		}
-		rlk_pool_put(&node->cluster->pool.blocks, block);
+		rlk_pool_put(&node->core->pool.blocks, block);
 	}
 }
 
@@ -121,10 +121,10 @@ static void finish(struct rlk_node *node, struct rlk_request *request,
 	request_drop(node, request);
 }
 
-static void await_flush(struct rlk_cluster *cluster, uint64_t now_us)
+static void await_flush(struct rlk_core *core, uint64_t now_us)
 {
-	if (now_us < cluster->flushes.asked_us) {
-		cluster->flushes.asked_us = now_us;
+	if (now_us < core->flushes.asked_us) {
+		core->flushes.asked_us = now_us;
 	}
 }
 
@@ -138,7 +138,7 @@ void rlk_node_send_check(struct rlk_node *node, uint64_t now_us)
 		check->timed = check->unanswered;
 		check->timed_us = now_us;
 	}
-	node->cluster->ports->check(node->cluster->world, node->index);
+	node->core->ports->check(node->core->world, node->index);
 }
 
 static void send(struct rlk_node *node, struct rlk_request *request)
@@ -150,7 +150,7 @@ static void send(struct rlk_node *node, struct rlk_request *request)
 	request->sent = true;
 	request->checked = checked;
 	node->counts.asked++;
-	node->cluster->ports->send(node->cluster->world, node->index, request);
+	node->core->ports->send(node->core->world, node->index, request);
 	if (checked && ++check->uncovered == RLK_CHECK_EVERY) {
 		rlk_node_send_check(node, request->asked_us);
 	}
@@ -191,8 +191,8 @@ bool rlk_node_may_vote(const struct rlk_node *node, uint64_t now_us)
  * dead node must cost nothing. */
 static uint64_t first_deadline_us(const struct rlk_node *node, uint64_t asked_us)
 {
-	const struct rlk_config *config = &node->cluster->config;
-	uint64_t answer_us = rlk_us(config->node_timeout_ms), ready_us = node->cluster->ready_us;
+	const struct rlk_config *config = &node->core->config;
+	uint64_t answer_us = rlk_us(config->node_timeout_ms), ready_us = node->core->ready_us;
 	uint64_t connect_us = rlk_us(config->connect_timeout_ms);
 	uint64_t latest_us = rlk_later(asked_us, connect_us > answer_us ? connect_us : answer_us);
 	uint64_t soon_us = rlk_later(ready_us > asked_us ? ready_us : asked_us, answer_us);
@@ -207,11 +207,11 @@ static inline uint64_t due_us(const struct rlk_node *node, const struct rlk_requ
 
 	if (node->counts.ups == 0) { /* Nothing has been sent. */
 		at_us = first_deadline_us(node, request->asked_us);
-		if (node->cluster->ready_us != RLK_NEVER) {
+		if (node->core->ready_us != RLK_NEVER) {
 			return at_us;
 		}
 	} else {
-		at_us = rlk_later(request->asked_us, rlk_us(node->cluster->config.node_timeout_ms));
+		at_us = rlk_later(request->asked_us, rlk_us(node->core->config.node_timeout_ms));
 	}
 	return at_us > node->term.patient_until_us ? at_us : node->term.patient_until_us;
 }
@@ -226,7 +226,7 @@ static uint64_t deadline_us(const struct rlk_node *node, const struct rlk_reques
 
 static inline uint32_t step_us(const struct rlk_node *node)
 {
-	uint32_t timeout_ms = node->cluster->config.node_timeout_ms;
+	uint32_t timeout_ms = node->core->config.node_timeout_ms;
 
 	return node->state == RLK_UP ? rlk_step_us(timeout_ms, RLK_ANSWER_STEPS)
 				     : rlk_step_us(timeout_ms, RLK_LOGIN_STEPS);
@@ -243,7 +243,7 @@ static uint64_t step_begin_us(const struct rlk_node *node)
 enum rlk_answer_kind rlk_node_ask(struct rlk_node *node, struct rlk_asker *asker, enum rlk_op op,
 				  bool checked, uint32_t round, uint64_t now_us)
 {
-	struct rlk_cluster *cluster = node->cluster;
+	struct rlk_core *core = node->core;
 	enum rlk_answer_kind refusal = rlk_node_refusal(node, op, now_us);
 	struct rlk_request *request;
 
@@ -261,7 +261,7 @@ enum rlk_answer_kind rlk_node_ask(struct rlk_node *node, struct rlk_asker *asker
 	if (request == NULL) {
 		return RLK_FULL;
 	}
-	await_flush(cluster, now_us);
+	await_flush(core, now_us);
 	/* Requests are in the order of their deadlines. */
 	if (node->last != NULL && node->last->asked_us > now_us) {
 		now_us = node->last->asked_us;
@@ -320,8 +320,8 @@ void rlk_node_withdraw_release(struct rlk_node *node, const struct rlk_asker *as
 static void drop_later(struct rlk_node *node, uint64_t now_us)
 {
 	node->replacing = false;
-	node->drop_us = rlk_later(
-		now_us, rlk_us(1000 + 2 * (uint64_t)node->cluster->config.node_timeout_ms));
+	node->drop_us =
+		rlk_later(now_us, rlk_us(1000 + 2 * (uint64_t)node->core->config.node_timeout_ms));
 }
 
 /* A suspect node has answered. It is trusted again if no other request is late; else it gets more
@@ -337,7 +337,7 @@ static void note_progress(struct rlk_node *node, const struct rlk_request *answe
 	drop_later(node, now_us);
 	if (first == NULL || !first->late) {
 		node->suspect = false;
-		rlk_trace(node->cluster, "node %u: answers again", node->index + 1);
+		rlk_trace(node->core, "node %u: answers again", node->index + 1);
 		if (node->joins_when_trusted) {
 			rlk_node_wake_by(node, now_us);
 		}
@@ -350,7 +350,7 @@ static void note_progress(struct rlk_node *node, const struct rlk_request *answe
 static void raise_pace(struct rlk_node *node, const struct rlk_request *request)
 {
 	uint64_t spare_us =
-		rlk_until(rlk_us(node->cluster->config.node_timeout_ms), node->least_rtt_us);
+		rlk_until(rlk_us(node->core->config.node_timeout_ms), node->least_rtt_us);
 
 	if (node->rtt_us - node->least_rtt_us < spare_us / 4 ||
 	    node->looked_us <= request->asked_us || ++node->paced_answers >= node->pace) {
@@ -423,37 +423,37 @@ void rlk_node_connect(struct rlk_node *node)
 		rlk_term_wake(node->term.group);
 		return;
 	}
-	node->cluster->ports->connect(node->cluster->world, node->index);
+	node->core->ports->connect(node->core->world, node->index);
 }
 
 /* Once a quorum has been connected, no request has more than the node timeout left. */
 static void limit_excuse(struct rlk_node *node, uint64_t now_us)
 {
-	uint64_t latest_us = rlk_later(now_us, rlk_us(node->cluster->config.node_timeout_ms));
+	uint64_t latest_us = rlk_later(now_us, rlk_us(node->core->config.node_timeout_ms));
 
-	if (node->cluster->ready_us != RLK_NEVER && node->excused_until_us > latest_us) {
+	if (node->core->ready_us != RLK_NEVER && node->excused_until_us > latest_us) {
 		node->excused_until_us = latest_us;
 	}
 }
 
 /* Note when a quorum is connected for the first time. The other nodes have less time from then
  * on. */
-static void note_ready(struct rlk_cluster *cluster, uint64_t now_us)
+static void note_ready(struct rlk_core *core, uint64_t now_us)
 {
-	struct rlk_lists needed = rlk_early_needed(cluster, now_us);
+	struct rlk_lists needed = rlk_early_needed(core, now_us);
 	uint32_t met = 0;
 	unsigned i;
 
-	for (i = 0; i < cluster->node_count; i++) {
-		met |= (uint32_t)(cluster->nodes[i].counts.ups > 0) << i;
+	for (i = 0; i < core->node_count; i++) {
+		met |= (uint32_t)(core->nodes[i].counts.ups > 0) << i;
 	}
-	if (cluster->ready_us != RLK_NEVER || !rlk_lists_agree(&needed, met)) {
+	if (core->ready_us != RLK_NEVER || !rlk_lists_agree(&needed, met)) {
 		return;
 	}
-	cluster->ready_us = now_us;
-	for (i = 0; i < cluster->node_count; i++) {
-		limit_excuse(&cluster->nodes[i], now_us);
-		rlk_node_rearm(&cluster->nodes[i]);
+	core->ready_us = now_us;
+	for (i = 0; i < core->node_count; i++) {
+		limit_excuse(&core->nodes[i], now_us);
+		rlk_node_rearm(&core->nodes[i]);
 	}
 }
 
@@ -462,8 +462,7 @@ void rlk_node_connected(struct rlk_node *node, const struct rlk_enrolment *enrol
 {
 	/* The last step of the login may have been late, too. See rlk_votes_came_late(). */
 	if (node->first_awaited != NULL) {
-		rlk_timers_excuse(&node->cluster->timers, step_begin_us(node), step_us(node),
-				  now_us);
+		rlk_timers_excuse(&node->core->timers, step_begin_us(node), step_us(node), now_us);
 	}
 	node->state = RLK_UP;
 	node->counts.ups++;
@@ -473,12 +472,12 @@ void rlk_node_connected(struct rlk_node *node, const struct rlk_enrolment *enrol
 	rlk_guard_logged_in(node, enrolment, now_us);
 	rlk_guard_set(node, enrolment, now_us);
 	rlk_erasure_logged_in(node, enrolment, now_us);
-	note_ready(node->cluster, now_us);
+	note_ready(node->core, now_us);
 	node->look_again_us = node->barred && !node->is_duplicate
 				      ? rlk_later(now_us, node->reconnect.max_us)
 				      : RLK_NEVER;
 	node->up_since_us = node->heard_us = now_us;
-	rlk_trace(node->cluster, "node %u: up%s%s", node->index + 1,
+	rlk_trace(node->core, "node %u: up%s%s", node->index + 1,
 		  node->barred ? ", cannot vote: " : "", node->error.text);
 	if (enrolment->enrolled) {
 		node->tells_time = true;
@@ -491,7 +490,7 @@ void rlk_node_connected(struct rlk_node *node, const struct rlk_enrolment *enrol
 static void send_late(struct rlk_node *node, struct rlk_request *request, uint64_t now_us)
 {
 	request->asked_us = now_us;
-	await_flush(node->cluster, now_us);
+	await_flush(node->core, now_us);
 	send(node, request);
 }
 
@@ -525,23 +524,23 @@ void rlk_node_send_waiting(struct rlk_node *node, uint64_t now_us)
 static bool is_likely_to_come_back(const struct rlk_node *node)
 {
 	return node->state == RLK_UP && !node->barred &&
-	       (!node->cluster->closing || node->debts != NULL) &&
+	       (!node->core->closing || node->debts != NULL) &&
 	       (node->suspect ? node->replacing : node->reconnect.failures == 0);
 }
 
 static void end_checks(struct rlk_node *node)
 {
-	rlk_answers_clear(node->cluster, &node->check.held);
+	rlk_answers_clear(node->core, &node->check.held);
 	node->check = (struct rlk_check){.on = false};
 }
 
 void rlk_node_lost(struct rlk_node *node, const struct rlk_node_error *why)
 {
-	struct rlk_cluster *cluster = node->cluster;
-	uint64_t now_us = rlk_now(cluster), pause_us;
+	struct rlk_core *core = node->core;
+	uint64_t now_us = rlk_now(core), pause_us;
 	bool at_once;
 
-	rlk_trace(cluster, "node %u: down: %s", node->index + 1, why->text);
+	rlk_trace(core, "node %u: down: %s", node->index + 1, why->text);
 	/* A server that lets us in only to fail is not to be connected to again and again. */
 	if (node->state == RLK_UP &&
 	    (rlk_until(now_us, node->up_since_us) >= PROVEN_US ||
@@ -563,13 +562,13 @@ void rlk_node_lost(struct rlk_node *node, const struct rlk_node_error *why)
 	node->error = *why;
 	end_checks(node);
 	rlk_term_lost(node);
-	rlk_guard_lost(cluster, now_us);
+	rlk_guard_lost(core, now_us);
 	/* What is asked from now on is not sent yet, and may wait. */
 	while (node->first != NULL && (!at_once || node->first->sent)) {
 		finish(node, node->first, &BROKEN);
 	}
-	if (!cluster->closing || node->debts != NULL) {
-		pause_us = rlk_retry_pause_us(&node->reconnect, &cluster->random);
+	if (!core->closing || node->debts != NULL) {
+		pause_us = rlk_retry_pause_us(&node->reconnect, &core->random);
 		node->reconnect_us = rlk_later(now_us, at_once ? 0 : pause_us);
 		rlk_node_wake_by(node, node->reconnect_us);
 	}
@@ -578,7 +577,7 @@ void rlk_node_lost(struct rlk_node *node, const struct rlk_node_error *why)
 void rlk_node_stop(struct rlk_node *node)
 {
 	if (node->state != RLK_DOWN && !node->term.seeking) {
-		node->cluster->ports->disconnect(node->cluster->world, node->index);
+		node->core->ports->disconnect(node->core->world, node->index);
 	}
 	node->state = RLK_DOWN;
 	end_checks(node);
@@ -589,7 +588,7 @@ void rlk_node_stop(struct rlk_node *node)
 	node->subscription = RLK_NOT_SUBSCRIBED;
 	node->reconnect_us = node->listen_us = node->join_us = RLK_NEVER;
 	node->sweep_us = node->look_again_us = node->recheck_us = RLK_NEVER;
-	rlk_timer_stop(&node->cluster->timers, &node->alarm);
+	rlk_timer_stop(&node->core->timers, &node->alarm);
 }
 
 /* ---- Time: requests are in the order of their deadlines, late ones first --------------------- */
@@ -597,7 +596,7 @@ void rlk_node_stop(struct rlk_node *node)
 /* A long backlog is a likelier cause, and its debts would leave no room on the new connection. */
 bool rlk_node_is_stale(const struct rlk_node *node, uint64_t before_us, uint64_t now_us)
 {
-	const struct rlk_config *config = &node->cluster->config;
+	const struct rlk_config *config = &node->core->config;
 
 	return node->suspect && !node->barred && node->up_since_us < before_us &&
 	       rlk_until(now_us, node->heard_us) >= rlk_us(config->node_timeout_ms) &&
@@ -615,8 +614,8 @@ void rlk_node_replace_connection(struct rlk_node *node, uint64_t now_us)
 /* Have the driver check whether the connection is dead. */
 static void doubt(struct rlk_node *node)
 {
-	if (node->cluster->ports->doubt != NULL) {
-		node->cluster->ports->doubt(node->cluster->world, node->index);
+	if (node->core->ports->doubt != NULL) {
+		node->core->ports->doubt(node->core->world, node->index);
 	}
 }
 
@@ -636,8 +635,8 @@ static void call_silent(struct rlk_node *node, struct rlk_request *request, uint
 		node->pace = RLK_PACE_LEAST;
 		node->paced_answers = 0;
 		drop_later(node, now_us);
-		rlk_trace(node->cluster, "node %u: no answer for %" PRIu32 " ms", node->index + 1,
-			  node->cluster->config.node_timeout_ms);
+		rlk_trace(node->core, "node %u: no answer for %" PRIu32 " ms", node->index + 1,
+			  node->core->config.node_timeout_ms);
 		doubt(node);
 	}
 	request->asker->kind->heard(request->asker, node, request, &SILENT);
@@ -648,10 +647,10 @@ static void call_silent(struct rlk_node *node, struct rlk_request *request, uint
  */
 static void end_step(struct rlk_node *node, uint64_t now_us)
 {
-	struct rlk_cluster *cluster = node->cluster;
+	struct rlk_core *core = node->core;
 	uint64_t begin_us = step_begin_us(node), at_us = deadline_us(node, node->first_awaited);
-	uint64_t late_us = rlk_timers_excuse(&cluster->timers, begin_us, step_us(node), now_us);
-	uint64_t whole_us = rlk_later(begin_us, rlk_us(cluster->config.node_timeout_ms));
+	uint64_t late_us = rlk_timers_excuse(&core->timers, begin_us, step_us(node), now_us);
+	uint64_t whole_us = rlk_later(begin_us, rlk_us(core->config.node_timeout_ms));
 
 	if (late_us == 0 || at_us == RLK_NEVER) {
 		return;
@@ -665,12 +664,11 @@ static void end_step(struct rlk_node *node, uint64_t now_us)
 
 void rlk_node_note_absence(struct rlk_node *node, uint64_t now_us)
 {
-	struct rlk_cluster *cluster = node->cluster;
+	struct rlk_core *core = node->core;
 
 	/* The timeout of a request that has not been flushed is yet to start. */
-	if (node->first_awaited != NULL &&
-	    node->first_awaited->asked_us <= cluster->flushes.last_us) {
-		rlk_timers_excuse(&cluster->timers, step_begin_us(node), step_us(node), now_us);
+	if (node->first_awaited != NULL && node->first_awaited->asked_us <= core->flushes.last_us) {
+		rlk_timers_excuse(&core->timers, step_begin_us(node), step_us(node), now_us);
 	}
 }
 
@@ -732,11 +730,11 @@ void rlk_node_rearm(struct rlk_node *node)
 void rlk_node_wake_by(struct rlk_node *node, uint64_t at_us)
 {
 	if (at_us != RLK_NEVER && (!node->alarm.armed || at_us < node->alarm.at_us)) {
-		rlk_timer_set(&node->cluster->timers, &node->alarm, at_us);
+		rlk_timer_set(&node->core->timers, &node->alarm, at_us);
 	}
 }
 
-/* ---- All nodes of a cluster ------------------------------------------------------------------ */
+/* ---- All nodes of a client ------------------------------------------------------------------- */
 
 /* The node's alarm may ring too early now; it is set again then. Requests that wait for a login get
  * their start from send_late(). */
@@ -751,75 +749,74 @@ static void restart_timeouts(struct rlk_node *node, uint64_t after_us, uint64_t 
 	}
 }
 
-void rlk_nodes_flush(struct rlk_cluster *cluster, uint64_t now_us)
+void rlk_nodes_flush(struct rlk_core *core, uint64_t now_us)
 {
-	struct rlk_flushes *flushes = &cluster->flushes;
+	struct rlk_flushes *flushes = &core->flushes;
 	unsigned i;
 
-	if (now_us >
-	    flushes->asked_us + rlk_us(cluster->config.node_timeout_ms) / LATE_FLUSH_PART) {
+	if (now_us > flushes->asked_us + rlk_us(core->config.node_timeout_ms) / LATE_FLUSH_PART) {
 		flushes->late_from_us = flushes->asked_us;
 		flushes->late_until_us = now_us;
-		for (i = 0; i < cluster->node_count; i++) {
-			restart_timeouts(&cluster->nodes[i], flushes->last_us, now_us);
+		for (i = 0; i < core->node_count; i++) {
+			restart_timeouts(&core->nodes[i], flushes->last_us, now_us);
 		}
 	}
-	for (i = 0; i < cluster->node_count; i++) {
-		if (cluster->nodes[i].check.uncovered > 0) {
-			rlk_node_send_check(&cluster->nodes[i], now_us);
+	for (i = 0; i < core->node_count; i++) {
+		if (core->nodes[i].check.uncovered > 0) {
+			rlk_node_send_check(&core->nodes[i], now_us);
 		}
 	}
 	flushes->last_us = now_us;
 	flushes->asked_us = RLK_NEVER;
 }
 
-uint64_t rlk_nodes_flushed_us(const struct rlk_cluster *cluster, uint64_t asked_us)
+uint64_t rlk_nodes_flushed_us(const struct rlk_core *core, uint64_t asked_us)
 {
-	const struct rlk_flushes *flushes = &cluster->flushes;
+	const struct rlk_flushes *flushes = &core->flushes;
 
 	return asked_us >= flushes->late_from_us && asked_us < flushes->late_until_us
 		       ? flushes->late_until_us
 		       : asked_us;
 }
 
-uint64_t rlk_nodes_listening_us(const struct rlk_cluster *cluster, uint64_t asked_us)
+uint64_t rlk_nodes_listening_us(const struct rlk_core *core, uint64_t asked_us)
 {
-	uint64_t flushed_us = rlk_nodes_flushed_us(cluster, asked_us);
+	uint64_t flushed_us = rlk_nodes_flushed_us(core, asked_us);
 
-	return flushed_us > cluster->timers.excused_us ? flushed_us : cluster->timers.excused_us;
+	return flushed_us > core->timers.excused_us ? flushed_us : core->timers.excused_us;
 }
 
-uint64_t rlk_nodes_rtt_us(const struct rlk_cluster *cluster)
+uint64_t rlk_nodes_rtt_us(const struct rlk_core *core)
 {
 	uint64_t rtts_us[RLK_NODES_MAX];
 	uint32_t known = 0;
 	unsigned i;
 
-	for (i = 0; i < cluster->node_count; i++) {
-		const struct rlk_node *node = &cluster->nodes[i];
+	for (i = 0; i < core->node_count; i++) {
+		const struct rlk_node *node = &core->nodes[i];
 		if (node->state == RLK_UP && !node->suspect && node->rtt_us != 0) {
 			rtts_us[i] = node->rtt_us;
 			known |= UINT32_C(1) << i;
 		}
 	}
-	return rlk_lists_kth(&cluster->lists, rtts_us, known);
+	return rlk_lists_kth(&core->lists, rtts_us, known);
 }
 
-uint32_t rlk_nodes_voters(const struct rlk_cluster *cluster, uint64_t now_us)
+uint32_t rlk_nodes_voters(const struct rlk_core *core, uint64_t now_us)
 {
 	uint32_t voters = 0;
 	unsigned i;
 
-	for (i = 0; i < cluster->node_count; i++) {
-		voters |= (uint32_t)rlk_node_may_vote(&cluster->nodes[i], now_us) << i;
+	for (i = 0; i < core->node_count; i++) {
+		voters |= (uint32_t)rlk_node_may_vote(&core->nodes[i], now_us) << i;
 	}
 	return voters;
 }
 
-uint64_t rlk_nodes_patience_us(const struct rlk_cluster *cluster)
+uint64_t rlk_nodes_patience_us(const struct rlk_core *core)
 {
-	uint64_t patience_us = 4 * rlk_nodes_rtt_us(cluster);
-	uint64_t most_us = rlk_us(cluster->config.node_timeout_ms);
+	uint64_t patience_us = 4 * rlk_nodes_rtt_us(core);
+	uint64_t most_us = rlk_us(core->config.node_timeout_ms);
 
 	patience_us = patience_us > PATIENCE_MIN_US ? patience_us : PATIENCE_MIN_US;
 	return patience_us < most_us ? patience_us : most_us;
@@ -830,18 +827,18 @@ uint64_t rlk_nodes_patience_us(const struct rlk_cluster *cluster)
 static uint64_t owing_since_us(const struct rlk_node *node)
 {
 	if (node->state != RLK_UP) {
-		return node->counts.ups == 0 ? node->cluster->ready_us : node->lost_us;
+		return node->counts.ups == 0 ? node->core->ready_us : node->lost_us;
 	}
 	return node->first != NULL ? node->first->asked_us : RLK_NEVER;
 }
 
-uint64_t rlk_nodes_prompt_until_us(const struct rlk_cluster *cluster, uint32_t nodes)
+uint64_t rlk_nodes_prompt_until_us(const struct rlk_core *core, uint32_t nodes)
 {
-	uint64_t patience_us = rlk_nodes_patience_us(cluster), latest_us = 0;
+	uint64_t patience_us = rlk_nodes_patience_us(core), latest_us = 0;
 	unsigned i;
 
-	for (i = 0; i < cluster->node_count; i++) {
-		const struct rlk_node *node = &cluster->nodes[i];
+	for (i = 0; i < core->node_count; i++) {
+		const struct rlk_node *node = &core->nodes[i];
 		uint64_t until_us = rlk_later(owing_since_us(node), patience_us);
 
 		if ((nodes >> i & 1) != 0 && node->rtt_us <= patience_us && until_us > latest_us) {
@@ -851,17 +848,17 @@ uint64_t rlk_nodes_prompt_until_us(const struct rlk_cluster *cluster, uint32_t n
 	return latest_us;
 }
 
-void rlk_node_init(struct rlk_node *node, struct rlk_cluster *cluster, unsigned index)
+void rlk_node_init(struct rlk_node *node, struct rlk_core *core, unsigned index)
 {
 	memset(node, 0, sizeof *node);
-	node->cluster = cluster;
+	node->core = core;
 	node->index = index;
 	node->fresh = true;
 	node->pace = RLK_PACE_MOST;
 	node->least_rtt_us = UINT32_MAX;
 	node->sweep_us = node->reconnect_us = node->look_again_us = node->recheck_us = RLK_NEVER;
 	node->listen_us = node->join_us = node->leaves_us = RLK_NEVER;
-	node->reconnect.min_us = rlk_us(cluster->config.reconnect_min_ms);
-	node->reconnect.max_us = rlk_us(cluster->config.reconnect_max_ms);
+	node->reconnect.min_us = rlk_us(core->config.reconnect_min_ms);
+	node->reconnect.max_us = rlk_us(core->config.reconnect_max_ms);
 	node->listen = node->reconnect;
 }

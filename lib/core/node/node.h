@@ -12,7 +12,7 @@
 #include "../ports.h"
 #include "notice.h"
 
-struct rlk_cluster;
+struct rlk_core;
 struct rlk_node;
 struct rlk_claim;
 struct rlk_asker;
@@ -129,7 +129,7 @@ struct rlk_occupant {
 };
 
 struct rlk_node {
-	struct rlk_cluster *cluster;
+	struct rlk_core *core;
 	unsigned index;
 	enum rlk_node_state state;
 	bool fresh;	   /* A connection is under way, and asking may wait for it. */
@@ -213,7 +213,7 @@ struct rlk_node {
 	} stand_in;
 };
 
-void rlk_node_init(struct rlk_node *node, struct rlk_cluster *cluster, unsigned index);
+void rlk_node_init(struct rlk_node *node, struct rlk_core *core, unsigned index);
 void rlk_node_connect(struct rlk_node *node);
 /* It has logged in. What waited for that is sent by rlk_node_send_waiting(). */
 void rlk_node_connected(struct rlk_node *node, const struct rlk_enrolment *enrolment,
@@ -301,19 +301,19 @@ static inline bool rlk_node_is_reachable(const struct rlk_node *node)
 /* From the driver, right before it writes, if flushes.asked_us is not RLK_NEVER: the timeouts of
  * the new requests start now, and their checks are sent. It has to flush before it runs the timers,
  * too. */
-void rlk_nodes_flush(struct rlk_cluster *cluster, uint64_t now_us);
+void rlk_nodes_flush(struct rlk_core *core, uint64_t now_us);
 /* When the requests that were made at @asked_us left. Only the last late flush is remembered. */
-uint64_t rlk_nodes_flushed_us(const struct rlk_cluster *cluster, uint64_t asked_us);
+uint64_t rlk_nodes_flushed_us(const struct rlk_core *core, uint64_t asked_us);
 /* Since when the client has been listening for their answers without interruption. */
-uint64_t rlk_nodes_listening_us(const struct rlk_cluster *cluster, uint64_t asked_us);
+uint64_t rlk_nodes_listening_us(const struct rlk_core *core, uint64_t asked_us);
 /* What a round trip to a quorum takes, as it was lately. */
-uint64_t rlk_nodes_rtt_us(const struct rlk_cluster *cluster);
+uint64_t rlk_nodes_rtt_us(const struct rlk_core *core);
 /* The nodes that can be asked for their vote now. */
-uint32_t rlk_nodes_voters(const struct rlk_cluster *cluster, uint64_t now_us);
+uint32_t rlk_nodes_voters(const struct rlk_core *core, uint64_t now_us);
 /* Within this, a healthy node has answered: for waits that are not worth the node timeout. */
-uint64_t rlk_nodes_patience_us(const struct rlk_cluster *cluster);
+uint64_t rlk_nodes_patience_us(const struct rlk_core *core);
 /* Until when any of @nodes counts as prompt: neither its last answer nor its next one has taken
  * longer than that. */
-uint64_t rlk_nodes_prompt_until_us(const struct rlk_cluster *cluster, uint32_t nodes);
+uint64_t rlk_nodes_prompt_until_us(const struct rlk_core *core, uint32_t nodes);
 
 #endif

@@ -2,7 +2,7 @@
 #ifndef RLK_NODE_CHANGE_H
 #define RLK_NODE_CHANGE_H
 
-#include "../cluster.h"
+#include "../core.h"
 
 /* New lists of servers, and the node that each server is assigned to. */
 struct rlk_plan {
@@ -29,7 +29,7 @@ struct rlk_node_change {
 	/* Called once, by rlk_node_change_poll(). @status is 0 if the lists are now in effect,
 	 * REDLOCK_ECANCELED if the change was replaced, or the error with which the client has
 	 * stopped. */
-	void (*over)(struct rlk_cluster *cluster, struct rlk_node_change *change, int status);
+	void (*over)(struct rlk_core *core, struct rlk_node_change *change, int status);
 };
 
 /* What a pending change waits for. */
@@ -39,20 +39,19 @@ enum rlk_obstacle {
 	RLK_OLD_LEASE	    /* A client with the new lists could miss one of our leases. */
 };
 
-/* Fill in the rest of @plan, without modifying the cluster. Returns RLK_PLAN_UNSAFE if a quorum of
+/* Fill in the rest of @plan, without modifying the core. Returns RLK_PLAN_UNSAFE if a quorum of
  * the new lists need not overlap a quorum of the current ones. */
-enum rlk_plan_verdict rlk_node_change_plan(const struct rlk_cluster *cluster,
-					   struct rlk_plan *plan);
+enum rlk_plan_verdict rlk_node_change_plan(const struct rlk_core *core, struct rlk_plan *plan);
 /* Connect to the added servers, and replace the pending change, if there is one. The driver must
  * have stored their addresses at the indexes in plan->places. @change must be zeroed, except for
  * over(). */
-void rlk_node_change_begin(struct rlk_cluster *cluster, struct rlk_node_change *change,
+void rlk_node_change_begin(struct rlk_core *core, struct rlk_node_change *change,
 			   const struct rlk_plan *plan);
-enum rlk_obstacle rlk_node_change_obstacle(const struct rlk_cluster *cluster,
+enum rlk_obstacle rlk_node_change_obstacle(const struct rlk_core *core,
 					   const struct rlk_node_change *change);
-/* Call in each turn of the loop while cluster->changes is not NULL. Applies the pending change if
+/* Call in each turn of the loop while core->changes is not NULL. Applies the pending change if
  * it has no obstacle. A nonzero @refusal fails all changes with that status. Returns true if any
  * change has completed or failed. */
-bool rlk_node_change_poll(struct rlk_cluster *cluster, int refusal);
+bool rlk_node_change_poll(struct rlk_core *core, int refusal);
 
 #endif

@@ -12,11 +12,11 @@
  * Returns the node of the new address, its *heir*, or RLK_NODES_MAX. */
 static unsigned find_heir(const struct rlk_node *node)
 {
-	const struct rlk_cluster *cluster = node->cluster;
+	const struct rlk_core *core = node->core;
 	unsigned i;
 
-	for (i = 0; i < cluster->node_count; i++) {
-		const struct rlk_node *other = &cluster->nodes[i];
+	for (i = 0; i < core->node_count; i++) {
+		const struct rlk_node *other = &core->nodes[i];
 		if (other->state == RLK_UP && other->is_duplicate &&
 		    other->same_as == node->index) {
 			return i;
@@ -40,7 +40,7 @@ static void inherit(struct rlk_lists *lists, unsigned node, unsigned heir)
 /* An abandoned attempt releases its key only where it has a claim. */
 static void pass_claim(struct rlk_attempt *attempt, unsigned node)
 {
-	uint32_t twins = attempt->cluster->nodes[node].overlap.twins;
+	uint32_t twins = attempt->core->nodes[node].overlap.twins;
 	struct rlk_claim *claims = attempt->claims;
 	unsigned i;
 
@@ -90,13 +90,13 @@ bool rlk_node_remove_if_due(struct rlk_node *node, uint64_t now_us)
 	rlk_debts_broken(node);
 	rlk_node_stop(node);
 	rlk_debts_leave(node, now_us);
-	rlk_guard_lost(node->cluster, now_us); /* Its heir votes from now on. */
+	rlk_guard_lost(node->core, now_us); /* Its heir votes from now on. */
 	node->run_id[0] = node->past_run_id[0] = '\0';
-	for (lock = node->cluster->locks; lock != NULL; lock = lock->next) {
+	for (lock = node->core->locks; lock != NULL; lock = lock->next) {
 		forget(lock, node->index, heir);
 	}
 	rlk_overlap_forget(node);
-	rlk_trace(node->cluster, "node %u: removed, since it is no longer in any list",
+	rlk_trace(node->core, "node %u: removed, since it is no longer in any list",
 		  node->index + 1);
 	return true;
 }

@@ -10,7 +10,7 @@
 /* A server may keep a notice for this much longer than it was asked to, and so save most writes. */
 #define RLK_NOTICE_SLACK_US 5000000
 
-struct rlk_cluster;
+struct rlk_core;
 struct rlk_node;
 
 enum rlk_notice_kind {
@@ -59,12 +59,12 @@ struct rlk_notices {
 	struct rlk_timer timer, patience;
 };
 
-void rlk_notices_init(struct rlk_cluster *cluster);
+void rlk_notices_init(struct rlk_core *core);
 /* The client is about to close: withdraw the notice, unless leases were left to other processes. */
-void rlk_notices_close(struct rlk_cluster *cluster);
-void rlk_notices_stop(struct rlk_cluster *cluster);
+void rlk_notices_close(struct rlk_core *core);
+void rlk_notices_stop(struct rlk_core *core);
 /* Returns true while a closing client should wait for the replies to that. */
-bool rlk_notices_are_owed(const struct rlk_cluster *cluster);
+bool rlk_notices_are_owed(const struct rlk_core *core);
 
 /* Call before a round asks for a lease or a renewal. */
 void rlk_notices_cover(struct rlk_lock *lock);
@@ -79,18 +79,18 @@ void rlk_notices_drop(struct rlk_lock *lock);
  * there is one, or when the patience is over. */
 bool rlk_notices_are_awaited(const struct rlk_lock *lock);
 /* Returns the latest start of a round that would wait for none of @nodes. */
-uint64_t rlk_notices_heard_us(const struct rlk_cluster *cluster, uint32_t nodes);
+uint64_t rlk_notices_heard_us(const struct rlk_core *core, uint32_t nodes);
 /* Call when the patience is over. */
-void rlk_notices_give_up(struct rlk_cluster *cluster);
+void rlk_notices_give_up(struct rlk_core *core);
 /* Returns the nodes whose votes every round needs, because our notice may be bound there. */
-uint32_t rlk_notices_promised(struct rlk_cluster *cluster, uint64_t now_us);
+uint32_t rlk_notices_promised(struct rlk_core *core, uint64_t now_us);
 /* From now on, a plain majority does not renew any of the current leases: see neighbors.c. */
-void rlk_notices_make_wary(struct rlk_cluster *cluster);
+void rlk_notices_make_wary(struct rlk_core *core);
 /* Bind the notice on the nodes in @wanted, as far as the leases allow, and loosen it elsewhere. */
-void rlk_notices_bind(struct rlk_cluster *cluster, uint32_t wanted);
+void rlk_notices_bind(struct rlk_core *core, uint32_t wanted);
 
 /* The lists of nodes have changed, and with them the record that the notice belongs to. */
-void rlk_notices_move(struct rlk_cluster *cluster);
+void rlk_notices_move(struct rlk_core *core);
 /* The node has logged in. Call this before any vote is sent. */
 void rlk_notices_up(struct rlk_node *node);
 /* The node has replied to the oldest exchange. Returns when that was sent, or 0 if unknown. */

@@ -28,49 +28,48 @@ static void reconnect_node_by(struct rlk_node *node, uint64_t at_us)
 	}
 }
 
-static void reconnect_by(struct rlk_cluster *cluster, uint64_t at_us)
+static void reconnect_by(struct rlk_core *core, uint64_t at_us)
 {
 	unsigned i;
 
-	for (i = 0; i < cluster->node_count; i++) {
-		reconnect_node_by(&cluster->nodes[i], at_us);
+	for (i = 0; i < core->node_count; i++) {
+		reconnect_node_by(&core->nodes[i], at_us);
 	}
 }
 
-void rlk_reconnect_soon(struct rlk_cluster *cluster)
+void rlk_reconnect_soon(struct rlk_core *core)
 {
-	reconnect_by(cluster,
-		     rlk_later(rlk_now(cluster), rlk_us(cluster->config.reconnect_min_ms)));
+	reconnect_by(core, rlk_later(rlk_now(core), rlk_us(core->config.reconnect_min_ms)));
 }
 
-void rlk_reconnect_if_needed(struct rlk_cluster *cluster)
+void rlk_reconnect_if_needed(struct rlk_core *core)
 {
 	uint32_t up = 0;
 	unsigned i;
 
-	for (i = 0; i < cluster->node_count; i++) {
-		up |= (uint32_t)(cluster->nodes[i].state == RLK_UP) << i;
+	for (i = 0; i < core->node_count; i++) {
+		up |= (uint32_t)(core->nodes[i].state == RLK_UP) << i;
 	}
-	if (rlk_lists_agree(&cluster->lists, up)) {
+	if (rlk_lists_agree(&core->lists, up)) {
 		return;
 	}
-	reconnect_by(cluster, rlk_now(cluster));
+	reconnect_by(core, rlk_now(core));
 	/* A connection that is under way may have begun before the node was back. */
-	for (i = 0; i < cluster->node_count; i++) {
-		if (cluster->nodes[i].state == RLK_CONNECTING && !cluster->nodes[i].fresh) {
-			rlk_retry_reset(&cluster->nodes[i].reconnect);
+	for (i = 0; i < core->node_count; i++) {
+		if (core->nodes[i].state == RLK_CONNECTING && !core->nodes[i].fresh) {
+			rlk_retry_reset(&core->nodes[i].reconnect);
 		}
 	}
 }
 
-void rlk_reconnect_and_await(struct rlk_cluster *cluster, uint64_t failed_by_us)
+void rlk_reconnect_and_await(struct rlk_core *core, uint64_t failed_by_us)
 {
-	uint32_t listed = rlk_lists_nodes(&cluster->given);
-	uint64_t now_us = rlk_now(cluster);
+	uint32_t listed = rlk_lists_nodes(&core->given);
+	uint64_t now_us = rlk_now(core);
 	unsigned i;
 
-	for (i = 0; i < cluster->node_count; i++) {
-		struct rlk_node *node = &cluster->nodes[i];
+	for (i = 0; i < core->node_count; i++) {
+		struct rlk_node *node = &core->nodes[i];
 
 		/* A group reconnects by itself as soon as its witnesses confirm a master. */
 		if ((listed >> i & 1) == 0 || rlk_node_is_reachable(node) ||
@@ -88,40 +87,39 @@ void rlk_reconnect_and_await(struct rlk_cluster *cluster, uint64_t failed_by_us)
 
 /* ---- The search ------------------------------------------------------------------------------ */
 
-static uint64_t interval_us(const struct rlk_cluster *cluster)
+static uint64_t interval_us(const struct rlk_core *core)
 {
-	uint32_t min_ms = cluster->config.reconnect_min_ms;
+	uint32_t min_ms = core->config.reconnect_min_ms;
 
 	return rlk_us(min_ms > SEARCH_INTERVAL_MS ? min_ms : SEARCH_INTERVAL_MS);
 }
 
-static bool are_all_up(const struct rlk_cluster *cluster)
+static bool are_all_up(const struct rlk_core *core)
 {
 	unsigned i = 0;
 
-	while (i < cluster->node_count &&
-	       (cluster->nodes[i].state == RLK_UP || cluster->nodes[i].left)) {
+	while (i < core->node_count && (core->nodes[i].state == RLK_UP || core->nodes[i].left)) {
 		i++;
 	}
-	return i == cluster->node_count;
+	return i == core->node_count;
 }
 
 /* A node that refuses to set keys, for example because it is full, does not count. */
-static bool has_quorum(const struct rlk_cluster *cluster)
+static bool has_quorum(const struct rlk_core *core)
 {
-	uint32_t voters = rlk_nodes_voters(cluster, rlk_now(cluster));
+	uint32_t voters = rlk_nodes_voters(core, rlk_now(core));
 	unsigned i;
 
-	for (i = 0; i < cluster->node_count; i++) {
-		voters &= ~((uint32_t)(cluster->nodes[i].refusal.text[0] != '\0') << i);
+	for (i = 0; i < core->node_count; i++) {
+		voters &= ~((uint32_t)(core->nodes[i].refusal.text[0] != '\0') << i);
 	}
-	return rlk_lists_agree(&cluster->lists, voters);
+	return rlk_lists_agree(&core->lists, voters);
 }
 
 /* This includes the locks that make no attempts, such as those in the nodes' queues. */
-static bool is_any_lock_stranded(const struct rlk_cluster *cluster)
+static bool is_any_lock_stranded(const struct rlk_core *core)
 {
-	const struct rlk_lock *lock = has_quorum(cluster) ? NULL : cluster->locks;
+	const struct rlk_lock *lock = has_quorum(core) ? NULL : core->locks;
 
 	while (lock != NULL && !rlk_lock_wants(lock)) {
 		lock = lock->next;
@@ -131,50 +129,49 @@ static bool is_any_lock_stranded(const struct rlk_cluster *cluster)
 
 static void on_interval(struct rlk_timer *timer, uint64_t now_us)
 {
-	struct rlk_cluster *cluster = RLK_CONTAINER_OF(timer, struct rlk_cluster, search);
-	bool was_needed = cluster->search_needed;
+	struct rlk_core *core = RLK_CONTAINER_OF(timer, struct rlk_core, search);
+	bool was_needed = core->search_needed;
 	unsigned i;
 
-	cluster->search_needed = false;
-	if (are_all_up(cluster) || !(was_needed || is_any_lock_stranded(cluster))) {
+	core->search_needed = false;
+	if (are_all_up(core) || !(was_needed || is_any_lock_stranded(core))) {
 		return;
 	}
-	reconnect_by(cluster, now_us);
-	for (i = 0; i < cluster->node_count; i++) {
+	reconnect_by(core, now_us);
+	for (i = 0; i < core->node_count; i++) {
 		/* An idle group is polled less often. */
-		if (cluster->nodes[i].term.group != NULL) {
-			rlk_term_use(&cluster->nodes[i], now_us);
+		if (core->nodes[i].term.group != NULL) {
+			rlk_term_use(&core->nodes[i], now_us);
 		}
 	}
-	rlk_timer_set(&cluster->timers, timer, rlk_later(now_us, interval_us(cluster)));
+	rlk_timer_set(&core->timers, timer, rlk_later(now_us, interval_us(core)));
 }
 
-void rlk_reconnect_search(struct rlk_cluster *cluster, uint64_t asked_us)
+void rlk_reconnect_search(struct rlk_core *core, uint64_t asked_us)
 {
-	uint64_t now_us = rlk_now(cluster), old_us = rlk_until(now_us, interval_us(cluster));
-	uint64_t before_us = rlk_until(asked_us, rlk_us(cluster->config.reconnect_min_ms));
+	uint64_t now_us = rlk_now(core), old_us = rlk_until(now_us, interval_us(core));
+	uint64_t before_us = rlk_until(asked_us, rlk_us(core->config.reconnect_min_ms));
 
-	if (cluster->search.armed) {
-		cluster->search_needed = true;
-	} else if (!are_all_up(cluster)) {
+	if (core->search.armed) {
+		core->search_needed = true;
+	} else if (!are_all_up(core)) {
 		/* A failure during this acquire, or just before it, is recent enough. */
-		rlk_reconnect_and_await(cluster, before_us > old_us ? before_us : old_us);
+		rlk_reconnect_and_await(core, before_us > old_us ? before_us : old_us);
 		/* The other nodes are due one interval after their own failure. */
-		for (unsigned i = 0; i < cluster->node_count; i++) {
-			uint64_t due_us = cluster->nodes[i].failed_us + interval_us(cluster);
+		for (unsigned i = 0; i < core->node_count; i++) {
+			uint64_t due_us = core->nodes[i].failed_us + interval_us(core);
 
-			reconnect_node_by(&cluster->nodes[i], rlk_max_us(due_us, now_us));
+			reconnect_node_by(&core->nodes[i], rlk_max_us(due_us, now_us));
 		}
-		cluster->search.fire = on_interval;
-		rlk_timer_set(&cluster->timers, &cluster->search,
-			      rlk_later(now_us, interval_us(cluster)));
+		core->search.fire = on_interval;
+		rlk_timer_set(&core->timers, &core->search, rlk_later(now_us, interval_us(core)));
 	}
 }
 
-void rlk_reconnect_failed(struct rlk_cluster *cluster)
+void rlk_reconnect_failed(struct rlk_core *core)
 {
-	if (!cluster->search.armed && is_any_lock_stranded(cluster)) {
-		rlk_reconnect_search(cluster, 0);
+	if (!core->search.armed && is_any_lock_stranded(core)) {
+		rlk_reconnect_search(core, 0);
 	}
 }
 
@@ -188,16 +185,16 @@ static bool pauses_for_outage(const struct rlk_lock *lock)
 	       (acquiring->last_status == REDLOCK_ENOQUORUM || acquiring->left_queues);
 }
 
-void rlk_reconnect_succeeded(struct rlk_cluster *cluster, uint64_t now_us)
+void rlk_reconnect_succeeded(struct rlk_core *core, uint64_t now_us)
 {
 	struct rlk_lock *lock;
 
-	if (!cluster->search.armed || !has_quorum(cluster)) {
+	if (!core->search.armed || !has_quorum(core)) {
 		return;
 	}
-	for (lock = cluster->locks; lock != NULL; lock = lock->next) {
+	for (lock = core->locks; lock != NULL; lock = lock->next) {
 		if (pauses_for_outage(lock)) {
-			rlk_timer_set(&cluster->timers, &lock->alarm, now_us);
+			rlk_timer_set(&core->timers, &lock->alarm, now_us);
 		}
 	}
 }

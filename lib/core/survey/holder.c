@@ -43,7 +43,7 @@ uint32_t rlk_holder_nodes(const struct rlk_survey *survey, unsigned node)
 	uint32_t nodes = 0;
 	unsigned i;
 
-	for (i = 0; i < survey->cluster->node_count; i++) {
+	for (i = 0; i < survey->core->node_count; i++) {
 		bool is_same = reports_key(survey, i) &&
 			       rlk_is_same_owner(&survey->findings[i], &survey->findings[node]);
 
@@ -55,7 +55,7 @@ uint32_t rlk_holder_nodes(const struct rlk_survey *survey, unsigned node)
 /* Returns true if the server that gave the answer has not also answered at another address. */
 static bool is_authentic(const struct rlk_survey *survey, unsigned node)
 {
-	return survey->cluster->nodes[node].moved_us < survey->start_us;
+	return survey->core->nodes[node].moved_us < survey->start_us;
 }
 
 uint32_t rlk_holder_unknown(const struct rlk_survey *survey)
@@ -102,7 +102,7 @@ static uint32_t find_early(const struct rlk_survey *survey)
  * yet to learn of a node that was added. */
 bool rlk_holder_may_hold(const struct rlk_survey *survey, uint32_t nodes)
 {
-	struct rlk_lists needed = rlk_lists_needed(&survey->cluster->lists, find_early(survey));
+	struct rlk_lists needed = rlk_lists_needed(&survey->core->lists, find_early(survey));
 
 	return !rlk_lists_agree(&needed, ~(nodes | rlk_holder_unknown(survey)));
 }
@@ -113,10 +113,10 @@ static int64_t remaining_ms(const struct rlk_survey *survey, uint32_t nodes)
 	uint64_t left_ms[RLK_NODES_MAX] = {0}; /* A key without a TTL (-1) sorts as the longest. */
 	unsigned i;
 
-	for (i = 0; i < survey->cluster->node_count; i++) {
+	for (i = 0; i < survey->core->node_count; i++) {
 		left_ms[i] = (uint64_t)survey->findings[i].remaining_ms;
 	}
-	return (int64_t)rlk_lists_kth_largest(&survey->cluster->lists, left_ms, nodes);
+	return (int64_t)rlk_lists_kth_largest(&survey->core->lists, left_ms, nodes);
 }
 
 static void name_holder(const struct rlk_survey *survey, unsigned node, struct rlk_ruling *ruling)
@@ -133,7 +133,7 @@ static void name_holder(const struct rlk_survey *survey, unsigned node, struct r
 
 void rlk_holder_judge(const struct rlk_survey *survey, struct rlk_ruling *ruling)
 {
-	const struct rlk_lists *lists = &survey->cluster->lists;
+	const struct rlk_lists *lists = &survey->core->lists;
 	uint32_t nodes;
 	unsigned i;
 
@@ -141,7 +141,7 @@ void rlk_holder_judge(const struct rlk_survey *survey, struct rlk_ruling *ruling
 		.known = !rlk_holder_may_hold(survey, 0),
 		.holder.remaining_ms = -1,
 	};
-	for (i = 0; i < survey->cluster->node_count; i++) {
+	for (i = 0; i < survey->core->node_count; i++) {
 		if (!reports_key(survey, i)) {
 			continue;
 		}
@@ -159,8 +159,8 @@ void rlk_holder_judge(const struct rlk_survey *survey, struct rlk_ruling *ruling
 
 /* ---- The query ------------------------------------------------------------------------------- */
 
-static bool start_pass(struct rlk_cluster *cluster, struct rlk_name *name,
-		       const struct rlk_query *query, bool is_second);
+static bool start_pass(struct rlk_core *core, struct rlk_name *name, const struct rlk_query *query,
+		       bool is_second);
 
 static void heard(struct rlk_survey *survey, unsigned node, const struct rlk_answer *answer)
 {
@@ -181,7 +181,7 @@ static void done(struct rlk_survey *survey, bool closed)
 	rlk_holder_judge(survey, &ruling);
 	if (survey->name != NULL && ruling.known && !ruling.holder.held && !pass->is_second) {
 		if (!closed &&
-		    start_pass(survey->cluster, rlk_name_hold(survey->name), &pass->query, true)) {
+		    start_pass(survey->core, rlk_name_hold(survey->name), &pass->query, true)) {
 			if (pass->query.seems_free != NULL) {
 				pass->query.seems_free(&pass->query, survey);
 			}
@@ -194,18 +194,18 @@ static void done(struct rlk_survey *survey, bool closed)
 
 static void gone(struct rlk_survey *survey)
 {
-	survey->cluster->ports->free(survey->cluster->world, pass_of(survey));
+	survey->core->ports->free(survey->core->world, pass_of(survey));
 }
 
-static bool start_pass(struct rlk_cluster *cluster, struct rlk_name *name,
-		       const struct rlk_query *query, bool is_second)
+static bool start_pass(struct rlk_core *core, struct rlk_name *name, const struct rlk_query *query,
+		       bool is_second)
 {
-	struct pass *pass = cluster->ports->alloc(cluster->world, offsetof(struct pass, survey) +
-									  rlk_survey_size(cluster));
+	struct pass *pass = core->ports->alloc(core->world, offsetof(struct pass, survey) +
+								    rlk_survey_size(core));
 
 	if (pass == NULL) {
 		if (name != NULL) {
-			rlk_name_drop(cluster, name);
+			rlk_name_drop(core, name);
 		}
 		return false;
 	}
@@ -215,12 +215,11 @@ static bool start_pass(struct rlk_cluster *cluster, struct rlk_name *name,
 	pass->survey.heard = query->thorough ? NULL : heard;
 	pass->survey.done = done;
 	pass->survey.gone = gone;
-	rlk_survey_start(&pass->survey, cluster, name);
+	rlk_survey_start(&pass->survey, core, name);
 	return true;
 }
 
-int rlk_query_start(struct rlk_cluster *cluster, struct rlk_name *name,
-		    const struct rlk_query *query)
+int rlk_query_start(struct rlk_core *core, struct rlk_name *name, const struct rlk_query *query)
 {
-	return start_pass(cluster, name, query, false) ? 0 : REDLOCK_ENOMEM;
+	return start_pass(core, name, query, false) ? 0 : REDLOCK_ENOMEM;
 }

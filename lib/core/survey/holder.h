@@ -30,8 +30,7 @@ struct rlk_query {
 
 /* Find out who holds the lock on @name or, if that is NULL, only check the nodes. Copies @query,
  * and takes over the reference to @name. Returns 0 or REDLOCK_ENOMEM. */
-int rlk_query_start(struct rlk_cluster *cluster, struct rlk_name *name,
-		    const struct rlk_query *query);
+int rlk_query_start(struct rlk_core *core, struct rlk_name *name, const struct rlk_query *query);
 
 /* Determine what the answers so far say about the holder. */
 void rlk_holder_judge(const struct rlk_survey *survey, struct rlk_ruling *ruling);

@@ -31,8 +31,7 @@
 /* Allows for the next round to be slower than the last one. */
 #define SLACK_US 20000
 
-static bool start_round(struct rlk_revocation *revocation, struct rlk_cluster *cluster,
-			uint32_t ttl_ms);
+static bool start_round(struct rlk_revocation *revocation, struct rlk_core *core, uint32_t ttl_ms);
 
 static uint32_t round_up_ms(uint64_t us)
 {
@@ -40,24 +39,23 @@ static uint32_t round_up_ms(uint64_t us)
 }
 
 /* Returns how long a key can last on a node if a lease relies on it. */
-static uint32_t longest_lease_ms(const struct rlk_cluster *cluster)
+static uint32_t longest_lease_ms(const struct rlk_core *core)
 {
-	uint32_t ttl_ms =
-		(uint32_t)rlk_max_us(cluster->config.max_ttl_ms, cluster->neighbors.max_ttl_ms);
+	uint32_t ttl_ms = (uint32_t)rlk_max_us(core->config.max_ttl_ms, core->neighbors.max_ttl_ms);
 
-	return round_up_ms(rlk_key_life_us(ttl_ms, cluster->config.drift_ppm));
+	return round_up_ms(rlk_key_life_us(ttl_ms, core->config.drift_ppm));
 }
 
 static void heard(struct rlk_survey *survey, unsigned node, const struct rlk_answer *answer)
 {
 	struct rlk_revocation *revocation = survey->data;
-	const struct rlk_cluster *cluster = survey->cluster;
+	const struct rlk_core *core = survey->core;
 	uint64_t left_ms = rlk_min_us((uint64_t)answer->remaining_ms, survey->longest_ms);
 
 	revocation->keys_until_us[node] =
 		survey->findings[node].held && left_ms > 0
-			? rlk_later(rlk_now(cluster),
-				    rlk_key_life_us((uint32_t)left_ms, cluster->config.drift_ppm))
+			? rlk_later(rlk_now(core),
+				    rlk_key_life_us((uint32_t)left_ms, core->config.drift_ppm))
 			: 0;
 }
 
@@ -87,31 +85,31 @@ static uint32_t next_ttl_ms(const struct rlk_survey *survey, uint64_t until_us)
 {
 	uint64_t us = rlk_until(until_us, survey->start_us) + SLACK_US;
 
-	return round_up_ms(us * 1000000 / (1000000 - survey->cluster->config.drift_ppm));
+	return round_up_ms(us * 1000000 / (1000000 - survey->core->config.drift_ppm));
 }
 
 /* Returns RLK_UNDECIDED if it has started another round. */
 static int decide(struct rlk_revocation *revocation, const struct rlk_survey *survey)
 {
-	struct rlk_cluster *cluster = survey->cluster;
-	uint32_t marked = find_marked(survey), drift_ppm = cluster->config.drift_ppm;
+	struct rlk_core *core = survey->core;
+	uint32_t marked = find_marked(survey), drift_ppm = core->config.drift_ppm;
 	uint64_t keys_us = last_key_us(revocation, marked);
 
-	if (!rlk_lists_any_agrees(&cluster->lists, marked)) {
+	if (!rlk_lists_any_agrees(&core->lists, marked)) {
 		return rlk_holder_may_hold(survey, marked) ? REDLOCK_ENOQUORUM : REDLOCK_EEXPIRED;
 	}
 	if (rlk_valid_until_us(survey->start_us, survey->ttl_ms, drift_ppm) >= keys_us) {
 		revocation->free_us =
 			keys_us == 0 ? 0
-				     : rlk_later(rlk_now(cluster),
+				     : rlk_later(rlk_now(core),
 						 rlk_key_life_us(survey->ttl_ms, drift_ppm));
 		return 0;
 	}
 	if (revocation->rounds == ROUNDS_MAX) {
 		return REDLOCK_ENOQUORUM;
 	}
-	return start_round(revocation, cluster, next_ttl_ms(survey, keys_us)) ? RLK_UNDECIDED
-									      : REDLOCK_ENOMEM;
+	return start_round(revocation, core, next_ttl_ms(survey, keys_us)) ? RLK_UNDECIDED
+									   : REDLOCK_ENOMEM;
 }
 
 static void done(struct rlk_survey *survey, bool closed)
@@ -124,8 +122,7 @@ static void done(struct rlk_survey *survey, bool closed)
 	}
 }
 
-static bool start_round(struct rlk_revocation *revocation, struct rlk_cluster *cluster,
-			uint32_t ttl_ms)
+static bool start_round(struct rlk_revocation *revocation, struct rlk_core *core, uint32_t ttl_ms)
 {
 	char mark[RLK_TOKEN_LEN];
 	const struct rlk_survey round = {
@@ -133,7 +130,7 @@ static bool start_round(struct rlk_revocation *revocation, struct rlk_cluster *c
 		.text = mark,
 		.text_len = sizeof mark,
 		.ttl_ms = ttl_ms,
-		.longest_ms = longest_lease_ms(cluster),
+		.longest_ms = longest_lease_ms(core),
 		.heard = heard,
 		.done = done,
 		.data = revocation,
@@ -141,11 +138,11 @@ static bool start_round(struct rlk_revocation *revocation, struct rlk_cluster *c
 
 	rlk_token_mark_write(mark, revocation->lease_id);
 	revocation->rounds++;
-	return rlk_survey_spawn(&round, cluster, revocation->name) != NULL;
+	return rlk_survey_spawn(&round, core, revocation->name) != NULL;
 }
 
-int rlk_revocation_start(struct rlk_revocation *revocation, struct rlk_cluster *cluster)
+int rlk_revocation_start(struct rlk_revocation *revocation, struct rlk_core *core)
 {
 	revocation->rounds = 0;
-	return start_round(revocation, cluster, 0) ? 0 : REDLOCK_ENOMEM;
+	return start_round(revocation, core, 0) ? 0 : REDLOCK_ENOMEM;
 }

@@ -21,6 +21,6 @@ struct rlk_revocation {
 };
 
 /* Returns 0, or REDLOCK_ENOMEM without calling done(). */
-int rlk_revocation_start(struct rlk_revocation *revocation, struct rlk_cluster *cluster);
+int rlk_revocation_start(struct rlk_revocation *revocation, struct rlk_core *core);
 
 #endif

@@ -19,7 +19,7 @@ static void bury_if_over(struct rlk_survey *survey)
 	}
 	RLK_LIST_REMOVE(survey);
 	if (survey->name != NULL) {
-		rlk_name_drop(survey->cluster, survey->name);
+		rlk_name_drop(survey->core, survey->name);
 	}
 	survey->gone(survey);
 }
@@ -75,7 +75,7 @@ static void note_look(struct rlk_survey *survey, const struct rlk_node *node,
 		      const struct rlk_answer *answer)
 {
 	struct rlk_finding *finding = &survey->findings[node->index];
-	uint64_t now_us = rlk_now(survey->cluster);
+	uint64_t now_us = rlk_now(survey->core);
 
 	finding->barred = node->barred;
 	finding->young = rlk_node_is_young(node, now_us);
@@ -106,7 +106,7 @@ static void heard(struct rlk_asker *asker, struct rlk_node *node, const struct r
 		}
 		survey->unsettled -= finding->open == 0;
 		if (survey->unsettled == 0 && !survey->told) {
-			rlk_timer_set(&survey->cluster->timers, &survey->alarm, 0);
+			rlk_timer_set(&survey->core->timers, &survey->alarm, 0);
 		}
 	}
 	if (answer->kind != RLK_SILENT || !request->sent) {
@@ -130,11 +130,11 @@ static void ask(struct rlk_survey *survey, struct rlk_node *node, enum rlk_op op
 /* Returns how many nodes may yet be asked. */
 static unsigned ask_those_up(struct rlk_survey *survey)
 {
-	uint64_t now_us = rlk_now(survey->cluster);
+	uint64_t now_us = rlk_now(survey->core);
 	unsigned i, connecting = 0;
 
 	for (i = 0; i < survey->node_count; i++) {
-		struct rlk_node *node = &survey->cluster->nodes[i];
+		struct rlk_node *node = &survey->core->nodes[i];
 		if (survey->findings[i].asked) {
 			continue;
 		}
@@ -155,7 +155,7 @@ static unsigned ask_those_up(struct rlk_survey *survey)
 static void tell(struct rlk_survey *survey)
 {
 	survey->told = true;
-	rlk_timer_stop(&survey->cluster->timers, &survey->alarm);
+	rlk_timer_stop(&survey->core->timers, &survey->alarm);
 	survey->unanswered++; /* Stay until done() has returned. */
 	survey->done(survey, survey->closed);
 	survey->unanswered--;
@@ -170,7 +170,7 @@ static void look(struct rlk_survey *survey, uint64_t now_us)
 	    (now_us >= survey->deadline_us && connecting == survey->unsettled)) {
 		tell(survey);
 	} else if (connecting > 0) {
-		rlk_timer_set(&survey->cluster->timers, &survey->alarm,
+		rlk_timer_set(&survey->core->timers, &survey->alarm,
 			      rlk_later(now_us, LOOK_AGAIN_US));
 	}
 	/* Else the last answer, or its absence, sets the alarm. */
@@ -179,40 +179,39 @@ static void look(struct rlk_survey *survey, uint64_t now_us)
 static void on_alarm(struct rlk_timer *timer, uint64_t now_us)
 {
 	struct rlk_survey *survey = RLK_CONTAINER_OF(timer, struct rlk_survey, alarm);
-	struct rlk_cluster *cluster = survey->cluster;
+	struct rlk_core *core = survey->core;
 
 	if (timer->at_us != 0) { /* It has been waiting for logins. */
-		survey->deadline_us += rlk_timers_excuse(&cluster->timers, timer->at_us,
-							 rlk_connect_step_us(cluster), now_us);
+		survey->deadline_us += rlk_timers_excuse(&core->timers, timer->at_us,
+							 rlk_connect_step_us(core), now_us);
 	}
 	look(survey, now_us);
 }
 
-void rlk_survey_start(struct rlk_survey *survey, struct rlk_cluster *cluster, struct rlk_name *name)
+void rlk_survey_start(struct rlk_survey *survey, struct rlk_core *core, struct rlk_name *name)
 {
 	survey->asker.kind = &kind;
-	survey->cluster = cluster;
+	survey->core = core;
 	survey->name = name;
 	survey->alarm.fire = on_alarm;
-	survey->node_count = survey->unsettled = cluster->node_count;
-	survey->start_us = rlk_now(cluster);
-	survey->deadline_us =
-		rlk_later(survey->start_us, rlk_us(cluster->config.connect_timeout_ms));
-	RLK_LIST_ADD(cluster->surveys, survey);
+	survey->node_count = survey->unsettled = core->node_count;
+	survey->start_us = rlk_now(core);
+	survey->deadline_us = rlk_later(survey->start_us, rlk_us(core->config.connect_timeout_ms));
+	RLK_LIST_ADD(core->surveys, survey);
 	/* Not at once: a callback that asks again must not keep the loop from turning. */
-	rlk_timer_set(&cluster->timers, &survey->alarm, rlk_later(rlk_now(cluster), 1));
+	rlk_timer_set(&core->timers, &survey->alarm, rlk_later(rlk_now(core), 1));
 }
 
 static void free_spawned(struct rlk_survey *survey)
 {
-	survey->cluster->ports->free(survey->cluster->world, survey);
+	survey->core->ports->free(survey->core->world, survey);
 }
 
-struct rlk_survey *rlk_survey_spawn(const struct rlk_survey *model, struct rlk_cluster *cluster,
+struct rlk_survey *rlk_survey_spawn(const struct rlk_survey *model, struct rlk_core *core,
 				    struct rlk_name *name)
 {
-	size_t size = rlk_survey_size(cluster);
-	struct rlk_survey *survey = cluster->ports->alloc(cluster->world, size + model->text_len);
+	size_t size = rlk_survey_size(core);
+	struct rlk_survey *survey = core->ports->alloc(core->world, size + model->text_len);
 
 	if (survey == NULL) {
 		return NULL;
@@ -222,7 +221,7 @@ struct rlk_survey *rlk_survey_spawn(const struct rlk_survey *model, struct rlk_c
 	if (model->text_len > 0) {
 		survey->text = memcpy((char *)survey + size, model->text, model->text_len);
 	}
-	rlk_survey_start(survey, cluster, name != NULL ? rlk_name_hold(name) : NULL);
+	rlk_survey_start(survey, core, name != NULL ? rlk_name_hold(name) : NULL);
 	return survey;
 }
 
@@ -238,18 +237,18 @@ void rlk_survey_settle(struct rlk_survey *survey)
 {
 	if (!survey->settled && !survey->told) {
 		survey->settled = true;
-		rlk_timer_set(&survey->cluster->timers, &survey->alarm, 0);
+		rlk_timer_set(&survey->core->timers, &survey->alarm, 0);
 	}
 }
 
-void rlk_surveys_close(struct rlk_cluster *cluster)
+void rlk_surveys_close(struct rlk_core *core)
 {
 	struct rlk_survey *survey;
 
-	for (survey = cluster->surveys; survey != NULL; survey = survey->next) {
+	for (survey = core->surveys; survey != NULL; survey = survey->next) {
 		survey->closed = true;
 		if (!survey->told) {
-			rlk_timer_set(&cluster->timers, &survey->alarm, 0);
+			rlk_timer_set(&core->timers, &survey->alarm, 0);
 		}
 	}
 }

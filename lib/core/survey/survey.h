@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "../cluster.h"
+#include "../core.h"
 #include "../keys/token_run.h"
 
 #define RLK_OWNER_MAX 256
@@ -28,8 +28,8 @@ struct rlk_finding {
 
 struct rlk_survey {
 	struct rlk_asker asker;
-	struct rlk_survey *next, **at; /* All surveys of the cluster: list.h. */
-	struct rlk_cluster *cluster;
+	struct rlk_survey *next, **at; /* All surveys of the core: list.h. */
+	struct rlk_core *core;
 	struct rlk_name *name; /* NULL: the nodes alone. */
 	struct rlk_timer alarm;
 	uint64_t start_us, deadline_us;
@@ -63,24 +63,23 @@ static inline bool rlk_is_same_owner(const struct rlk_finding *a, const struct r
 	return a->owner_len == b->owner_len && rlk_token_is_same(a->owner, b->owner, len);
 }
 
-static inline size_t rlk_survey_size(const struct rlk_cluster *cluster)
+static inline size_t rlk_survey_size(const struct rlk_core *core)
 {
-	return sizeof(struct rlk_survey) + cluster->room * sizeof(struct rlk_finding);
+	return sizeof(struct rlk_survey) + core->room * sizeof(struct rlk_finding);
 }
 
 /* @survey: zeroed memory of rlk_survey_size(), with its callbacks and look set; takes over @name.
  */
-void rlk_survey_start(struct rlk_survey *survey, struct rlk_cluster *cluster,
-		      struct rlk_name *name);
+void rlk_survey_start(struct rlk_survey *survey, struct rlk_core *core, struct rlk_name *name);
 /* Start a copy of @model, with a copy of its text and another reference to @name, which may be
  * NULL. The survey frees itself. Returns NULL if out of memory. */
-struct rlk_survey *rlk_survey_spawn(const struct rlk_survey *model, struct rlk_cluster *cluster,
+struct rlk_survey *rlk_survey_spawn(const struct rlk_survey *model, struct rlk_core *core,
 				    struct rlk_name *name);
 /* Do not ask these nodes. Call this right after the start. */
 void rlk_survey_skip(struct rlk_survey *survey, uint32_t nodes);
 /* Wait for no other node: done() follows soon. heard() may call this. */
 void rlk_survey_settle(struct rlk_survey *survey);
 /* End all surveys, as closed. */
-void rlk_surveys_close(struct rlk_cluster *cluster);
+void rlk_surveys_close(struct rlk_core *core);
 
 #endif

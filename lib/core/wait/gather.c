@@ -39,13 +39,13 @@
 
 /* ---- Other locks of this client -------------------------------------------------------------- */
 
-#define SLOTS(cluster) (sizeof(cluster)->gathered / sizeof(cluster)->gathered[0])
+#define SLOTS(core) (sizeof(core)->gathered / sizeof(core)->gathered[0])
 
-static uint32_t *count_of(struct rlk_cluster *cluster, struct rlk_part part)
+static uint32_t *count_of(struct rlk_core *core, struct rlk_part part)
 {
-	uint64_t hash = rlk_hash(cluster->names_seed, part.bytes, part.len);
+	uint64_t hash = rlk_hash(core->names_seed, part.bytes, part.len);
 
-	return &cluster->gathered[hash % SLOTS(cluster)];
+	return &core->gathered[hash % SLOTS(core)];
 }
 
 static void count(const struct rlk_lock *lock, uint32_t change)
@@ -53,7 +53,7 @@ static void count(const struct rlk_lock *lock, uint32_t change)
 	struct rlk_part part = {0};
 
 	while (rlk_is_several(lock->name) && rlk_part_next(lock->name, &part)) {
-		*count_of(lock->cluster, part) += change;
+		*count_of(lock->core, part) += change;
 	}
 }
 
@@ -67,16 +67,16 @@ void rlk_gather_end(struct rlk_lock *lock)
 	count(lock, UINT32_MAX);
 }
 
-bool rlk_gather_wants(const struct rlk_cluster *cluster, const struct rlk_name *name)
+bool rlk_gather_wants(const struct rlk_core *core, const struct rlk_name *name)
 {
-	return !rlk_is_several(name) && cluster->gathered[name->hash % SLOTS(cluster)] != 0;
+	return !rlk_is_several(name) && core->gathered[name->hash % SLOTS(core)] != 0;
 }
 
 uint32_t rlk_gather_crowd(const struct rlk_lock *lock)
 {
 	unsigned only = lock->attempt->ticket.only;
 
-	return only != 0 ? *count_of(lock->cluster, rlk_part_at(lock->name, only - 1)) : 0;
+	return only != 0 ? *count_of(lock->core, rlk_part_at(lock->name, only - 1)) : 0;
 }
 
 /* ---- Reservations ---------------------------------------------------------------------------- */
@@ -101,7 +101,7 @@ static uint32_t reserved_anywhere(const struct rlk_lock *lock)
 {
 	uint32_t parts = 0;
 
-	for (unsigned i = 0; i < lock->cluster->node_count; i++) {
+	for (unsigned i = 0; i < lock->core->node_count; i++) {
 		parts |= lock->attempt->claims[i].reserved;
 	}
 	return parts;
@@ -121,9 +121,9 @@ bool rlk_gather_obstructs(const struct rlk_lock *lock)
 static void plan_requeue(struct rlk_lock *lock)
 {
 	struct rlk_gathering *gathering = &lock->acquiring.gathering;
-	uint64_t now_us = rlk_now(lock->cluster), keep_us = rlk_us(lock->attempt->ticket.keep_ms);
+	uint64_t now_us = rlk_now(lock->core), keep_us = rlk_us(lock->attempt->ticket.keep_ms);
 	uint64_t patience_us = gathering->is_patient ? LONG_PATIENCE_US : PATIENCE_US;
-	uint64_t pause_us = REQUEUE_US + 2 * rlk_nodes_rtt_us(lock->cluster), at_us;
+	uint64_t pause_us = REQUEUE_US + 2 * rlk_nodes_rtt_us(lock->core), at_us;
 
 	pause_us = pause_us < keep_us / 2 ? pause_us : keep_us / 2;
 	at_us = rlk_later(now_us, pause_us);
@@ -139,8 +139,8 @@ static void plan_requeue(struct rlk_lock *lock)
 /* The time grows with the wait, so that the lock outlasts a stream of slow readers. */
 static void plan_resume(struct rlk_lock *lock)
 {
-	uint64_t now_us = rlk_now(lock->cluster), for_us = now_us - lock->asked_us;
-	uint64_t most_us = rlk_us(lock->cluster->config.max_ttl_ms);
+	uint64_t now_us = rlk_now(lock->core), for_us = now_us - lock->asked_us;
+	uint64_t most_us = rlk_us(lock->core->config.max_ttl_ms);
 
 	for_us = for_us < most_us ? for_us : most_us;
 	lock->acquiring.gathering.until_us =
@@ -172,10 +172,10 @@ static uint32_t in_the_way(const struct rlk_lock *lock)
 	for (unsigned part = 0; part < lock->name->several; part++) {
 		uint32_t nodes = 0;
 
-		for (unsigned i = 0; i < lock->cluster->node_count; i++) {
+		for (unsigned i = 0; i < lock->core->node_count; i++) {
 			nodes |= (uint32_t)(lock->attempt->claims[i].reserved >> part & 1) << i;
 		}
-		parts |= (uint32_t)!rlk_lists_agree(&lock->cluster->lists, nodes) << part;
+		parts |= (uint32_t)!rlk_lists_agree(&lock->core->lists, nodes) << part;
 	}
 	return parts;
 }
@@ -199,12 +199,12 @@ void rlk_gather_park(struct rlk_lock *lock)
 		gathering->is_patient = gathering->tries == 0 || part >= RLK_PARTS_MAX;
 		gathering->tries++;
 	} else {
-		gathering->is_patient = rlk_random(&lock->cluster->random) >> 63 != 0;
+		gathering->is_patient = rlk_random(&lock->core->random) >> 63 != 0;
 	}
 	gathering->last = (uint8_t)(part % RLK_PARTS_MAX + 1);
 	gathering->is_parked = true;
 	gathering->until_us = 0;
-	rlk_trace(lock->cluster, "giving way: waiting only for resource %u", gathering->last);
+	rlk_trace(lock->core, "giving way: waiting only for resource %u", gathering->last);
 }
 
 uint64_t rlk_gather_parked_until_us(const struct rlk_lock *lock)
@@ -221,5 +221,5 @@ void rlk_gather_resume(struct rlk_lock *lock, bool is_reserved)
 	gathering->is_parked = false;
 	gathering->is_patient &= is_reserved;
 	gathering->until_us = 0;
-	rlk_trace(lock->cluster, "waiting for all resources again");
+	rlk_trace(lock->core, "waiting for all resources again");
 }

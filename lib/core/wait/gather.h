@@ -8,7 +8,7 @@
 void rlk_gather_begin(struct rlk_lock *lock);
 void rlk_gather_end(struct rlk_lock *lock);
 /* Returns true if a lock of this client on several resources may be waiting for this single one. */
-bool rlk_gather_wants(const struct rlk_cluster *cluster, const struct rlk_name *name);
+bool rlk_gather_wants(const struct rlk_core *core, const struct rlk_name *name);
 /* Returns about how many such locks wait for the resource that @lock is parked on, or else 0. */
 uint32_t rlk_gather_crowd(const struct rlk_lock *lock);
 

@@ -64,7 +64,7 @@ static bool is_spent(const struct rlk_lock *lock, uint64_t now_us)
 	const struct rlk_name *name = lock->name;
 	uint32_t ttl_ms = lock->config.ttl_ms;
 
-	return name->turns >= lock->cluster->config.hand_max ||
+	return name->turns >= lock->core->config.hand_max ||
 	       now_us >= rlk_later(name->kept_since_us, rlk_us(ttl_ms));
 }
 
@@ -73,13 +73,13 @@ bool rlk_local_queue_must_yield(const struct rlk_lock *lock)
 	const struct rlk_name *name = lock->name;
 
 	return name->keeper == lock && name->waiting.first != NULL &&
-	       is_spent(name->waiting.first, rlk_now(lock->cluster));
+	       is_spent(name->waiting.first, rlk_now(lock->core));
 }
 
 uint64_t rlk_local_queue_away_until_us(const struct rlk_lock *lock)
 {
 	struct rlk_name *name = lock->name;
-	uint64_t now_us = rlk_now(lock->cluster), share_us, most_us;
+	uint64_t now_us = rlk_now(lock->core), share_us, most_us;
 
 	if (lock->config.shared || !is_spent(lock, now_us)) {
 		return 0;
@@ -89,7 +89,7 @@ uint64_t rlk_local_queue_away_until_us(const struct rlk_lock *lock)
 	if (++name->yields % LONG_YIELD_EVERY != 0 || name->contended) {
 		return 0;
 	}
-	most_us = rlk_us(lock->cluster->config.retry_max_ms);
+	most_us = rlk_us(lock->core->config.retry_max_ms);
 	return rlk_later(now_us, share_us < most_us ? share_us : most_us);
 }
 
@@ -133,7 +133,7 @@ struct rlk_lock *rlk_local_queue_succeed(struct rlk_lock *lock, uint64_t now_us)
 		return NULL;
 	}
 	/* A lock on several resources meets this queue only on the nodes. */
-	if (rlk_gather_wants(lock->cluster, name)) {
+	if (rlk_gather_wants(lock->core, name)) {
 		return NULL;
 	}
 	/* Whoever was given the token could adopt or release the next waiter's lease with it. */

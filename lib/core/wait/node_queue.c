@@ -90,58 +90,56 @@ bool rlk_node_may_notify(const struct rlk_node *node, uint64_t now_us)
 
 void rlk_node_subscribe(struct rlk_node *node)
 {
-	struct rlk_cluster *cluster = node->cluster;
+	struct rlk_core *core = node->core;
 
-	if (cluster->listening && node->state == RLK_UP &&
-	    node->subscription == RLK_NOT_SUBSCRIBED && node->listen_us == RLK_NEVER &&
-	    !node->barred && !cluster->closing) {
+	if (core->listening && node->state == RLK_UP && node->subscription == RLK_NOT_SUBSCRIBED &&
+	    node->listen_us == RLK_NEVER && !node->barred && !core->closing) {
 		node->subscription = RLK_SUBSCRIBING;
-		cluster->ports->listen(cluster->world, node->index);
+		core->ports->listen(core->world, node->index);
 	}
 }
 
-static void subscribe_to_all(struct rlk_cluster *cluster)
+static void subscribe_to_all(struct rlk_core *core)
 {
 	unsigned i;
 
-	if (cluster->listening) {
+	if (core->listening) {
 		return;
 	}
-	cluster->listening = true;
-	for (i = 0; i < cluster->node_count; i++) {
-		rlk_node_subscribe(&cluster->nodes[i]);
+	core->listening = true;
+	for (i = 0; i < core->node_count; i++) {
+		rlk_node_subscribe(&core->nodes[i]);
 	}
 }
 
 void rlk_node_unsubscribed(struct rlk_node *node, bool permanent, const char *why)
 {
-	rlk_trace(node->cluster, "node %u: has no queue for this client: %s", node->index + 1,
+	rlk_trace(node->core, "node %u: has no queue for this client: %s", node->index + 1,
 		  why != NULL ? why : "connection lost");
 	snprintf(node->no_queue_why, sizeof node->no_queue_why, "%s", why != NULL ? why : "");
 	node->subscription = permanent ? RLK_MAY_NOT_SUBSCRIBE : RLK_NOT_SUBSCRIBED;
 	if (!permanent) {
-		node->listen_us =
-			rlk_later(rlk_now(node->cluster),
-				  rlk_retry_pause_us(&node->listen, &node->cluster->random));
+		node->listen_us = rlk_later(rlk_now(node->core),
+					    rlk_retry_pause_us(&node->listen, &node->core->random));
 		rlk_node_wake_by(node, node->listen_us);
 	}
 }
 
-static uint32_t notifiers(const struct rlk_cluster *cluster)
+static uint32_t notifiers(const struct rlk_core *core)
 {
-	uint64_t now_us = rlk_now(cluster);
+	uint64_t now_us = rlk_now(core);
 	uint32_t nodes = 0;
 	unsigned i;
 
-	for (i = 0; i < cluster->node_count; i++) {
-		nodes |= (uint32_t)rlk_node_may_notify(&cluster->nodes[i], now_us) << i;
+	for (i = 0; i < core->node_count; i++) {
+		nodes |= (uint32_t)rlk_node_may_notify(&core->nodes[i], now_us) << i;
 	}
 	return nodes;
 }
 
-static bool quorum_can_notify(const struct rlk_cluster *cluster)
+static bool quorum_can_notify(const struct rlk_core *core)
 {
-	return rlk_lists_agree(&cluster->lists, notifiers(cluster));
+	return rlk_lists_agree(&core->lists, notifiers(core));
 }
 
 /* ---- Joining --------------------------------------------------------------------------------- */
@@ -149,7 +147,7 @@ static bool quorum_can_notify(const struct rlk_cluster *cluster)
 /* A reply may have been read late, so the offset moves only as far as it is proved wrong. */
 void rlk_node_correct_queue_clock(struct rlk_node *node, uint64_t asked_us, uint64_t node_us)
 {
-	uint64_t least_us = node_us - rlk_now(node->cluster), most_us = node_us - asked_us;
+	uint64_t least_us = node_us - rlk_now(node->core), most_us = node_us - asked_us;
 
 	if ((int64_t)(node->queue_ahead_us - least_us) < 0) {
 		node->queue_ahead_us = least_us;
@@ -162,17 +160,17 @@ void rlk_node_correct_queue_clock(struct rlk_node *node, uint64_t asked_us, uint
  * clocks. */
 static uint64_t wait_start_us(const struct rlk_lock *lock)
 {
-	const struct rlk_cluster *cluster = lock->cluster;
-	uint64_t clocks[RLK_NODES_MAX], now_us = rlk_now(cluster);
+	const struct rlk_core *core = lock->core;
+	uint64_t clocks[RLK_NODES_MAX], now_us = rlk_now(core);
 	unsigned i, count = 0;
 
-	for (i = 0; i < cluster->node_count; i++) {
-		if (cluster->nodes[i].tells_time) {
-			clocks[count++] = now_us + cluster->nodes[i].queue_ahead_us;
+	for (i = 0; i < core->node_count; i++) {
+		if (core->nodes[i].tells_time) {
+			clocks[count++] = now_us + core->nodes[i].queue_ahead_us;
 		}
 	}
 	if (count == 0) {
-		return cluster->ports->wall_us(cluster->world) - (now_us - lock->asked_us);
+		return core->ports->wall_us(core->world) - (now_us - lock->asked_us);
 	}
 	return rlk_kth(clocks, count, count / 2 + 1) - (now_us - lock->asked_us);
 }
@@ -182,9 +180,9 @@ static uint64_t wait_start_us(const struct rlk_lock *lock)
  * reply does not prove that, so it has to miss one first. */
 static uint16_t reservation_ms(const struct rlk_lock *lock)
 {
-	uint64_t rtt_us = rlk_nodes_rtt_us(lock->cluster);
+	uint64_t rtt_us = rlk_nodes_rtt_us(lock->core);
 	uint64_t ms = RESERVATION_MIN_MS + 8 * rtt_us / 1000;
-	uint64_t most_ms = (uint64_t)lock->cluster->config.node_timeout_ms * 9 / 10;
+	uint64_t most_ms = (uint64_t)lock->core->config.node_timeout_ms * 9 / 10;
 
 	most_ms = most_ms > 0 ? most_ms : 1;
 	if (lock->acquiring.false_notifications == 0 || CONFIRM_TRIPS * rtt_us < rlk_us(most_ms)) {
@@ -194,15 +192,15 @@ static uint16_t reservation_ms(const struct rlk_lock *lock)
 	return (uint16_t)(ms > lock->config.ttl_ms ? lock->config.ttl_ms : ms);
 }
 
-static uint32_t next_seq(struct rlk_cluster *cluster)
+static uint32_t next_seq(struct rlk_core *core)
 {
-	cluster->tickets = cluster->tickets % SEQ_MAX + 1;
-	return cluster->tickets;
+	core->tickets = core->tickets % SEQ_MAX + 1;
+	return core->tickets;
 }
 
 void rlk_node_queue_skip(struct rlk_lock *lock)
 {
-	lock->attempt->ticket = (struct rlk_ticket){.seq = next_seq(lock->cluster)};
+	lock->attempt->ticket = (struct rlk_ticket){.seq = next_seq(lock->core)};
 }
 
 static void create_ticket(struct rlk_lock *lock)
@@ -213,7 +211,7 @@ static void create_ticket(struct rlk_lock *lock)
 	}
 	lock->attempt->ticket = (struct rlk_ticket){
 		.since_us = lock->acquiring.queued_since_us,
-		.seq = next_seq(lock->cluster),
+		.seq = next_seq(lock->core),
 		.keep_ms = reservation_ms(lock),
 	};
 }
@@ -247,29 +245,29 @@ static void join_all_nodes(struct rlk_lock *lock)
 
 	lock->acquiring.notified = 0;
 	rlk_gather_join(lock);
-	rlk_votes_open(lock, rlk_now(lock->cluster));
+	rlk_votes_open(lock, rlk_now(lock->core));
 	/* By then, each node has either reported the remaining TTL or timed out. */
 	lock->round.until_us =
-		rlk_later(lock->round.start_us, rlk_us(lock->cluster->config.node_timeout_ms));
-	for (i = 0; i < lock->cluster->node_count; i++) {
-		join_node(lock, &lock->cluster->nodes[i], lock->round.start_us);
+		rlk_later(lock->round.start_us, rlk_us(lock->core->config.node_timeout_ms));
+	for (i = 0; i < lock->core->node_count; i++) {
+		join_node(lock, &lock->core->nodes[i], lock->round.start_us);
 	}
 	rlk_lock_wake_at(lock, lock->round.until_us);
 }
 
 bool rlk_node_queue_is_open(const struct rlk_lock *lock)
 {
-	struct rlk_cluster *cluster = lock->cluster;
+	struct rlk_core *core = lock->core;
 
 	/* These locks poll instead. With a token that the program has chosen, a notification could
 	 * be meant for an earlier attempt. And a lock that needs more than a majority would be
 	 * notified again and again. */
-	if (lock->acquiring.deadline_us == 0 || cluster->config.in_pauses ||
+	if (lock->acquiring.deadline_us == 0 || core->config.in_pauses ||
 	    lock->config.token_len > 0 || lock->is_hindered) {
 		return false;
 	}
-	subscribe_to_all(cluster);
-	return quorum_can_notify(cluster);
+	subscribe_to_all(core);
+	return quorum_can_notify(core);
 }
 
 void rlk_node_queue_join(struct rlk_lock *lock)
@@ -283,7 +281,7 @@ void rlk_node_queue_join(struct rlk_lock *lock)
 /* Too few nodes have a usable queue, so leave all queues and poll with backoff. */
 static struct rlk_step leave_queues(const struct rlk_lock *lock)
 {
-	rlk_trace(lock->cluster, "too few nodes have a queue: polling");
+	rlk_trace(lock->core, "too few nodes have a queue: polling");
 	return rlk_step(RLK_BACK_OFF, 0);
 }
 
@@ -291,12 +289,12 @@ static struct rlk_step leave_queues(const struct rlk_lock *lock)
  * without a notification. */
 static uint32_t unjoined_voters(const struct rlk_lock *lock)
 {
-	uint64_t now_us = rlk_now(lock->cluster);
+	uint64_t now_us = rlk_now(lock->core);
 	uint32_t nodes = 0;
 	unsigned i;
 
-	for (i = 0; i < lock->cluster->node_count; i++) {
-		const struct rlk_node *node = &lock->cluster->nodes[i];
+	for (i = 0; i < lock->core->node_count; i++) {
+		const struct rlk_node *node = &lock->core->nodes[i];
 		bool joined = rlk_node_may_notify(node, now_us) && !lock->votes[i].too_busy;
 
 		nodes |= (uint32_t)(!joined && rlk_node_may_vote(node, now_us)) << i;
@@ -318,13 +316,13 @@ static uint32_t find_leased(const struct rlk_lock *lock, uint64_t now_us, uint64
 	uint32_t nodes = 0;
 	unsigned i;
 
-	for (i = 0; i < lock->cluster->node_count; i++) {
+	for (i = 0; i < lock->core->node_count; i++) {
 		const struct rlk_vote_note *note = &lock->votes[i];
 		uint64_t end_us =
 			rlk_later(lock->round.start_us, rlk_us((uint64_t)note->remaining_ms));
 
 		if (shows_lease(lock, i) && !note->outdated && end_us > now_us &&
-		    rlk_node_may_notify(&lock->cluster->nodes[i], now_us)) {
+		    rlk_node_may_notify(&lock->core->nodes[i], now_us)) {
 			nodes |= UINT32_C(1) << i;
 			*until_us = end_us < *until_us ? end_us : *until_us;
 		}
@@ -337,12 +335,12 @@ static uint32_t find_leased(const struct rlk_lock *lock, uint64_t now_us, uint64
  * joined count, because a key that disappears later indicates a release. */
 static bool holder_needs_others(const struct rlk_lock *lock, uint32_t leased, uint64_t now_us)
 {
-	const struct rlk_lists *lists = &lock->cluster->lists;
-	uint32_t others = rlk_nodes_voters(lock->cluster, now_us) & ~leased;
+	const struct rlk_lists *lists = &lock->core->lists;
+	uint32_t others = rlk_nodes_voters(lock->core, now_us) & ~leased;
 	bool lacks_nodes = !rlk_lists_agree(lists, leased);
 	unsigned i;
 
-	for (i = 0; i < lock->cluster->node_count; i++) {
+	for (i = 0; i < lock->core->node_count; i++) {
 		lacks_nodes |= (others >> i & 1) != 0 && lock->votes[i].vote != REDLOCK_VOTE_NONE &&
 			       !shows_lease(lock, i);
 	}
@@ -359,10 +357,10 @@ static bool yield_to_holder(struct rlk_lock *lock, uint32_t leased, uint64_t now
 		return false;
 	}
 	/* On these nodes, the release may come without a notification. */
-	for (i = 0; i < lock->cluster->node_count; i++) {
+	for (i = 0; i < lock->core->node_count; i++) {
 		if ((leased >> i & 1) != 0 &&
 		    (lock->votes[i].foreign || lock->votes[i].rank >= RELEASE_REACH)) {
-			join_node(lock, &lock->cluster->nodes[i], now_us);
+			join_node(lock, &lock->core->nodes[i], now_us);
 		}
 	}
 	return true;
@@ -372,7 +370,7 @@ static bool has_open_joins(const struct rlk_lock *lock)
 {
 	bool is_open = false;
 
-	for (unsigned i = 0; i < lock->cluster->node_count; i++) {
+	for (unsigned i = 0; i < lock->core->node_count; i++) {
 		is_open |= lock->votes[i].vote == REDLOCK_VOTE_NONE &&
 			   lock->attempt->claims[i].unanswered != 0;
 	}
@@ -384,9 +382,9 @@ static bool has_open_joins(const struct rlk_lock *lock)
  * slow loop again and again. */
 static bool awaits_joins(struct rlk_lock *lock, uint64_t now_us)
 {
-	struct rlk_cluster *cluster = lock->cluster;
+	struct rlk_core *core = lock->core;
 	uint64_t until_us =
-		rlk_later(cluster->timers.excused_us, rlk_us(cluster->config.node_timeout_ms));
+		rlk_later(core->timers.excused_us, rlk_us(core->config.node_timeout_ms));
 
 	if (!has_open_joins(lock)) {
 		return false;
@@ -396,7 +394,7 @@ static bool awaits_joins(struct rlk_lock *lock, uint64_t now_us)
 		rlk_lock_wake_at(lock, rlk_later(now_us, RECHECK_US));
 		return true;
 	}
-	if (cluster->timers.excused_us <= lock->round.start_us ||
+	if (core->timers.excused_us <= lock->round.start_us ||
 	    lock->alarm.at_us != lock->round.until_us || until_us <= now_us) {
 		return false;
 	}
@@ -417,21 +415,21 @@ static struct rlk_step resume(struct rlk_lock *lock, bool is_reserved)
 static struct rlk_step take_turn(struct rlk_lock *lock)
 {
 	bool resumes = lock->acquiring.gathering.is_parked &&
-		       rlk_lists_agree(&lock->cluster->lists, lock->acquiring.notified);
+		       rlk_lists_agree(&lock->core->lists, lock->acquiring.notified);
 
 	return resumes ? resume(lock, true) : rlk_step(RLK_CONFIRM, 0);
 }
 
 struct rlk_step rlk_node_queue_rejoin(struct rlk_lock *lock)
 {
-	uint64_t now_us = rlk_now(lock->cluster), until_us = rlk_later(now_us, UNKNOWN_TTL_US);
+	uint64_t now_us = rlk_now(lock->core), until_us = rlk_later(now_us, UNKNOWN_TTL_US);
 	uint32_t notified = lock->acquiring.notified, leased = find_leased(lock, now_us, &until_us);
 
-	if (!quorum_can_notify(lock->cluster)) {
+	if (!quorum_can_notify(lock->core)) {
 		return leave_queues(lock);
 	}
 	if (notified != 0 &&
-	    rlk_lists_agree(&lock->cluster->lists, notified | unjoined_voters(lock))) {
+	    rlk_lists_agree(&lock->core->lists, notified | unjoined_voters(lock))) {
 		return take_turn(lock);
 	}
 	if (awaits_joins(lock, now_us)) {
@@ -474,7 +472,7 @@ static void rejoin_waiting_locks(struct rlk_node *node, uint64_t now_us)
 {
 	struct rlk_lock *lock;
 
-	for (lock = node->cluster->locks; lock != NULL; lock = lock->next) {
+	for (lock = node->core->locks; lock != NULL; lock = lock->next) {
 		if (lock->state != RLK_WAITING) {
 			continue;
 		}
@@ -495,7 +493,7 @@ void rlk_node_join_again(struct rlk_node *node, uint64_t now_us)
 		node->joins_when_trusted |= node->suspect;
 		return;
 	}
-	for (lock = node->cluster->locks; lock != NULL; lock = lock->next) {
+	for (lock = node->core->locks; lock != NULL; lock = lock->next) {
 		if (lock->state == RLK_WAITING && lock->votes[node->index].too_busy &&
 		    !lock->acquiring.throttled) {
 			catch_up(lock, node, now_us);
@@ -511,7 +509,7 @@ void rlk_node_subscribed(struct rlk_node *node)
 	/* A suspect node is not asked: the locks join once it answers again. */
 	node->joins_when_trusted = node->suspect;
 	/* Any notifications that the node sent before now were lost. */
-	rejoin_waiting_locks(node, rlk_now(node->cluster));
+	rejoin_waiting_locks(node, rlk_now(node->core));
 }
 
 /* ---- In the queue ---------------------------------------------------------------------------- */
@@ -525,7 +523,7 @@ static unsigned rank_of(const struct rlk_lock *lock, bool *foreign)
 	unsigned i, known = 0;
 	uint32_t silent = 0;
 
-	for (i = 0; i < lock->cluster->node_count; i++) {
+	for (i = 0; i < lock->core->node_count; i++) {
 		if (lock->votes[i].vote != REDLOCK_VOTE_HELD) {
 			continue;
 		}
@@ -534,7 +532,7 @@ static unsigned rank_of(const struct rlk_lock *lock, bool *foreign)
 	}
 	*foreign = 2 * rlk_count(silent) > known ||
 		   (silent != 0 &&
-		    !rlk_lists_agree(&lock->round.lists, notifiers(lock->cluster) & ~silent));
+		    !rlk_lists_agree(&lock->round.lists, notifiers(lock->core) & ~silent));
 	return known == 0 ? 0 : (unsigned)rlk_kth(ranks, known, (known + 1) / 2);
 }
 
@@ -549,7 +547,7 @@ unsigned rlk_node_queue_rank(const struct rlk_lock *lock)
  * the rate of joins, so it counts from the last one. */
 static uint64_t recheck_time_us(const struct rlk_lock *lock)
 {
-	uint64_t soonest_us = rlk_later(rlk_now(lock->cluster), RECHECK_US);
+	uint64_t soonest_us = rlk_later(rlk_now(lock->core), RECHECK_US);
 	uint64_t at_us = rlk_later(lock->round.start_us,
 				   (uint64_t)RECHECK_US << lock->acquiring.false_notifications);
 
@@ -561,7 +559,7 @@ static uint64_t recheck_time_us(const struct rlk_lock *lock)
  * since those ahead may have given up or died, but less often. */
 static uint64_t poll_interval_us(const struct rlk_lock *lock, unsigned rank, bool foreign)
 {
-	uint64_t first_us = rlk_us(lock->cluster->config.retry_max_ms), max_us = BEHIND_MAX_US;
+	uint64_t first_us = rlk_us(lock->core->config.retry_max_ms), max_us = BEHIND_MAX_US;
 
 	if (!foreign && rank < RELEASE_REACH) {
 		return RLK_NEVER;
@@ -572,7 +570,7 @@ static uint64_t poll_interval_us(const struct rlk_lock *lock, unsigned rank, boo
 	} else { /* Any join removes dead tickets, so this client's waiters share that work. */
 		max_us *= 1 + rlk_gather_crowd(lock) / RELEASE_REACH;
 	}
-	return max_us / 2 + rlk_random(&lock->cluster->random) % (max_us / 2 + 1);
+	return max_us / 2 + rlk_random(&lock->core->random) % (max_us / 2 + 1);
 }
 
 /* The steps get smaller, so that each position has a time of its own below the maximum. */
@@ -588,7 +586,7 @@ static uint64_t time_until_free_us(const struct rlk_lock *lock)
 	uint64_t remaining_us[RLK_NODES_MAX];
 	unsigned i;
 
-	for (i = 0; i < lock->cluster->node_count; i++) {
+	for (i = 0; i < lock->core->node_count; i++) {
 		const struct rlk_vote_note *note = &lock->votes[i];
 
 		remaining_us[i] = note->vote == REDLOCK_VOTE_HELD && note->remaining_ms > 0
@@ -603,8 +601,8 @@ static uint64_t time_until_free_us(const struct rlk_lock *lock)
  * because the record of a job can last a day, and its deletion notifies nobody. */
 static void schedule_rejoin(struct rlk_lock *lock)
 {
-	uint64_t now_us = rlk_now(lock->cluster), free_us = time_until_free_us(lock);
-	uint64_t most_us = rlk_us(lock->cluster->config.max_ttl_ms), poll_us, at_us;
+	uint64_t now_us = rlk_now(lock->core), free_us = time_until_free_us(lock);
+	uint64_t most_us = rlk_us(lock->core->config.max_ttl_ms), poll_us, at_us;
 	uint64_t parked_us = rlk_gather_parked_until_us(lock);
 	bool foreign, rechecks;
 	unsigned rank;
@@ -633,7 +631,7 @@ static void schedule_rejoin(struct rlk_lock *lock)
  * us, and otherwise schedule a recheck. */
 static struct rlk_step confirm_or_recheck(struct rlk_lock *lock)
 {
-	uint64_t now_us = rlk_now(lock->cluster), at_us = RLK_NEVER;
+	uint64_t now_us = rlk_now(lock->core), at_us = RLK_NEVER;
 
 	if ((lock->acquiring.false_notifications == 0 && !lock->acquiring.gathering.is_parked &&
 	     !holder_needs_others(lock, find_leased(lock, now_us, &at_us), now_us)) ||
@@ -665,12 +663,12 @@ static struct rlk_step on_join_error(struct rlk_lock *lock, unsigned node,
 				     const struct rlk_request *request,
 				     const struct rlk_answer *answer)
 {
-	struct rlk_node *at = &lock->cluster->nodes[node];
+	struct rlk_node *at = &lock->core->nodes[node];
 
-	at->no_queue_until_us = rlk_later(rlk_now(lock->cluster), QUEUE_ERROR_RETRY_US);
+	at->no_queue_until_us = rlk_later(rlk_now(lock->core), QUEUE_ERROR_RETRY_US);
 	snprintf(at->no_queue_why, RLK_NODE_ERROR_MAX, "%.*s", (int)answer->text_len, answer->text);
 	rlk_votes_note_failure(lock, node, RLK_ERROR, request);
-	return quorum_can_notify(lock->cluster) ? rlk_step(RLK_STAY, 0) : leave_queues(lock);
+	return quorum_can_notify(lock->core) ? rlk_step(RLK_STAY, 0) : leave_queues(lock);
 }
 
 struct rlk_step rlk_node_queue_heard(struct rlk_lock *lock, unsigned node,
@@ -723,7 +721,7 @@ void rlk_node_queue_confirm(struct rlk_lock *lock)
 	lock->acquiring.notified = lock->acquiring.may_notify = 0;
 	/* The grace period, in which the holder's release should reach all nodes. */
 	lock->acquiring.confirm_until_us =
-		rlk_later(rlk_now(lock->cluster), rlk_nodes_patience_us(lock->cluster));
+		rlk_later(rlk_now(lock->core), rlk_nodes_patience_us(lock->core));
 }
 
 bool rlk_node_queue_may_notify_yet(struct rlk_lock *lock, unsigned node)
@@ -736,7 +734,7 @@ bool rlk_node_queue_may_notify_yet(struct rlk_lock *lock, unsigned node)
 	if ((lock->acquiring.notified & bit) != 0) {
 		/* The notification overtook the refusal. */
 		lock->acquiring.notified &= ~bit;
-		rlk_votes_ask(lock, bit, RLK_OP_ACQUIRE, rlk_now(lock->cluster));
+		rlk_votes_ask(lock, bit, RLK_OP_ACQUIRE, rlk_now(lock->core));
 	} else {
 		lock->acquiring.may_notify |= bit;
 	}
@@ -748,7 +746,7 @@ void rlk_node_queue_patience_over(struct rlk_lock *lock)
 	unsigned i;
 
 	lock->acquiring.confirm_until_us = 0;
-	for (i = 0; i < lock->cluster->node_count; i++) {
+	for (i = 0; i < lock->core->node_count; i++) {
 		if ((lock->acquiring.may_notify >> i & 1) != 0) {
 			rlk_votes_note(lock, i, RLK_VOTE_NO, REDLOCK_VOTE_HELD, NULL);
 		}
@@ -758,13 +756,13 @@ void rlk_node_queue_patience_over(struct rlk_lock *lock)
 
 /* ---- Notifications --------------------------------------------------------------------------- */
 
-struct rlk_lock *rlk_node_queue_find(struct rlk_cluster *cluster,
+struct rlk_lock *rlk_node_queue_find(struct rlk_core *core,
 				     const struct rlk_notification *notification)
 {
 	struct rlk_name *name = NULL;
 	struct rlk_lock *lock;
 
-	while ((name = rlk_name_next(cluster, notification->name, name)) != NULL) {
+	while ((name = rlk_name_next(core, notification->name, name)) != NULL) {
 		lock = name->keeper;
 		if (lock != NULL && lock->attempt != NULL && notification->seq != 0 &&
 		    lock->attempt->ticket.seq == notification->seq &&
@@ -788,7 +786,7 @@ static struct rlk_step on_reservation(struct rlk_lock *lock, unsigned node, unsi
 		if ((lock->acquiring.may_notify & bit) != 0 &&
 		    lock->acquiring.confirm_until_us != 0) {
 			lock->acquiring.may_notify &= ~bit;
-			rlk_votes_ask(lock, bit, RLK_OP_ACQUIRE, rlk_now(lock->cluster));
+			rlk_votes_ask(lock, bit, RLK_OP_ACQUIRE, rlk_now(lock->core));
 		} else {
 			lock->acquiring.notified |= bit;
 		}
@@ -798,7 +796,7 @@ static struct rlk_step on_reservation(struct rlk_lock *lock, unsigned node, unsi
 		/* The vote is not needed any more, but one more node keeps other clients out. */
 		if (lock->attempt->claims[node].state != RLK_CLAIM_SET) {
 			rlk_attempt_ask(lock->attempt, node, RLK_OP_ACQUIRE, 0,
-					rlk_now(lock->cluster));
+					rlk_now(lock->core));
 		}
 		break;
 	default:
@@ -820,7 +818,7 @@ struct rlk_step rlk_node_queue_notified(struct rlk_lock *lock, unsigned node,
 		/* Limit the rate of joins, in case a node sends a flood of notifications. */
 		earliest_us =
 			rlk_later(lock->round.start_us, rlk_us(lock->attempt->ticket.keep_ms));
-		at_us = rlk_later(rlk_now(lock->cluster), rlk_us(notification->in_ms));
+		at_us = rlk_later(rlk_now(lock->core), rlk_us(notification->in_ms));
 		at_us = at_us > earliest_us ? at_us : earliest_us;
 		if (at_us < lock->alarm.at_us) {
 			rlk_lock_wake_at(lock, at_us);

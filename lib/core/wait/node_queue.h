@@ -2,7 +2,7 @@
 #ifndef RLK_NODE_QUEUE_H
 #define RLK_NODE_QUEUE_H
 
-#include "../cluster.h"
+#include "../core.h"
 
 /* In a ticket, the index of one of several resources is stored above this bit of the number. */
 #define RLK_TICKET_PART_AT 28
@@ -16,7 +16,7 @@ struct rlk_notification {
 };
 
 /* The driver calls this for each notification. */
-void rlk_node_notified(struct rlk_cluster *cluster, unsigned node,
+void rlk_node_notified(struct rlk_core *core, unsigned node,
 		       const struct rlk_notification *notification);
 /* Call when the node has confirmed the subscription. */
 void rlk_node_subscribed(struct rlk_node *node);

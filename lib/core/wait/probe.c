@@ -23,22 +23,22 @@
  * connected, because a refusal from the probe node would then report an outage as "held". */
 static uint32_t find_prompt(const struct rlk_lock *lock, uint64_t now_us)
 {
-	const struct rlk_cluster *cluster = lock->cluster;
-	uint32_t voters = rlk_nodes_voters(cluster, now_us) & rlk_lists_nodes(&cluster->lists),
+	const struct rlk_core *core = lock->core;
+	uint32_t voters = rlk_nodes_voters(core, now_us) & rlk_lists_nodes(&core->lists),
 		 prompt = 0;
 	unsigned i;
 
-	for (i = 0; i < cluster->node_count; i++) {
+	for (i = 0; i < core->node_count; i++) {
 		uint32_t bit = voters & UINT32_C(1) << i;
 
 		if (bit != 0 &&
-		    (cluster->nodes[i].state != RLK_UP || rlk_reuse_excludes(lock->attempt, i))) {
+		    (core->nodes[i].state != RLK_UP || rlk_reuse_excludes(lock->attempt, i))) {
 			voters &= ~bit;
-		} else if (now_us < rlk_nodes_prompt_until_us(cluster, bit)) {
+		} else if (now_us < rlk_nodes_prompt_until_us(core, bit)) {
 			prompt |= bit;
 		}
 	}
-	return rlk_lists_agree(&cluster->lists, voters) ? prompt : 0;
+	return rlk_lists_agree(&core->lists, voters) ? prompt : 0;
 }
 
 void rlk_probe_choose(struct rlk_lock *lock)
@@ -68,16 +68,16 @@ bool rlk_probe_waits(struct rlk_lock *lock)
 {
 	const struct rlk_round *round = &lock->round;
 	uint32_t unasked = lock->acquiring.unasked;
-	uint64_t now_us = rlk_now(lock->cluster), at_us = 0;
+	uint64_t now_us = rlk_now(lock->core), at_us = 0;
 	/* With a short lease, the other nodes need most of the round. */
 	uint64_t latest_us = round->start_us + rlk_until(round->until_us, round->start_us) / 4;
 
 	if (lock->acquiring.probes != 0) {
-		at_us = rlk_nodes_prompt_until_us(lock->cluster,
+		at_us = rlk_nodes_prompt_until_us(lock->core,
 						  rlk_round_open_votes(round) & ~unasked);
 	} else if (round->verdict == RLK_VOTING && rlk_retries_is_patient(lock) &&
 		   !rlk_round_is_enough(round, round->yes | unasked)) {
-		at_us = rlk_later(now_us, rlk_nodes_patience_us(lock->cluster));
+		at_us = rlk_later(now_us, rlk_nodes_patience_us(lock->core));
 	}
 	at_us = at_us < latest_us ? at_us : latest_us;
 	/* Timers run with an older reading of the clock, by which the round may not have timed out

@@ -28,7 +28,7 @@
  * node that has failed gets another chance only if the cause is gone. */
 static bool might_grant(const struct rlk_lock *lock, unsigned i, int status, uint64_t now_us)
 {
-	const struct rlk_node *node = &lock->cluster->nodes[i];
+	const struct rlk_node *node = &lock->core->nodes[i];
 	const struct rlk_vote_note *note = &lock->votes[i];
 	bool is_supplied = lock->config.token_len > 0;
 
@@ -78,7 +78,7 @@ static bool repeat_hindered(struct rlk_lock *lock, int status, uint64_t now_us)
 	bool repeats = status == REDLOCK_EHELD
 			       ? may_be_split(lock, false, now_us)
 			       : acquiring->mismatches < SPLITS_MAX ||
-					 rlk_neighbors_may_yield(lock->cluster, now_us);
+					 rlk_neighbors_may_yield(lock->core, now_us);
 
 	if (!repeats) {
 		acquiring->repeats = 0;
@@ -102,10 +102,10 @@ bool rlk_retries_repeat(struct rlk_lock *lock, int status, bool will_queue, uint
 		return repeat_hindered(lock, status, now_us);
 	}
 	if (status == REDLOCK_ENOQUORUM) {
-		rlk_reconnect_search(lock->cluster, lock->asked_us);
+		rlk_reconnect_search(lock->core, lock->asked_us);
 	}
-	needed = rlk_early_needed(lock->cluster, now_us);
-	for (i = 0; i < lock->cluster->node_count; i++) {
+	needed = rlk_early_needed(lock->core, now_us);
+	for (i = 0; i < lock->core->node_count; i++) {
 		candidates |= (uint32_t)might_grant(lock, i, status, now_us) << i;
 	}
 	/* If the round failed with an outage, nodes that refused still count, because a quorum of
@@ -118,9 +118,9 @@ bool rlk_retries_repeat(struct rlk_lock *lock, int status, bool will_queue, uint
 		acquiring->repeats = 0;
 		return false;
 	}
-	for (i = 0; i < lock->cluster->node_count; i++) {
-		if ((candidates >> i & 1) != 0 && lock->cluster->nodes[i].suspect) {
-			rlk_node_replace_connection(&lock->cluster->nodes[i], now_us);
+	for (i = 0; i < lock->core->node_count; i++) {
+		if ((candidates >> i & 1) != 0 && lock->core->nodes[i].suspect) {
+			rlk_node_replace_connection(&lock->core->nodes[i], now_us);
 		}
 	}
 	acquiring->repeats++;
@@ -130,7 +130,7 @@ bool rlk_retries_repeat(struct rlk_lock *lock, int status, bool will_queue, uint
 
 uint64_t rlk_retries_pause_us(struct rlk_lock *lock, int status)
 {
-	uint64_t max_us = 2 * rlk_nodes_patience_us(lock->cluster);
+	uint64_t max_us = 2 * rlk_nodes_patience_us(lock->core);
 	unsigned count =
 		status == REDLOCK_EMISMATCH ? lock->acquiring.mismatches : lock->acquiring.repeats;
 	uint64_t limit_us = max_us >> (RLK_REPEATS_MAX - count);
@@ -138,7 +138,7 @@ uint64_t rlk_retries_pause_us(struct rlk_lock *lock, int status)
 	if (lock->acquiring.repeats == 1 && status == REDLOCK_EHELD) {
 		return 0;
 	}
-	return rlk_pause_us(limit_us, limit_us, 0, &lock->cluster->random);
+	return rlk_pause_us(limit_us, limit_us, 0, &lock->core->random);
 }
 
 /* ---- Ties ------------------------------------------------------------------------------------ */
@@ -148,7 +148,7 @@ bool rlk_retries_is_patient(const struct rlk_lock *lock)
 	uint32_t freed = lock->round.yes;
 	unsigned i;
 
-	for (i = 0; i < lock->cluster->node_count; i++) {
+	for (i = 0; i < lock->core->node_count; i++) {
 		freed |= (uint32_t)(lock->votes[i].fence != RLK_FENCE_FINE) << i;
 	}
 	return lock->acquiring.repeats == RLK_REPEATS_MAX && (lock->acquiring.refused & freed) == 0;
@@ -164,12 +164,12 @@ bool rlk_retries_break_tie(struct rlk_lock *lock)
 		return false;
 	}
 	if (rlk_retries_is_patient(lock)) {
-		rlk_lock_wake_at(lock, rlk_later(rlk_now(lock->cluster),
-						 rlk_nodes_patience_us(lock->cluster)));
+		rlk_lock_wake_at(lock,
+				 rlk_later(rlk_now(lock->core), rlk_nodes_patience_us(lock->core)));
 		return false;
 	}
-	until_us = rlk_nodes_prompt_until_us(lock->cluster, rlk_round_open_votes(round));
-	if (rlk_now(lock->cluster) >= until_us) {
+	until_us = rlk_nodes_prompt_until_us(lock->core, rlk_round_open_votes(round));
+	if (rlk_now(lock->core) >= until_us) {
 		return true;
 	}
 	rlk_lock_wake_at(lock, until_us);
@@ -191,7 +191,7 @@ void rlk_retries_watch(struct rlk_lock *lock, uint64_t now_us)
 	if (!rlk_retries_is_patient(lock)) {
 		return;
 	}
-	for (i = 0; i < lock->cluster->node_count; i++) {
+	for (i = 0; i < lock->core->node_count; i++) {
 		/* After anything but a clean refusal, the key may be set, and must stay claimed. */
 		if (attempt->claims[i].state != RLK_CLAIM_NONE ||
 		    attempt->claims[i].unanswered != 0) {
@@ -221,12 +221,12 @@ void rlk_retries_watched(struct rlk_lock *lock, unsigned node, const struct rlk_
 
 bool rlk_retries_await_releases(struct rlk_lock *lock, uint64_t now_us)
 {
-	const struct rlk_cluster *cluster = lock->cluster;
+	const struct rlk_core *core = lock->core;
 	uint32_t behind = 0;
 	unsigned i;
 
-	for (i = 0; lock->config.token_len > 0 && i < cluster->node_count; i++) {
-		const struct rlk_node *node = &cluster->nodes[i];
+	for (i = 0; lock->config.token_len > 0 && i < core->node_count; i++) {
+		const struct rlk_node *node = &core->nodes[i];
 
 		behind |= (uint32_t)(!node->suspect && node->first != NULL &&
 				     node->first->asked_us <= lock->decided_us)
@@ -235,8 +235,8 @@ bool rlk_retries_await_releases(struct rlk_lock *lock, uint64_t now_us)
 	/* A node does not count as slow because the client has not been listening. On a slow loop,
 	 * this alarm may be the first of its turn, so a delay during the last round counts too. */
 	if (behind == 0 || (lock->acquiring.repeats < RLK_REPEATS_MAX &&
-			    cluster->timers.excused_us <= lock->round.start_us &&
-			    now_us >= rlk_nodes_prompt_until_us(cluster, behind))) {
+			    core->timers.excused_us <= lock->round.start_us &&
+			    now_us >= rlk_nodes_prompt_until_us(core, behind))) {
 		return false;
 	}
 	rlk_lock_wake_at(lock, rlk_later(now_us, RELEASE_CHECK_US));
@@ -251,8 +251,8 @@ bool rlk_retries_came_too_soon(const struct rlk_lock *lock)
 	if (lock->config.token_len == 0 || lock->acquiring.last_status != REDLOCK_EHELD) {
 		return false;
 	}
-	healthy = rlk_nodes_voters(lock->cluster, rlk_now(lock->cluster));
-	for (i = 0; i < lock->cluster->node_count; i++) {
+	healthy = rlk_nodes_voters(lock->core, rlk_now(lock->core));
+	for (i = 0; i < lock->core->node_count; i++) {
 		healthy &= ~((uint32_t)lock->votes[i].failed << i);
 		unasked |= (uint32_t)(lock->votes[i].vote == REDLOCK_VOTE_ERROR) << i;
 	}
@@ -284,7 +284,7 @@ static void heard_remaining(void *owner, unsigned node, const struct rlk_request
 	}
 	rlk_votes_note_expiry(lock, node, answer);
 	free_us = rlk_votes_free_again_us(lock);
-	now_us = rlk_now(lock->cluster);
+	now_us = rlk_now(lock->core);
 	if (free_us != RLK_NEVER && rlk_later(now_us, free_us) < lock->alarm.at_us) {
 		rlk_lock_wake_at(lock, rlk_later(now_us, free_us));
 	}
@@ -299,14 +299,14 @@ static void ask_remaining(struct rlk_lock *lock)
 		return;
 	}
 	lock->acquiring.query =
-		rlk_attempt_new(lock->cluster, lock->name, lock->config.ttl_ms, NULL, 0);
+		rlk_attempt_new(lock->core, lock->name, lock->config.ttl_ms, NULL, 0);
 	if (lock->acquiring.query == NULL) {
 		return; /* Keep the pause that the backoff has chosen. */
 	}
 	lock->acquiring.query->owner = lock;
 	lock->acquiring.query->heard = heard_remaining;
-	now_us = rlk_now(lock->cluster);
-	for (i = 0; i < lock->cluster->node_count; i++) {
+	now_us = rlk_now(lock->core);
+	for (i = 0; i < lock->core->node_count; i++) {
 		/* Do not ask a node that refused only the fencing token: the answer would replace
 		 * that reason in the report. */
 		if (lock->votes[i].vote == REDLOCK_VOTE_HELD) {
@@ -319,13 +319,13 @@ static void ask_remaining(struct rlk_lock *lock)
  * refuse each other forever. Half of their pauses therefore last for another turn. */
 bool rlk_retries_pause_again(struct rlk_lock *lock, uint64_t now_us)
 {
-	struct rlk_cluster *cluster = lock->cluster;
+	struct rlk_core *core = lock->core;
 
-	if (cluster->timers.excused_us <= lock->round.start_us || lock->round.yes == 0 ||
-	    lock->acquiring.repeats != 0 || rlk_random(&cluster->random) >> 63 == 0) {
+	if (core->timers.excused_us <= lock->round.start_us || lock->round.yes == 0 ||
+	    lock->acquiring.repeats != 0 || rlk_random(&core->random) >> 63 == 0) {
 		return false;
 	}
-	rlk_lock_wake_at(lock, rlk_later(now_us, rlk_us(cluster->config.retry_min_ms)));
+	rlk_lock_wake_at(lock, rlk_later(now_us, rlk_us(core->config.retry_min_ms)));
 	return true;
 }
 

@@ -32,90 +32,90 @@
 
 bool rlk_throttle_is_busy(const struct rlk_node *node)
 {
-	return node->in_flight >= node->pace || node->in_flight >= node->cluster->config.pace;
+	return node->in_flight >= node->pace || node->in_flight >= node->core->config.pace;
 }
 
 /* A suspect node does not count as busy, because it is not asked. */
-bool rlk_throttle_is_full(const struct rlk_cluster *cluster)
+bool rlk_throttle_is_full(const struct rlk_core *core)
 {
 	struct rlk_lists needed;
 	uint64_t now_us;
 	uint32_t busy = 0;
 	unsigned i;
 
-	for (i = 0; i < cluster->node_count; i++) {
-		if (rlk_throttle_is_busy(&cluster->nodes[i]) && !cluster->nodes[i].suspect) {
+	for (i = 0; i < core->node_count; i++) {
+		if (rlk_throttle_is_busy(&core->nodes[i]) && !core->nodes[i].suspect) {
 			busy |= UINT32_C(1) << i;
 		}
 	}
 	if (busy == 0) {
 		return false;
 	}
-	now_us = rlk_now(cluster);
-	needed = rlk_early_needed(cluster, now_us);
-	return !rlk_lists_agree(&needed, rlk_nodes_voters(cluster, now_us) & ~busy);
+	now_us = rlk_now(core);
+	needed = rlk_early_needed(core, now_us);
+	return !rlk_lists_agree(&needed, rlk_nodes_voters(core, now_us) & ~busy);
 }
 
 /* Returns true if the throttle is full, and a busy node has not regained its pace. */
-static bool is_slowed(const struct rlk_cluster *cluster)
+static bool is_slowed(const struct rlk_core *core)
 {
 	unsigned i;
 
-	for (i = 0; i < cluster->node_count; i++) {
-		const struct rlk_node *node = &cluster->nodes[i];
+	for (i = 0; i < core->node_count; i++) {
+		const struct rlk_node *node = &core->nodes[i];
 
-		if (node->pace < cluster->config.pace && rlk_throttle_is_busy(node) &&
+		if (node->pace < core->config.pace && rlk_throttle_is_busy(node) &&
 		    !node->suspect) {
-			return rlk_throttle_is_full(cluster);
+			return rlk_throttle_is_full(core);
 		}
 	}
 	return false;
 }
 
-bool rlk_throttle_lets_pass(struct rlk_cluster *cluster, uint64_t now_us)
+bool rlk_throttle_lets_pass(struct rlk_core *core, uint64_t now_us)
 {
-	if (now_us < cluster->passed_us + SLOW_INTERVAL_US && is_slowed(cluster)) {
+	if (now_us < core->passed_us + SLOW_INTERVAL_US && is_slowed(core)) {
 		return false;
 	}
-	cluster->passed_us = now_us;
+	core->passed_us = now_us;
 	return true;
 }
 
 void rlk_throttle_leave(struct rlk_lock *lock)
 {
-	struct rlk_cluster *cluster = lock->cluster;
+	struct rlk_core *core = lock->core;
 
 	if (!lock->acquiring.throttled) {
 		return;
 	}
 	lock->acquiring.throttled = false;
-	rlk_queue_remove(&cluster->throttled, lock);
-	if (cluster->throttled.first == NULL) {
-		rlk_timer_stop(&cluster->timers, &cluster->throttle_alarm);
+	rlk_queue_remove(&core->throttled, lock);
+	if (core->throttled.first == NULL) {
+		rlk_timer_stop(&core->timers, &core->throttle_alarm);
 	}
 }
 
-void rlk_throttle_rearm(struct rlk_cluster *cluster, uint64_t now_us)
+void rlk_throttle_rearm(struct rlk_core *core, uint64_t now_us)
 {
-	if (cluster->throttled.first != NULL && !cluster->throttle_alarm.armed) {
-		rlk_timer_set(&cluster->timers, &cluster->throttle_alarm,
+	if (core->throttled.first != NULL && !core->throttle_alarm.armed) {
+		rlk_timer_set(&core->timers, &core->throttle_alarm,
 			      rlk_later(now_us, CHECK_INTERVAL_US));
 	}
 }
 
 bool rlk_throttle_wait(struct rlk_lock *lock)
 {
-	struct rlk_cluster *cluster = lock->cluster;
+	struct rlk_core *core = lock->core;
 
 	if (!lock->acquiring.throttled) {
-		if (cluster->throttled.first == NULL && !rlk_throttle_is_full(cluster)) {
+		if (core->throttled.first == NULL && !rlk_throttle_is_full(core)) {
 			return false;
 		}
 		/* This queue shares its links with the local queue. A lock is never in both,
 		 * because a lock in the local queue does not ask the nodes. */
 		lock->acquiring.throttled = true;
-		rlk_queue_append(&cluster->throttled, lock);
-		rlk_throttle_rearm(cluster, rlk_now(cluster));
+		rlk_queue_append(&core->throttled, lock);
+		rlk_throttle_rearm(core, rlk_now(core));
 	}
 	rlk_lock_wake_at(lock, RLK_NEVER);
 	return true;

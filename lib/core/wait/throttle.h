@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct rlk_cluster;
+struct rlk_core;
 struct rlk_lock;
 struct rlk_node;
 
@@ -23,10 +23,10 @@ bool rlk_throttle_wait(struct rlk_lock *lock);
 /* Remove the lock from the throttle's queue, because it has given up or begins its round. */
 void rlk_throttle_leave(struct rlk_lock *lock);
 /* Returns true if so many nodes are busy that the next lock must wait. */
-bool rlk_throttle_is_full(const struct rlk_cluster *cluster);
+bool rlk_throttle_is_full(const struct rlk_core *core);
 /* Call before the timer starts the first queued lock. Returns false if that lock has to wait. */
-bool rlk_throttle_lets_pass(struct rlk_cluster *cluster, uint64_t now_us);
+bool rlk_throttle_lets_pass(struct rlk_core *core, uint64_t now_us);
 /* Set the throttle's alarm, if any locks are queued. */
-void rlk_throttle_rearm(struct rlk_cluster *cluster, uint64_t now_us);
+void rlk_throttle_rearm(struct rlk_core *core, uint64_t now_us);
 
 #endif

@@ -1,6 +1,6 @@
 /* test_cluster.c - what all nodes and locks of a client share: the names of resources, the trace.
  */
-#include "core/cluster.h"
+#include "core/core.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -9,7 +9,7 @@
 
 #define NAMES 5000
 
-static struct rlk_cluster cluster;
+static struct rlk_core core;
 static struct rlk_name *names[NAMES];
 static long blocks;
 static bool out_of_memory;
@@ -40,7 +40,7 @@ static const struct rlk_ports traced = {.alloc = alloc, .free = release, .trace 
 
 static void start(const struct rlk_ports *ports)
 {
-	rlk_cluster_init(&cluster, ports, NULL, &(struct rlk_config){0}, NULL, 0, 1);
+	rlk_core_init(&core, ports, NULL, &(struct rlk_config){0}, NULL, 0, 1);
 }
 
 /* By a record of its own, as each new lock brings one. */
@@ -52,7 +52,7 @@ static struct rlk_name *intern(unsigned number)
 	blocks++;
 	name->refs = 1;
 	name->len = (size_t)snprintf(name->bytes, 16, "job %u", number);
-	return rlk_name_intern(&cluster, name);
+	return rlk_name_intern(&core, name);
 }
 
 static void intern_all(unsigned without_memory)
@@ -62,21 +62,21 @@ static void intern_all(unsigned without_memory)
 		out_of_memory = i < without_memory;
 		names[i] = intern(i);
 	}
-	ck_assert_uint_eq(cluster.names.count, NAMES);
+	ck_assert_uint_eq(core.names.count, NAMES);
 	/* Chains stay short. */
-	ck_assert_uint_ge(cluster.names.mask + 1, NAMES);
+	ck_assert_uint_ge(core.names.mask + 1, NAMES);
 	for (unsigned i = 0; i < NAMES; i++) {
 		ck_assert_ptr_eq(intern(i), names[i]);
 		ck_assert_uint_eq(names[i]->refs, 2);
-		rlk_name_drop(&cluster, names[i]);
+		rlk_name_drop(&core, names[i]);
 	}
 	/* Of every third, and so on: out of the middle of whatever they stand in. */
 	for (unsigned step = 0; step < 3; step++) {
 		for (unsigned i = step; i < NAMES; i += 3) {
-			rlk_name_drop(&cluster, names[i]);
+			rlk_name_drop(&core, names[i]);
 		}
 	}
-	rlk_cluster_fini(&cluster);
+	rlk_core_fini(&core);
 	ck_assert_int_eq(blocks, 0);
 }
 
@@ -97,14 +97,14 @@ TEST(a_trace_is_cut_to_its_length_and_is_optional)
 	memset(text, 'x', sizeof text - 1);
 	text[sizeof text - 1] = '\0';
 	start(&traced);
-	rlk_trace(&cluster, "node %u: %s", 3, "down");
+	rlk_trace(&core, "node %u: %s", 3, "down");
 	ck_assert_str_eq(heard, "node 3: down");
-	rlk_trace(&cluster, "%s", text);
+	rlk_trace(&core, "%s", text);
 	ck_assert_uint_eq(strlen(heard), 255);
-	rlk_cluster_fini(&cluster);
+	rlk_core_fini(&core);
 	start(&quiet);
-	rlk_trace(&cluster, "to nobody");
-	rlk_cluster_fini(&cluster);
+	rlk_trace(&core, "to nobody");
+	rlk_core_fini(&core);
 }
 
-SUITE("cluster", NULL, NULL)
+SUITE("core", NULL, NULL)

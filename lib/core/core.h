@@ -1,6 +1,6 @@
-/* cluster.h - N nodes, and what all their locks share. */
-#ifndef RLK_CLUSTER_H
-#define RLK_CLUSTER_H
+/* core.h - N nodes, and what all their locks share. */
+#ifndef RLK_CORE_H
+#define RLK_CORE_H
 
 #include "base/counts.h"
 #include "base/names.h"
@@ -34,7 +34,7 @@ struct rlk_config {
 	bool may_change;   /* Other servers may take over the addresses, so none votes early. */
 };
 
-struct rlk_cluster {
+struct rlk_core {
 	const struct rlk_ports *ports;
 	void *world;
 	struct rlk_config config;
@@ -83,27 +83,26 @@ struct rlk_cluster {
 };
 
 /* @nodes: an array of @node_count zeroed nodes. @seed is never 0. */
-void rlk_cluster_init(struct rlk_cluster *cluster, const struct rlk_ports *ports, void *world,
-		      const struct rlk_config *config, struct rlk_node *nodes, unsigned node_count,
-		      uint64_t seed);
+void rlk_core_init(struct rlk_core *core, const struct rlk_ports *ports, void *world,
+		   const struct rlk_config *config, struct rlk_node *nodes, unsigned node_count,
+		   uint64_t seed);
 /* Call before the first lock: make room for @room nodes, and set the lists. Without this call all
  * nodes are in one list, and none can be added. */
-void rlk_cluster_set_lists(struct rlk_cluster *cluster, unsigned room,
-			   const struct rlk_lists *lists);
+void rlk_core_set_lists(struct rlk_core *core, unsigned room, const struct rlk_lists *lists);
 /* The first place for another node, from index @from on: that of a node that has left, or the next
- * of the array that rlk_cluster_init() was given. RLK_NODES_MAX: there is none. */
-unsigned rlk_cluster_find_place(const struct rlk_cluster *cluster, unsigned from);
+ * of the array that rlk_core_init() was given. RLK_NODES_MAX: there is none. */
+unsigned rlk_core_find_place(const struct rlk_core *core, unsigned from);
 /* Put a node there. It connects, and is in no list yet. */
-void rlk_cluster_add_node(struct rlk_cluster *cluster, unsigned index);
+void rlk_core_add_node(struct rlk_core *core, unsigned index);
 /* Start connecting to every node. */
-void rlk_cluster_start(struct rlk_cluster *cluster);
+void rlk_core_start(struct rlk_core *core);
 /* Free the pools. No lock, attempt or request may be left. */
-void rlk_cluster_fini(struct rlk_cluster *cluster);
+void rlk_core_fini(struct rlk_core *core);
 /* Disconnect every node for good; every request ends. */
-void rlk_cluster_stop(struct rlk_cluster *cluster);
+void rlk_core_stop(struct rlk_core *core);
 /* What a closing client waits for: releases that no node has answered, on nodes that are connected
  * or about to be, and the withdrawal of its notice. */
-unsigned rlk_cluster_owed(const struct rlk_cluster *cluster);
+unsigned rlk_core_owed(const struct rlk_core *core);
 
 /* Events of a node, from the driver. The node has logged in. */
 void rlk_node_up(struct rlk_node *node, const struct rlk_enrolment *enrolment);
@@ -113,33 +112,33 @@ void rlk_node_down(struct rlk_node *node, const struct rlk_node_error *why);
 void rlk_node_exchanged(struct rlk_node *node, uint64_t node_now_us, bool is_stored);
 
 /* Disconnects the nodes that have turned out to be part of a group in their list: see overlap.c. */
-void rlk_cluster_drop_overlaps(struct rlk_cluster *cluster);
+void rlk_core_drop_overlaps(struct rlk_core *core);
 
 static inline bool rlk_node_is_full(const struct rlk_node *node)
 {
-	return node->in_flight + node->debt_count >= node->cluster->config.max_in_flight;
+	return node->in_flight + node->debt_count >= node->core->config.max_in_flight;
 }
 
 /* Read fresh each time: the clock may have moved on since an event began. */
-static inline uint64_t rlk_now(const struct rlk_cluster *cluster)
+static inline uint64_t rlk_now(const struct rlk_core *core)
 {
-	return cluster->ports->now_us(cluster->world);
+	return core->ports->now_us(core->world);
 }
 
-static inline uint32_t rlk_connect_step_us(const struct rlk_cluster *cluster)
+static inline uint32_t rlk_connect_step_us(const struct rlk_core *core)
 {
-	return rlk_step_us(cluster->config.connect_timeout_ms, RLK_LOGIN_STEPS);
+	return rlk_step_us(core->config.connect_timeout_ms, RLK_LOGIN_STEPS);
 }
 
 /* Arm @timer for the connect timeout, or for a part of it. See timers.h. */
-static inline void rlk_set_connect_timer(struct rlk_cluster *cluster, struct rlk_timer *timer,
+static inline void rlk_set_connect_timer(struct rlk_core *core, struct rlk_timer *timer,
 					 uint64_t timeout_us)
 {
-	rlk_timer_set_timeout(&cluster->timers, timer, rlk_now(cluster), timeout_us,
-			      rlk_connect_step_us(cluster));
+	rlk_timer_set_timeout(&core->timers, timer, rlk_now(core), timeout_us,
+			      rlk_connect_step_us(core));
 }
 
-void rlk_trace(const struct rlk_cluster *cluster, const char *format, ...)
+void rlk_trace(const struct rlk_core *core, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 
 #endif
