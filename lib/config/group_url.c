@@ -99,12 +99,12 @@ const char *rlk_advice_for_parameter(const char *text)
 		"master=",	     "master_name=",	     "masterName=",	   "master_set=",
 		"sentinelMasterId=", "sentinelServiceName=", "serviceName=",	   "service_name=",
 		"redis_sentinel=",   "sentinel_username=",   "sentinel_password=", NULL};
-	static const char *const core[] = {
+	static const char *const cluster[] = {
 		"addr=", "node=", "cluster=", "redis_cluster=", "voters=", NULL};
 	if (has_parameter(text, sentinel)) {
 		return ADVICE(text, "query: ", USE_SENTINEL);
 	}
-	return has_parameter(text, core) ? ADVICE(text, "query: ", USE_CLUSTER) : NULL;
+	return has_parameter(text, cluster) ? ADVICE(text, "query: ", USE_CLUSTER) : NULL;
 }
 
 const char *rlk_advice_for_hosts(const char *text)

@@ -59,7 +59,7 @@ static void read_as_sentinel(const redisReply *reply)
 
 static void read_as_cluster(const redisReply *reply, bool by_name)
 {
-	const struct rlk_core_view view = {{0, 2639, 16383}, by_name, "seed"};
+	const struct rlk_cluster_view view = {{0, 2639, 16383}, by_name, "seed"};
 	struct rlk_testimony said = {0};
 
 	if (!rlk_read_cluster_nodes(&said, &others, &view, reply)) {

@@ -8,7 +8,7 @@
 
 #define SELF "a 10.0.0.1:7000@17000 myself,slave b 0 0 5 connected\n"
 
-static struct rlk_core_view view = {{100, 200, 300}, false, "seed"};
+static struct rlk_cluster_view view = {{100, 200, 300}, false, "seed"};
 static struct rlk_testimony said;
 static struct rlk_members others;
 

@@ -181,7 +181,7 @@ bool rlk_read_sentinels(struct rlk_testimony *said, struct rlk_members *others,
 
 /* Parses ip:port@bus[,hostname[,name=value...]], where an IPv6 address has no brackets. */
 static void read_endpoint(struct rlk_member *member, struct span rest, bool is_self,
-			  const struct rlk_core_view *view)
+			  const struct rlk_cluster_view *view)
 {
 	struct span ports = take(&rest, ','), name = take(&rest, ',');
 	struct span host = take(&ports, '@'), port = host;
@@ -205,7 +205,7 @@ static void read_endpoint(struct rlk_member *member, struct span rest, bool is_s
 
 /* Parses slots and slot ranges. A slot in brackets is being migrated, but still has its owner. */
 static bool read_slots(struct rlk_testimony *said, const struct rlk_master *master,
-		       struct span rest, const struct rlk_core_view *view)
+		       struct span rest, const struct rlk_cluster_view *view)
 {
 	uint64_t first, last;
 	unsigned i;
@@ -237,7 +237,7 @@ static bool is_down(struct span flags, struct span slots)
 enum column { ID, ENDPOINT, FLAGS, MASTER, PING, PONG, EPOCH, LINK, COLUMNS };
 
 static bool read_line(struct rlk_testimony *said, struct rlk_members *others, struct span line,
-		      const struct rlk_core_view *view)
+		      const struct rlk_cluster_view *view)
 {
 	struct span columns[COLUMNS];
 	struct rlk_master node = {0};
@@ -267,7 +267,7 @@ static bool read_line(struct rlk_testimony *said, struct rlk_members *others, st
 }
 
 bool rlk_read_cluster_nodes(struct rlk_testimony *said, struct rlk_members *others,
-			    const struct rlk_core_view *view, const redisReply *reply)
+			    const struct rlk_cluster_view *view, const redisReply *reply)
 {
 	struct span rest = text_of(reply);
 

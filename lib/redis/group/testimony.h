@@ -16,7 +16,7 @@ struct rlk_members {
 };
 
 /* The parameters for parsing CLUSTER NODES. */
-struct rlk_core_view {
+struct rlk_cluster_view {
 	unsigned slots[RLK_VOTERS_MAX];
 	bool by_name; /* Prefer an announced host name, which a certificate is likely to list. */
 	/* The host of the witness, which does not know its own address until it meets another
@@ -32,6 +32,6 @@ bool rlk_read_sentinel_address(struct rlk_testimony *said, const redisReply *rep
 bool rlk_read_sentinels(struct rlk_testimony *said, struct rlk_members *others,
 			const redisReply *reply);
 bool rlk_read_cluster_nodes(struct rlk_testimony *said, struct rlk_members *others,
-			    const struct rlk_core_view *view, const redisReply *reply);
+			    const struct rlk_cluster_view *view, const redisReply *reply);
 
 #endif
