@@ -42,6 +42,7 @@ void rlk_event_withdraw_lease(struct rlk_lock *lock)
 
 static void bury(struct rlk_lock *lock)
 {
+	RLK_INVARIANT(lock->state == RLK_IDLE && lock->attempt == NULL && !lock->in_events);
 	rlk_timer_stop(&lock->core->timers, &lock->alarm);
 	RLK_LIST_REMOVE(lock);
 	rlk_name_drop(lock->core, lock->name);

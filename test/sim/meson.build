@@ -13,8 +13,8 @@ foreach name : run_command(list_tests, '', '.c', check: true).stdout().split()
   endif
 endforeach
 
-# This build of steps.c checks its invariants, and the linker finds it before the library's.
-sim_lib = static_library('sim', sim_sources, '../../cli/run/min_hold.c', '../../lib/core/steps.c',
+# This build of the core checks its invariants, and the linker finds it before the library's.
+sim_lib = static_library('sim', sim_sources, '../../cli/run/min_hold.c', redlock_core_sources,
   c_args: ['-DRLK_CHECK_INVARIANTS', '-UNDEBUG'],
   dependencies: [redlock_core_dep, check_dep])
 sim_dep = declare_dependency(link_with: sim_lib, dependencies: [redlock_core_dep, check_dep])

@@ -4,7 +4,7 @@ The patch is applied to a copy of the sources. Only the files of the core and of
 servers that it changes are compiled; linked in front of the libraries, they take the place of the
 sound ones.
 
-A mutant gets the library's build of steps.c, which checks no invariants. Otherwise, an assertion
+A mutant gets the library's build of the core, which checks no invariants. Otherwise, an assertion
 could end the run early and hide that the judge and the scenes miss the broken rule.
 """
 
@@ -34,8 +34,8 @@ class MutantBuilder:
         outputs = ((re.search(r" -o (\S+)", command), command) for command in commands)
         self.commands = {output.group(1): command for output, command in outputs if output}
         objects = [output for output in self.commands if output.endswith(".o")]
-        self.plain_steps, checked_steps = sorted(o for o in objects if o.endswith("core_steps.c.o"))
-        library = [o for o in objects if not o.startswith(PROGRAMS) and o != checked_steps]
+        self.plain_core = [o for o in objects if re.match(r"lib/.*/core_", o)]
+        library = [o for o in objects if not o.startswith(PROGRAMS) and "_lib_core_" not in o]
         self.parts = [block.split() for block in self.ninja("deps", *library).split("\n\n")]
 
     def ninja(self, tool, *targets):
@@ -53,9 +53,8 @@ class MutantBuilder:
             (room / output).parent.mkdir(parents=True, exist_ok=True)
             command = re.sub(rf"( |-I){re.escape(self.up)}", r"\1", self.commands[output])
             subprocess.run(f"{command} -w", shell=True, check=True, cwd=room)
-        first = " ".join(str(room / output) for output in objects)
-        if self.plain_steps not in objects:
-            first += f" {self.plain_steps}"
+        unchanged = [output for output in self.plain_core if output not in objects]
+        first = " ".join([*(str(room / output) for output in objects), *unchanged])
         for program in PROGRAMS:
             command = self.commands[program].replace(
                 f" -o {program} ", f" -o {room / program} {first} "

@@ -136,6 +136,7 @@ static bool is_as_expected(const struct rlk_reading *reading, const struct rlk_r
 /* Returns false if this check is of no use, because a review will replace what is expected. */
 static bool take_reply(struct rlk_check *check)
 {
+	RLK_INVARIANT(check->unanswered > 0);
 	check->unanswered--;
 	check->timed -= check->timed > 0;
 	return !check->reviewing && check->failure == NULL;
@@ -236,6 +237,7 @@ void rlk_check_reviewed(struct rlk_node *node, const struct rlk_enrolment *enrol
 	const struct rlk_changes changes = find_changes(check, enrolment);
 	uint64_t now_us = rlk_now(node->core);
 
+	RLK_INVARIANT(check->reviewing);
 	if (check->failure != NULL) {
 		return;
 	}

@@ -85,6 +85,7 @@ uint64_t rlk_fence_propose(struct rlk_core *core)
 
 void rlk_fence_won(struct rlk_lock *lock)
 {
+	RLK_INVARIANT(lock->config.fence == (lock->attempt->fence != 0));
 	if (lock->attempt->fence > lock->core->last_fence) {
 		lock->core->last_fence = lock->attempt->fence;
 	}

@@ -81,6 +81,7 @@ static void request_drop(struct rlk_node *node, struct rlk_request *request)
 
 static void append(struct rlk_node *node, struct rlk_request *request)
 {
+	RLK_INVARIANT(node->last == NULL || node->last->asked_us <= request->asked_us);
 	if (node->last != NULL) {
 		node->last->next = request;
 	} else {
@@ -97,6 +98,7 @@ static void detach(struct rlk_node *node, struct rlk_request *request)
 {
 	struct rlk_request *before = NULL, **at = &node->first;
 
+	RLK_INVARIANT(node->in_flight > 0);
 	/* It is the first: answers come in the order of the requests, but for one sent again. */
 	while (*at != request) {
 		before = *at;
@@ -147,6 +149,7 @@ static void send(struct rlk_node *node, struct rlk_request *request)
 	bool checked = check->on && (request->checked || (check->covers_extensions &&
 							  rlk_is_vote((enum rlk_op)request->op)));
 
+	RLK_INVARIANT(node->state == RLK_UP && !request->sent);
 	request->sent = true;
 	request->checked = checked;
 	node->counts.asked++;

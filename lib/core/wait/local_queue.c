@@ -97,6 +97,7 @@ struct rlk_lock *rlk_local_queue_next(struct rlk_name *name)
 {
 	struct rlk_lock *lock = name->waiting.first;
 
+	RLK_INVARIANT(lock != NULL && lock->state == RLK_QUEUED);
 	rlk_queue_remove(&name->waiting, lock);
 	name->keeper = lock;
 	name->turns++;

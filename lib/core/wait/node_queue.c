@@ -826,3 +826,14 @@ struct rlk_step rlk_node_queue_notified(struct rlk_lock *lock, unsigned node,
 	}
 	return rlk_step(RLK_STAY, 0);
 }
+
+void rlk_node_queue_won(struct rlk_lock *lock)
+{
+	if (lock->attempt->ticket.seq == 0) {
+		/* If any client had been in the queue, it would have received the key. */
+		lock->name->contended = false;
+		return;
+	}
+	lock->core->counts.called++;
+	lock->round.no |= lock->acquiring.may_notify; /* Their notifications may never come. */
+}

@@ -113,6 +113,7 @@ bool rlk_throttle_wait(struct rlk_lock *lock)
 		}
 		/* This queue shares its links with the local queue. A lock is never in both,
 		 * because a lock in the local queue does not ask the nodes. */
+		RLK_INVARIANT(lock->ahead == NULL && lock->name->waiting.first != lock);
 		lock->acquiring.throttled = true;
 		rlk_queue_append(&core->throttled, lock);
 		rlk_throttle_rearm(core, rlk_now(core));
