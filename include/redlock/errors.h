@@ -94,7 +94,7 @@ enum redlock_status { REDLOCK_OK = 0, REDLOCK_ERRORS(REDLOCK_ERROR_ENUM) };
 #undef REDLOCK_ERROR_ENUM
 
 /* An error code together with a human-readable explanation. A function that takes this structure,
- * as an argument or in its options, overwrites both members whenever it fails. Other functions,
+ * as an argument or in its options, overwrites all members whenever it fails. Other functions,
  * such as redlock_acquire(), never touch it, so pass their result to redlock_strerror(). */
 struct redlock_error {
 	/* One of the error codes, or 0. */
@@ -102,6 +102,15 @@ struct redlock_error {
 	/* The explanation, including the reason for each node. It never contains a password or an
 	 * owner token. */
 	char text[1024];
+	/* The option or argument that is invalid, by its name in C, such as "ttl_ms", "resource" or
+	 * "urls". If several conflict, this is the first. The string is static. It is NULL if the
+	 * error is not about a particular one. */
+	const char *option;
+	/* The position of the invalid URL in the list of nodes, counting from 1, or 0. */
+	unsigned node;
+	/* The offset in text at which the reason starts, after the words that name the option, the
+	 * node or the file, or 0. Use it to name them in your own way. */
+	unsigned reason_at;
 };
 
 /**

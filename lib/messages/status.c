@@ -4,7 +4,9 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 
+#include "append.h"
 #include "escape.h"
 
 const char *redlock_version(void)
@@ -56,22 +58,79 @@ const char *redlock_way_name(enum redlock_way way)
 	return (unsigned)way < sizeof names / sizeof names[0] ? names[way] : "unknown";
 }
 
-int rlk_error(struct redlock_error *error, int status, const char *format, ...)
+static int write_reason(struct redlock_error *error, int status, const char *format, va_list args)
 {
 	char text[sizeof error->text];
-	va_list args;
 
 	if (error != NULL) {
-		error->status = status;
-		va_start(args, format);
 		vsnprintf(text, sizeof text, format, args);
-		va_end(args);
+		error->status = status;
+		error->option = NULL;
+		error->node = error->reason_at = 0;
 		rlk_escape(error->text, sizeof error->text, text);
 	}
+	return status;
+}
+
+int rlk_error(struct redlock_error *error, int status, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	write_reason(error, status, format, args);
+	va_end(args);
 	return status;
 }
 
 int rlk_error_of_status(struct redlock_error *error, int status)
 {
 	return rlk_error(error, status, "%s", redlock_strerror(status));
+}
+
+int rlk_error_about(struct redlock_error *error, const char *option, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	write_reason(error, REDLOCK_EINVAL, format, args);
+	va_end(args);
+	if (error != NULL) {
+		error->option = option;
+		rlk_error_subject(error, "%s", option);
+	}
+	return REDLOCK_EINVAL;
+}
+
+int rlk_error_of_url(struct redlock_error *error, int status, unsigned number, const char *format,
+		     ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	write_reason(error, status, format, args);
+	va_end(args);
+	if (error != NULL) {
+		error->option = "urls";
+		error->node = number;
+		rlk_error_subject(error, "URL of node %u", number);
+	}
+	return status;
+}
+
+void rlk_error_subject(struct redlock_error *error, const char *format, ...)
+{
+	struct redlock_error subject;
+	va_list args;
+
+	if (error == NULL) {
+		return;
+	}
+	va_start(args, format);
+	write_reason(&subject, 0, format, args);
+	va_end(args);
+	rlk_append(subject.text, sizeof subject.text, ": ");
+	subject.reason_at = (unsigned)strlen(subject.text);
+	rlk_append(subject.text, sizeof subject.text, "%s", error->text + error->reason_at);
+	memcpy(error->text, subject.text, sizeof error->text);
+	error->reason_at = subject.reason_at;
 }
