@@ -128,8 +128,8 @@ static bool is_kept(const struct redlock_client *client, struct login plain)
 static int refuse_node(const struct redlock_client *client, unsigned number,
 		       struct redlock_error *error)
 {
-	return rlk_error(
-		error, REDLOCK_EINVAL, RLK_SUBJECT_URL "%u: %s", number,
+	return rlk_error_of_url(
+		error, REDLOCK_EINVAL, number, "%s",
 		client->options.credentials != NULL
 			? "the credentials callback also serves a rediss:// node, whose "
 			  "password could be sent in clear text: write rediss:// here too, "

@@ -40,16 +40,16 @@ static int check_duplicate(const struct rlk_parsed_nodes *given, unsigned list, 
 	const struct rlk_url *same = &given->urls[index];
 
 	if ((given->lists[list] >> index & 1) != 0) {
-		return rlk_error(error, REDLOCK_EINVAL,
-				 RLK_SUBJECT_URL "%u: same %s as node %u (%s); it would vote twice",
-				 number, url->group == RLK_URL_SERVER ? "server" : "group",
-				 given->numbers[index], same->address);
+		return rlk_error_of_url(error, REDLOCK_EINVAL, number,
+					"same %s as node %u (%s); it would vote twice",
+					url->group == RLK_URL_SERVER ? "server" : "group",
+					given->numbers[index], same->address);
 	}
 	if (same->db != url->db || same->kind != url->kind ||
 	    strcasecmp(same->hosts, url->hosts) != 0) {
-		return rlk_error(error, REDLOCK_EINVAL,
-				 RLK_SUBJECT_URL "%u: %s is in both lists, but with different URLs",
-				 number, same->address);
+		return rlk_error_of_url(error, REDLOCK_EINVAL, number,
+					"%s is in both lists, but with different URLs",
+					same->address);
 	}
 	return 0;
 }
@@ -74,26 +74,24 @@ static int check_neighbors(const struct rlk_parsed_nodes *given, unsigned list,
 			continue;
 		}
 		if (url->voters > 1 || other->voter > 0) {
-			return rlk_error(error, REDLOCK_EINVAL,
-					 RLK_SUBJECT_URL
-					 "%u: a URL with voters=3 must stand alone in its list, "
-					 "because its shards are not independent servers",
-					 number);
+			return rlk_error_of_url(error, REDLOCK_EINVAL, number,
+						"a URL with voters=3 must stand alone in its list, "
+						"because its shards are not independent servers");
 		}
 		if (rlk_url_may_share_group(url, other)) {
-			return rlk_error(error, REDLOCK_EINVAL,
-					 RLK_SUBJECT_URL
-					 "%u: same master name as node %u: list all Sentinels of a "
-					 "group in one URL; separate groups need different names, "
-					 "or three addresses each",
-					 number, given->numbers[i]);
+			return rlk_error_of_url(
+				error, REDLOCK_EINVAL, number,
+				"same master name as node %u: list all Sentinels of a "
+				"group in one URL; separate groups need different names, "
+				"or three addresses each",
+				given->numbers[i]);
 		}
 		if (is_member(url, other) || is_member(other, url)) {
-			return rlk_error(error, REDLOCK_EINVAL,
-					 RLK_SUBJECT_URL
-					 "%u: a group and its own member are both listed (see node "
-					 "%u), so it would vote twice: keep only the group",
-					 number, given->numbers[i]);
+			return rlk_error_of_url(
+				error, REDLOCK_EINVAL, number,
+				"a group and its own member are both listed (see node "
+				"%u), so it would vote twice: keep only the group",
+				given->numbers[i]);
 		}
 	}
 	return 0;
@@ -127,11 +125,10 @@ static int parse(struct rlk_url *url, const char *text, const char *key_format, 
 
 	bad = bad != NULL ? bad : rlk_hash_tag_check(url, key_format);
 	if (bad != NULL) {
-		return rlk_error(error, REDLOCK_EINVAL, RLK_SUBJECT_URL "%u: %s", number, bad);
+		return rlk_error_of_url(error, REDLOCK_EINVAL, number, "%s", bad);
 	}
 	if (url->kind == RLK_URL_TLS && !RLK_TLS_BUILT) {
-		return rlk_error(error, REDLOCK_EUNSUPPORTED,
-				 RLK_SUBJECT_URL "%u: " RLK_TLS_MISSING, number);
+		return rlk_error_of_url(error, REDLOCK_EUNSUPPORTED, number, RLK_TLS_MISSING);
 	}
 	return 0;
 }
@@ -174,8 +171,8 @@ static int read_lists(struct rlk_parsed_nodes *given, const char *const *urls, s
 
 	for (i = 0; i < url_count && status == 0; i++) {
 		if (i + 1 < url_count && is_split_url(urls[i], urls[i + 1])) {
-			return rlk_error(error, REDLOCK_EINVAL,
-					 RLK_SUBJECT_URL "%u: " RLK_GROUP_URL_TORN, number + 1);
+			return rlk_error_of_url(error, REDLOCK_EINVAL, number + 1,
+						RLK_GROUP_URL_TORN);
 		}
 		if (urls[i] == NULL || !rlk_node_list_is_bar(urls[i])) {
 			status = add_url(given, list, urls[i], ++number, error);

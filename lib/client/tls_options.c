@@ -111,8 +111,6 @@ int rlk_tls_check_change(const struct redlock_client *client, const struct rlk_p
 	if (node == given->count || client->has_tls) {
 		return 0;
 	}
-	return rlk_error(error, REDLOCK_EINVAL,
-			 RLK_SUBJECT_URL
-			 "%u: this client was created for nodes without TLS: create a new one",
-			 given->numbers[node]);
+	return rlk_error_of_url(error, REDLOCK_EINVAL, given->numbers[node],
+				"this client was created for nodes without TLS: create a new one");
 }
