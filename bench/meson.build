@@ -23,8 +23,8 @@ redlock_bench = executable(
 	'c/probe_nodes.c',
 	'c/timed_run.c',
 	# The baseline client reads URLs with the library's parser.
-	files('../lib/config/group_url.c', '../lib/config/url.c',
-		'../lib/config/url_group.c', '../lib/config/url_parts.c'),
+	files('../lib/parse/group_url.c', '../lib/parse/url.c',
+		'../lib/parse/url_group.c', '../lib/parse/url_parts.c'),
 	c_args: c_args_warn + ['-D_GNU_SOURCE'],
 	dependencies: [redlock_dep, uv_dep],
 	export_dynamic: true,

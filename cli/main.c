@@ -1,5 +1,5 @@
 /* main.c - the redlock command: reads the command line, then runs a verb or prints its help. */
-#include "../lib/system/standard_streams.h"
+#include "../lib/util/standard_streams.h"
 #include "args/args.h"
 #include "tool.h"
 

@@ -10,7 +10,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "../../lib/config/url.h"
+#include "../../lib/parse/url.h"
 #include "baseline.h"
 
 #define PATIENCE_S 5

@@ -5,8 +5,8 @@
  * it expects. */
 #include "args.h"
 
-#include "../../lib/config/group_url.h"
 #include "../../lib/messages/escape.h"
+#include "../../lib/parse/group_url.h"
 #include "../tool.h"
 
 #include <string.h>

@@ -4,9 +4,9 @@
 
 #include <redlock/redlock.h>
 
-#include "../../lib/config/duration.h"
-#include "../../lib/config/node_list.h"
-#include "../../lib/config/option_table.h"
+#include "../../lib/parse/duration.h"
+#include "../../lib/parse/node_list.h"
+#include "../../lib/parse/option_table.h"
 #include "../output/output.h"
 
 struct args;

@@ -4,7 +4,7 @@
  * checked yet, and the library's parser is not exported. */
 #include "args.h"
 
-#include "../../lib/config/group_url.h"
+#include "../../lib/parse/group_url.h"
 
 #include <string.h>
 #include <strings.h>

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "../../lib/config/resource_name.h"
+#include "../../lib/parse/resource_name.h"
 #include "../tool.h"
 
 /* Time for each step of the search for locks on a node. */

@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <stddef.h>
 
-#include "../../lib/messages/utf8.h"
+#include "../../lib/util/utf8.h"
 
 /* Names are bytes, JSON is Unicode: what is not UTF-8 becomes U+FFFD. */
 static void write_text(FILE *file, const char *text)

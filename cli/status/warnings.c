@@ -5,8 +5,8 @@
 #include "status.h"
 
 #include "../../lib/messages/next_step.h"
-#include "../../lib/redis/acl.h"
-#include "../../lib/redis/eviction.h"
+#include "../../lib/parse/acl.h"
+#include "../../lib/parse/eviction.h"
 #include "../output/output.h"
 #include "../tool.h"
 

@@ -15,10 +15,10 @@
 #define HAVE_EVENTFD
 #endif
 
-#include "../core/base/secret.h"
 #include "../messages/status.h"
 #include "../redis/platform.h"
-#include "../system/standard_streams.h"
+#include "../util/secret.h"
+#include "../util/standard_streams.h"
 #include "call.h"
 
 /* Further warnings are dropped until the program takes a result. */

@@ -9,9 +9,9 @@
 #include "../client/client.h"
 #include "../client/ports.h"
 #include "../client/set_nodes.h"
-#include "../core/base/secret.h"
 #include "../core/validity.h"
 #include "../messages/status.h"
+#include "../util/secret.h"
 #include "call.h"
 #include "completions.h"
 

@@ -7,8 +7,8 @@
 
 #include <string.h>
 
-#include "../config/option_table.h"
 #include "../messages/status.h"
+#include "../parse/option_table.h"
 #include "../redis/credentials.h"
 #include "client.h"
 #include "nodes.h"

@@ -13,9 +13,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "../config/words.h"
 #include "../messages/escape.h"
 #include "../messages/status.h"
+#include "../parse/words.h"
 #include "../redis/credentials.h"
 #include "clear_text.h"
 #include "client.h"

@@ -14,8 +14,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "../config/percent.h"
 #include "../config/settings.h"
+#include "../parse/percent.h"
 #include "client.h"
 #include "memory.h"
 

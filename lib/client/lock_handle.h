@@ -11,9 +11,9 @@
 #include <redlock/redlock.h>
 #include <string.h>
 
-#include "../config/resource_name.h"
 #include "../core/kinds/unless_held.h"
 #include "../core/lock.h"
+#include "../parse/resource_name.h"
 
 struct redlock_lock {
 	struct redlock_client *client;

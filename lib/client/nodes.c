@@ -10,12 +10,12 @@
 #include <string.h>
 #include <strings.h>
 
-#include "../config/group_url.h"
-#include "../config/node_list.h"
-#include "../config/option_table.h"
-#include "../core/base/secret.h"
 #include "../messages/status.h"
+#include "../parse/group_url.h"
+#include "../parse/node_list.h"
+#include "../parse/option_table.h"
 #include "../redis/connect.h"
+#include "../util/secret.h"
 #include "client.h"
 #include "memory.h"
 

@@ -6,7 +6,7 @@
 
 #include "../core/guard/early_votes.h"
 #include "../core/validity.h"
-#include "../messages/utf8.h"
+#include "../util/utf8.h"
 #include "client.h"
 #include "report.h"
 

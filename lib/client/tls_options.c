@@ -8,10 +8,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../config/option_table.h"
 #include "../config/settings.h"
 #include "../messages/escape.h"
 #include "../messages/status.h"
+#include "../parse/option_table.h"
 #include "client.h"
 #include "nodes.h"
 

@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "../messages/status.h"
-#include "option_table.h"
+#include "../parse/option_table.h"
 
 #define NAME_SIZE 64
 /* `redlock run` sets this for its command. */

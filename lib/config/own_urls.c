@@ -15,9 +15,9 @@
 
 #include "../messages/escape.h"
 #include "../messages/status.h"
+#include "../parse/url.h"
 #include "environment.h"
 #include "settings.h"
-#include "url.h"
 
 /* ---- Comparing servers ----------------------------------------------------------------------- */
 

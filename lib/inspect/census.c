@@ -12,9 +12,9 @@
 
 #include "../client/loop.h"
 #include "../client/memory.h"
-#include "../config/resource_name.h"
 #include "../core/survey/holder.h"
 #include "../core/validity.h"
+#include "../parse/resource_name.h"
 
 #define KEYS_PER_SCAN 1000 /* As in scan_locks.lua. */
 

@@ -10,7 +10,7 @@
 
 #include "../client/loop.h"
 #include "../core/survey/survey.h"
-#include "../redis/acl.h"
+#include "../parse/acl.h"
 
 static bool is_ours(const struct rlk_party *party)
 {

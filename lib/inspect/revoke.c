@@ -15,8 +15,8 @@
 #include "../client/lock_handle.h"
 #include "../client/loop.h"
 #include "../client/memory.h"
-#include "../config/resource_name.h"
 #include "../core/kinds/parts.h"
+#include "../parse/resource_name.h"
 #include "listing.h"
 
 #define TARGETS (1 + REDLOCK_PERMITS_MAX)

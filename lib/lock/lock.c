@@ -15,7 +15,6 @@
 #include "../client/ports.h"
 #include "../client/report.h"
 #include "../config/options.h"
-#include "../core/base/secret.h"
 #include "../core/keys/token_ttl.h"
 #include "../core/kinds/parts.h"
 #include "../core/kinds/unless_held.h"
@@ -25,6 +24,7 @@
 #include "../core/votes.h"
 #include "../messages/status.h"
 #include "../redis/wire.h"
+#include "../util/secret.h"
 
 /* ---- Callbacks ------------------------------------------------------------------------------- */
 

@@ -2,8 +2,8 @@
 #ifndef RLK_REDIS_CONNECT_H
 #define RLK_REDIS_CONNECT_H
 
-#include "../config/url.h"
 #include "../core/node/node.h"
+#include "../parse/url.h"
 #include "group/routes.h"
 #include "platform.h"
 

@@ -5,7 +5,7 @@
 #include <redlock/redlock.h>
 #include <stddef.h>
 
-#include "../config/url.h"
+#include "../parse/url.h"
 #include "node_error.h"
 
 /* All zero: there are none. The texts point into the URL, or into block. */

@@ -8,8 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../core/base/secret.h"
 #include "../core/keys/token_run.h"
+#include "../util/secret.h"
 #include "wire.h"
 
 /* ---- The buffer ------------------------------------------------------------------------------ */

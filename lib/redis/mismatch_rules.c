@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../config/percent.h"
+#include "../parse/percent.h"
 
 #define TEXT_MAX 1024 /* The maximum length of a key format. Addresses are shorter. */
 #define DIGEST_LEN 9

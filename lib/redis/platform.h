@@ -16,7 +16,7 @@
 #include <unistd.h>
 #include <uv.h>
 
-#include "../config/url.h"
+#include "../parse/url.h"
 
 /* ---- Is it the hiredis that this library was built with? ------------------------------------- */
 

@@ -2,7 +2,7 @@
 #ifndef RLK_REDIS_TLS_HOSTS_H
 #define RLK_REDIS_TLS_HOSTS_H
 
-#include "../config/url.h"
+#include "../parse/url.h"
 
 struct rlk_tls_hosts {
 	/* The host that was dialed. Only this is used for SNI and in messages. */

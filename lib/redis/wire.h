@@ -6,9 +6,9 @@
 #include <redlock/redlock.h>
 #include <stdbool.h>
 
-#include "../config/resource_name.h"
 #include "../core/kinds/parts.h"
 #include "../core/node/node.h"
+#include "../parse/resource_name.h"
 #include "script.h"
 
 /* How long a node remembers a fencing token. */

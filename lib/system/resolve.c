@@ -20,7 +20,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "../config/url.h"
+#include "../parse/url.h"
 #include "../redis/io.h"
 #include "fork_gate.h"
 #include "thread.h"

@@ -3,8 +3,8 @@
 
 #include <fcntl.h>
 
+#include "../util/standard_streams.h"
 #include "socket_compat.h"
-#include "standard_streams.h"
 
 void rlk_socket_prepare(void)
 {

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "../config/url.h"
+#include "../parse/url.h"
 #include "../redis/tls.h"
 #include "openssl.h"
 

@@ -15,9 +15,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "../config/file.h"
-#include "../core/base/secret.h"
+#include "../parse/file.h"
 #include "../redis/tls.h"
+#include "../util/secret.h"
 #include "fork_gate.h"
 #include "openssl.h"
 

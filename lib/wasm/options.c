@@ -1,5 +1,5 @@
 /* options.c - the options of clients and locks, by their names in JavaScript. Those of a client
- * come from config/options.def.
+ * come from parse/options.def.
  *
  * The host queries the names once. For each client or lock, it calls begin(), which resets all
  * options, and then sets those that the program has given. Strings are not
@@ -9,7 +9,7 @@
 #include <math.h>
 #include <string.h>
 
-#include "../config/option_table.h"
+#include "../parse/option_table.h"
 #include "host.h"
 
 enum kind {
@@ -46,7 +46,7 @@ static const struct member {
 } members[] = {
 #define OPTION(member, kind, default_value, name, ...)                                             \
 	MEMBER(name, FOR_##kind, client.options.member),
-#include "../config/options.def"
+#include "../parse/options.def"
 #undef OPTION
 	MEMBER("tls", FLAG, client.tls),
 	MEMBER("credentials", FUNCTION, client.credentials),

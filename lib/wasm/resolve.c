@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../config/url.h"
+#include "../parse/url.h"
 #include "../redis/io.h"
 #include "host.h"
 

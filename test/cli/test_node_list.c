@@ -1,12 +1,12 @@
 /* test_node_list.c - lists of nodes as people, editors and programs write them. */
-#include "config/node_list.h"
+#include "parse/node_list.h"
 
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "config/file.h"
+#include "parse/file.h"
 #include "suite.h"
 
 #define A "redis://a:1"

@@ -41,7 +41,7 @@ def start_attempt(client, name, **options):
 
 
 def test_each_option_is_used_in_a_scenario(language):
-    table = (ROOT / "lib/config/options.def").read_text(encoding="utf-8")
+    table = (ROOT / "lib/parse/options.def").read_text(encoding="utf-8")
     options = re.findall(r"^OPTION\((\w+?)(?:_ms)?,", table, re.MULTILINE)
     text = "".join((HERE / f"test_{topic}.py").read_text(encoding="utf-8")
                    for topic in ("options", "credentials", "tls", "unchecked_servers"))

@@ -5,9 +5,9 @@
 #include <ctype.h>
 #include <string.h>
 
-#include "config/file.h"
 #include "config/settings.h"
 #include "fuzz.h"
+#include "parse/file.h"
 
 struct result {
 	struct rlk_settings settings;

@@ -5,8 +5,8 @@
 #include <ctype.h>
 #include <string.h>
 
-#include "config/url.h"
 #include "fuzz.h"
+#include "parse/url.h"
 
 #define MARK "hush-hush"
 

@@ -29,15 +29,15 @@ FOLDERS |= {
     "include": {"include"},
     "lib/system": FOLDERS["lib/redis"] | {"lib/system"},
     "lib/wasm": FOLDERS["lib/lock"] | {"lib/wasm"},
-    "cli": {"include", "lib/config", "lib/messages", "cli"},
+    "cli": {"include", "lib/parse", "lib/messages", "lib/util", "cli"},
     "examples": {"include", "examples"},
     "bench": {"include", "bench"},
     "test": {"include", *LAYERS, "cli", "test"},
 }
 SINGLE_HEADERS = {
     # The baseline client of the benchmark must read a URL exactly as the library does.
-    "bench": {"lib/config/url.h", "lib/system/standard_streams.h"},
-    "cli": {"lib/system/standard_streams.h", "lib/redis/acl.h", "lib/redis/eviction.h",
+    "bench": {"lib/parse/url.h", "lib/util/standard_streams.h"},
+    "cli": {"lib/util/standard_streams.h", "lib/parse/acl.h", "lib/parse/eviction.h",
             "lib/redis/other_type.h"},
     "test": {"lib/system/fork_gate.h", "lib/system/thread.h"},
 }

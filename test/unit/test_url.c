@@ -1,10 +1,10 @@
 /* test_url.c - what a node's URL may be, and that a bad one is refused without being quoted. */
-#include "config/url.h"
+#include "parse/url.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "config/node_list.h"
+#include "parse/node_list.h"
 #include "suite.h"
 
 static const struct {

@@ -22,7 +22,7 @@ OUTPUT = "lib/redis/script.c"
 CONSTANTS = {
     "REDLOCK_OWNER_READERS": "include/redlock/inspect.h",
     "REDLOCK_REVOKED_ENDING": "include/redlock/inspect.h",
-    "RLK_INCARNATION": "lib/config/resource_name.h",
+    "RLK_INCARNATION": "lib/parse/resource_name.h",
     "RLK_LEASE_OF_READERS": "lib/core/keys/token_mark.h",
     "RLK_RECORD_ENDING": "lib/core/keys/token_run.h",
     "RLK_OWNER_OTHER_TYPE": "lib/redis/other_type.h",

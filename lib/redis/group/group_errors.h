@@ -2,8 +2,8 @@
 #ifndef RLK_REDIS_GROUP_ERRORS_H
 #define RLK_REDIS_GROUP_ERRORS_H
 
-#include "../../config/url.h"
 #include "../../core/group/group.h"
+#include "../../parse/url.h"
 
 /* Returns "Sentinels" or "Cluster servers". */
 const char *rlk_group_witnesses_name(const struct rlk_group *group);

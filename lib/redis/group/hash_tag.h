@@ -2,8 +2,8 @@
 #ifndef RLK_REDIS_HASH_TAG_H
 #define RLK_REDIS_HASH_TAG_H
 
-#include "../../config/url.h"
 #include "../../core/ports.h"
+#include "../../parse/url.h"
 
 /* Large enough for the longest key format, a tag and the name of the incarnation key. */
 #define RLK_INCARNATION_KEY_MAX 1072

@@ -1,6 +1,6 @@
 /* url_parts.h - parses what all forms of URL have in common: credentials, hosts and numbers. */
-#ifndef RLK_REDIS_URL_PARTS_H
-#define RLK_REDIS_URL_PARTS_H
+#ifndef RLK_URL_PARTS_H
+#define RLK_URL_PARTS_H
 
 #include "url.h"
 

@@ -10,7 +10,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "../core/base/secret.h"
+#include "../util/secret.h"
 #include "group_url.h"
 #include "url_group.h"
 #include "url_parts.h"

@@ -16,7 +16,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "../core/base/secret.h"
+#include "../util/secret.h"
 #include "file.h"
 #include "group_url.h"
 #include "option_table.h"

@@ -1,6 +1,6 @@
 /* url.h - where a node is and how to log in, from its URL. */
-#ifndef RLK_REDIS_URL_H
-#define RLK_REDIS_URL_H
+#ifndef RLK_URL_H
+#define RLK_URL_H
 
 #include <stdbool.h>
 #include <stddef.h>

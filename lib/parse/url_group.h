@@ -1,6 +1,6 @@
 /* url_group.h - parses the URL of a Sentinel group or a Cluster. */
-#ifndef RLK_REDIS_URL_GROUP_H
-#define RLK_REDIS_URL_GROUP_H
+#ifndef RLK_URL_GROUP_H
+#define RLK_URL_GROUP_H
 
 #include "url.h"
 

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "../messages/utf8.h"
+#include "../util/utf8.h"
 
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
 

@@ -3,8 +3,8 @@
  * If a standard stream is closed, the next descriptor gets its number. The program's output would
  * then go to a server, and libuv aborts when it has to close such a descriptor. The function is
  * inline because the redlock command and the benchmark use it too. */
-#ifndef RLK_SYSTEM_STANDARD_STREAMS_H
-#define RLK_SYSTEM_STANDARD_STREAMS_H
+#ifndef RLK_STANDARD_STREAMS_H
+#define RLK_STANDARD_STREAMS_H
 
 #include <fcntl.h>
 #include <unistd.h>
