@@ -23,8 +23,7 @@ redlock_bench = executable(
 	'c/probe_nodes.c',
 	'c/timed_run.c',
 	# The baseline client reads URLs with the library's parser.
-	files('../lib/parse/group_url.c', '../lib/parse/url.c',
-		'../lib/parse/url_group.c', '../lib/parse/url_parts.c'),
+	link_with: redlock_common,
 	c_args: c_args_warn + ['-D_GNU_SOURCE'],
 	dependencies: [redlock_dep, uv_dep],
 	export_dynamic: true,

@@ -20,7 +20,7 @@ cli_parts = static_library('cli_parts',
   'run/deadlines.c', 'run/metrics.c', 'run/min_hold.c', 'run/once.c',
   'run/reload.c', 'run/run.c',
   'status/groups.c', 'status/holder.c', 'status/status.c', 'status/warnings.c',
-  redlock_text_sources,
+  link_with: redlock_common,
   c_args: cli_c_args,
   override_options: gnu11,
   dependencies: [redlock_dep, uv_dep])

@@ -2,7 +2,6 @@
 #include "inspection.h"
 
 #include "../../lib/messages/unreachable.h"
-#include "../../lib/redis/other_type.h"
 #include "../args/args.h"
 
 #include <stdio.h>
@@ -36,13 +35,13 @@ static void abbreviate(struct inspection_node *node, const struct redlock_node_s
 		snprintf(node->owner_shown, sizeof node->owner_shown, "readers");
 		return;
 	}
-	if (from->owner_len == strlen(RLK_OWNER_OTHER_TYPE) &&
-	    memcmp(from->owner, RLK_OWNER_OTHER_TYPE, from->owner_len) == 0) {
+	if (from->owner_len == strlen(REDLOCK_OWNER_OTHER_TYPE) &&
+	    memcmp(from->owner, REDLOCK_OWNER_OTHER_TYPE, from->owner_len) == 0) {
 		snprintf(node->owner_shown, sizeof node->owner_shown, "another library");
 		return;
 	}
-	if (from->owner_len == strlen(RLK_OWNER_QUEUE) &&
-	    memcmp(from->owner, RLK_OWNER_QUEUE, from->owner_len) == 0) {
+	if (from->owner_len == strlen(REDLOCK_OWNER_QUEUE) &&
+	    memcmp(from->owner, REDLOCK_OWNER_QUEUE, from->owner_len) == 0) {
 		snprintf(node->owner_shown, sizeof node->owner_shown, "another lock's queue");
 		return;
 	}

@@ -14,6 +14,15 @@ extern "C" {
  * redlock_lock_options(3). */
 #define REDLOCK_OWNER_READERS "redlock:shared"
 
+/* The value that is reported for a key that expires but is not a string, such as the lock of
+ * Redisson. It does not include the type, because a user may be allowed to see that on only some
+ * nodes, and one holder would then look like two. */
+#define REDLOCK_OWNER_OTHER_TYPE "redlock:other-type"
+
+/* The value that is reported if the key is the queue of another lock. The queue of the lock "a" has
+ * the key of the lock "a:line". */
+#define REDLOCK_OWNER_QUEUE "redlock:queue"
+
 /* The last 8 of the 32 letters that are reported as the owner token of a revoked lease. See
  * redlock_revoke(). */
 #define REDLOCK_REVOKED_ENDING "mustquit"
@@ -219,9 +228,8 @@ struct redlock_holder {
 	int64_t remaining_ms;
 	/* The NUL-terminated owner token, or REDLOCK_OWNER_READERS. A longer token, which another
 	 * library may have set, is truncated. Keep the token secret, because any client that knows
-	 * it can release the lock. A key that expires but is not a string, such as the lock of
-	 * Redisson, has no token and is reported as "redlock:other-type". The queue of the lock "a"
-	 * has the key of the lock "a:line", and is reported as "redlock:queue". */
+	 * it can release the lock. A key that has no token is reported as REDLOCK_OWNER_OTHER_TYPE
+	 * or REDLOCK_OWNER_QUEUE. */
 	char owner[REDLOCK_TOKEN_MAX + 1];
 	/* The length of the owner token before that truncation, but at most 256 bytes. */
 	size_t owner_len;

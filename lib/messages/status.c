@@ -1,5 +1,4 @@
-/* status.c - the names and texts of statuses, votes and ways, and filling a struct redlock_error.
- */
+/* status.c - fills a struct redlock_error. */
 #include "status.h"
 
 #include <stdarg.h>
@@ -8,55 +7,6 @@
 
 #include "append.h"
 #include "escape.h"
-
-const char *redlock_version(void)
-{
-	return REDLOCK_VERSION;
-}
-
-#define TEXT(name, value, text)                                                                    \
-	case value:                                                                                \
-		return text;
-#define NAME(name, value, text)                                                                    \
-	case value:                                                                                \
-		return "REDLOCK_" #name;
-
-const char *redlock_strerror(int status)
-{
-	switch (status) {
-		REDLOCK_ERRORS(TEXT)
-	case 0:
-		return "ok";
-	default:
-		return "unknown status";
-	}
-}
-
-const char *redlock_status_name(int status)
-{
-	switch (status) {
-		REDLOCK_ERRORS(NAME)
-	case 0:
-		return "REDLOCK_OK";
-	default:
-		return "unknown";
-	}
-}
-
-const char *redlock_vote_name(enum redlock_vote vote)
-{
-	static const char *const names[] = {"none",  "granted",	  "held",	 "missing",
-					    "error", "timed out", "unreachable", "withheld"};
-
-	return (unsigned)vote < sizeof names / sizeof names[0] ? names[vote] : "unknown";
-}
-
-const char *redlock_way_name(enum redlock_way way)
-{
-	static const char *const names[] = {"none", "client", "line", "pauses"};
-
-	return (unsigned)way < sizeof names / sizeof names[0] ? names[way] : "unknown";
-}
 
 static int write_reason(struct redlock_error *error, int status, const char *format, va_list args)
 {
@@ -80,11 +30,6 @@ int rlk_error(struct redlock_error *error, int status, const char *format, ...)
 	write_reason(error, status, format, args);
 	va_end(args);
 	return status;
-}
-
-int rlk_error_of_status(struct redlock_error *error, int status)
-{
-	return rlk_error(error, status, "%s", redlock_strerror(status));
 }
 
 int rlk_error_about(struct redlock_error *error, const char *option, const char *format, ...)

@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "../core/group/witnesses.h"
+#include "../util/address.h"
 
 #define RLK_SHOWN_ADDRESS_MAX (RLK_HOST_MAX + 16)
 #define RLK_MASTER_NAME_MAX 128

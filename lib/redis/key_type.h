@@ -8,6 +8,8 @@
 
 /* The maximum number of bytes of a key that a warning shows. */
 #define RLK_KEY_SHOWN_MAX 100
+/* The type that the scripts report together with REDLOCK_OWNER_QUEUE. */
+#define RLK_TYPE_QUEUE "queue"
 
 struct rlk_link;
 

@@ -24,7 +24,7 @@ have_fuzz = get_option('fuzz').require(
 
 if have_fuzz
   fuzz_lib = static_library('redlock-fuzz',
-    redlock_sources, redlock_system_sources,
+    redlock_common_sources, redlock_sources, redlock_system_sources,
     include_directories: redlock_inc,
     dependencies: redlock_deps,
     c_args: redlock_c_args + fuzz_c_args)

@@ -51,7 +51,7 @@ needs = {
     'c_args': '-DOPERATIONS_MD="@0@"'.format(root / 'docs/operations.md')},
   'commands_vs_sim': {'dependencies': twin_dep},
   'data_loss_signs': {'dependencies': live_support_dep, 'include_directories': redlock_lib_inc,
-    'sources': files('../../lib/redis/script.c'),
+    'objects': redlock_lib.get_shared_lib().extract_objects('redis/script.c'),
     'c_args': '-DOPERATIONS_MD="@0@"'.format(root / 'docs/operations.md')},
 }
 

@@ -1,5 +1,6 @@
 # Rules about the sources, and about the libraries that are built from them.
-built = [redlock_lib.get_shared_lib(), redlock_lib.get_static_lib()] + (have_man ? man_pages : [])
+built = [redlock_lib.get_shared_lib(), redlock_lib.get_static_lib(), redlock_common]
+built += have_man ? man_pages : []
 if have_cli
   # test_layers.py reads archives, so the objects that are not in cli_parts get one too.
   built += [redlock_tool, cli_parts,

@@ -25,20 +25,19 @@ LAYERS, PLATFORMS = (
 FOLDERS = {layer: {"include", *LAYERS[i:]} for i, layer in enumerate(LAYERS)}
 FOLDERS["lib/blocking"].add("lib/system")
 FOLDERS["lib/lock"].discard("lib/inspect")
+# The small static library, which the command and the benchmark link.
+COMMON = {"lib/parse", "lib/messages", "lib/util"}
+FOLDERS |= {layer: FOLDERS[layer] & {"include", *COMMON} for layer in COMMON}
 FOLDERS |= {
     "include": {"include"},
     "lib/system": FOLDERS["lib/redis"] | {"lib/system"},
     "lib/wasm": FOLDERS["lib/lock"] | {"lib/wasm"},
-    "cli": {"include", "lib/parse", "lib/messages", "lib/util", "cli"},
+    "cli": {"include", *COMMON, "cli"},
     "examples": {"include", "examples"},
-    "bench": {"include", "bench"},
+    "bench": {"include", *COMMON, "bench"},
     "test": {"include", *LAYERS, "cli", "test"},
 }
 SINGLE_HEADERS = {
-    # The baseline client of the benchmark must read a URL exactly as the library does.
-    "bench": {"lib/parse/url.h", "lib/util/standard_streams.h"},
-    "cli": {"lib/util/standard_streams.h", "lib/parse/acl.h", "lib/parse/eviction.h",
-            "lib/redis/other_type.h"},
     "test": {"lib/system/fork_gate.h", "lib/system/thread.h"},
 }
 
@@ -47,8 +46,7 @@ HIREDIS = re.compile(r"^(hiredis/.*|hiredis\w*\.h|async\.h|sds\.h|read\.h|alloc\
 FOREIGN = [
     # An example is a user's program, and may have business of its own with a server.
     (HIREDIS, {"lib/redis", "lib/system", "lib/wasm", "examples", "test"}),
-    (re.compile(r"^uv(/.*|\.h)$"), set(FOLDERS) - {"include", "lib/core", "lib/config",
-                                                      "lib/messages"}),
+    (re.compile(r"^uv(/.*|\.h)$"), set(FOLDERS) - {"include", "lib/core", "lib/config", *COMMON}),
     (re.compile(r"^openssl/"), {"lib/system", "test"}),
     (re.compile(r"^check\.h$"), {"test"}),
 ]
@@ -164,13 +162,12 @@ def test_each_include_is_allowed_and_no_header_includes_itself():
 
 def source_of(top, member):
     """The source of an object that was compiled in the directory @top. For lib/core/lock.c, Meson
-    writes core_lock.c.o, or .._lib_core_lock.c.o if it is compiled for the command."""
+    writes core_lock.c.o."""
     name = member.rpartition("/")[2].removesuffix(".o")
-    if name.startswith(".._lib_"):
-        top, name = "lib", name.removeprefix(".._lib_")
-    (source,) = (path for path in ROOT.glob(f"{top}/**/*.c")
-                 if "_".join(path.relative_to(ROOT / top).parts) == name)
-    return str(source.relative_to(ROOT))
+    for path in ROOT.glob(f"{top}/**/*.c"):
+        if "_".join(path.relative_to(ROOT / top).parts) == name:
+            return str(path.relative_to(ROOT))
+    return name  # It is generated.
 
 
 @pytest.fixture(scope="module")
@@ -193,6 +190,12 @@ def calls():
         if name in defined:
             calls[source][defined[name]].append(name)
     return calls
+
+
+def test_the_small_library_has_exactly_the_sources_of_its_directories():
+    members = subprocess.check_output(["ar", "t", BUILD / "lib/libredlock-common.a"], text=True)
+    sources = [path for folder in COMMON for path in (ROOT / folder).glob("*.c")]
+    assert sorted(ROOT / source_of("lib", name) for name in members.split()) == sorted(sources)
 
 
 def shortest_cycle(calls, start):

@@ -20,14 +20,14 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 SOURCES = ROOT / "lib/redis/lua"
 OUTPUT = "lib/redis/script.c"
 CONSTANTS = {
+    "REDLOCK_OWNER_OTHER_TYPE": "include/redlock/inspect.h",
+    "REDLOCK_OWNER_QUEUE": "include/redlock/inspect.h",
     "REDLOCK_OWNER_READERS": "include/redlock/inspect.h",
     "REDLOCK_REVOKED_ENDING": "include/redlock/inspect.h",
     "RLK_INCARNATION": "lib/parse/resource_name.h",
     "RLK_LEASE_OF_READERS": "lib/core/keys/token_mark.h",
     "RLK_RECORD_ENDING": "lib/core/keys/token_run.h",
-    "RLK_OWNER_OTHER_TYPE": "lib/redis/other_type.h",
-    "RLK_OWNER_QUEUE": "lib/redis/other_type.h",
-    "RLK_TYPE_QUEUE": "lib/redis/other_type.h",
+    "RLK_TYPE_QUEUE": "lib/redis/key_type.h",
 }
 STRING = r"""'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*\""""
 MACRO = r"\b[A-Z][A-Z_]+\b(?:\(\))?"

@@ -2,24 +2,15 @@
 #ifndef RLK_WITNESSES_H
 #define RLK_WITNESSES_H
 
+#include "../../util/address.h"
 #include "../base/hash.h"
 #include "../lists.h"
 #include "../node/node.h"
 
-/* The maximum number of Sentinels, or of a Cluster's masters and replicas. */
-#define RLK_GROUP_MAX 64
 /* A witness has one entry for its address in the URL, and one for the address that it announces.
  * The rest is for addresses that are out of date. */
 #define RLK_WITNESSES_MAX (3 * RLK_GROUP_MAX)
-/* A Cluster can supply this many nodes, each with its own slot. */
-#define RLK_VOTERS_MAX 3
-#define RLK_HOST_MAX 256
 #define RLK_WITNESS_ID_MAX 41
-
-struct rlk_address {
-	char host[RLK_HOST_MAX];
-	unsigned port; /* 0 if there is no address. */
-};
 
 /* A server, as a witness describes it. */
 struct rlk_member {

@@ -27,7 +27,7 @@ end
 -- because a client that waits for a permit is in the queue of every permit.
 local function look(kind, number, key)
   local owner = owner_of(key)
-  if type(owner) ~= 'string' or owner == RLK_OWNER_QUEUE then return owner end
+  if type(owner) ~= 'string' or owner == REDLOCK_OWNER_QUEUE then return owner end
   local line = redis.pcall('ZRANGE', key .. ':line', 0, 999, 'WITHSCORES')
   if #line > #queue and is_queue(key .. ':line') then queue = line end
   if owner ~= REDLOCK_OWNER_READERS then tell(kind, number, redis.call('PTTL', key), owner) end
