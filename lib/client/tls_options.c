@@ -8,10 +8,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../config/option_table.h"
 #include "../config/settings.h"
 #include "../messages/escape.h"
 #include "../messages/status.h"
+#include "../parse/option_table.h"
 #include "client.h"
 #include "nodes.h"
 
@@ -111,8 +111,6 @@ int rlk_tls_check_change(const struct redlock_client *client, const struct rlk_p
 	if (node == given->count || client->has_tls) {
 		return 0;
 	}
-	return rlk_error(error, REDLOCK_EINVAL,
-			 RLK_SUBJECT_URL
-			 "%u: this client was created for nodes without TLS: create a new one",
-			 given->numbers[node]);
+	return rlk_error_of_url(error, REDLOCK_EINVAL, given->numbers[node],
+				"this client was created for nodes without TLS: create a new one");
 }

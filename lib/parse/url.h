@@ -1,11 +1,11 @@
 /* url.h - where a node is and how to log in, from its URL. */
-#ifndef RLK_REDIS_URL_H
-#define RLK_REDIS_URL_H
+#ifndef RLK_URL_H
+#define RLK_URL_H
 
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "../core/group/witnesses.h"
+#include "../util/address.h"
 
 #define RLK_SHOWN_ADDRESS_MAX (RLK_HOST_MAX + 16)
 #define RLK_MASTER_NAME_MAX 128
