@@ -1,7 +1,7 @@
 /* host.h - the functions that the WebAssembly module imports in place of an operating system. The
  * host is the code that runs the module, in the Node.js or Go package.
  *
- *   lib/lock, inspect, client, config, redis, core and text: the same everywhere
+ *   all of lib/ but blocking, system and wasm: the same everywhere
  *        | call libuv, hiredis, and the functions of redis/platform.h and redis/tls.h
  *        |
  *   lib/system                    lib/wasm

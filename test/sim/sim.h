@@ -73,8 +73,8 @@ struct sim_conn {
 	unsigned node;		 /* As the client counts. */
 	unsigned server;	 /* Where it leads to. */
 	unsigned greetings;	 /* That were answered. */
-	bool ear;		 /* It is there to listen... */
-	bool subscribed;	 /* ...and the server knows. */
+	bool ear;		 /* A second connection, for notifications... */
+	bool subscribed;	 /* ...to which the client has subscribed. */
 	uint64_t noticed_us;	 /* The server sees its end then. */
 	bool detached;		 /* The client has let go of it: it hears nothing more. */
 	bool ending;		 /* Its end is on the way to the client. */

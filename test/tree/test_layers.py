@@ -1,4 +1,4 @@
-"""Includes and calls only go down the layers that the tables of lib/README.md list.
+"""Includes and calls only go down the tables of lib/README.md and lib/core/README.md.
 
 What has to go up (answers, alarms, events) goes through function pointers that the upper file hands
 down: a lower file that names a function of an upper one counts as calling it.
@@ -222,7 +222,7 @@ def test_no_files_call_each_other_even_indirectly(calls):
 
 
 def core_rows():
-    (table,) = (table for table in manual.tables("lib/README.md") if table.heading == "The core")
+    (table,) = manual.tables("lib/core/README.md")
     return [[f"lib/core/{name}" for name in row] for row in table.names]
 
 

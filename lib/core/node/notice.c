@@ -2,7 +2,8 @@
  *
  * An *exchange* posts this client's *notice* on a server, and reads the notices of the others in
  * the same atomic step. So of two clients that try for leases, at least one knows of the other, and
- * neighbors.c keeps it from taking the other's lock.
+ * neighbors.c keeps it from taking the other's lock. A notice is *bound* if each lease of its
+ * client has a key on that server, and otherwise *loose*.
  *
  *   first round          refresh    refresh    last release     linger is over
  *        |-- post ----------|----------|------------|------|----------|-- withdraw

@@ -1,4 +1,4 @@
-/* testimony.c - parses the replies of witnesses.
+/* testimony.c - parses a witness's reply, its *testimony*.
  *
  * Hosts from these replies are shown to people and passed to the resolver, so only the characters
  * of names and addresses are accepted. A member without a usable address is still counted, because
