@@ -16,6 +16,7 @@
 #include <pthread.h>
 #include <redlock/blocking.h>
 #include <stdatomic.h>
+#include <stdlib.h>
 
 #include "../client/lock_handle.h"
 #include "../lock/handle.h"
@@ -103,6 +104,9 @@ struct redlock_mutex {
 	bool listed;			      /* This mutex is in that thread's list. */
 	struct redlock_mutex *next_held;      /* The next mutex in that list. */
 	struct rlk_call abandon_call;
+	/* In the shared handle: creates the mutex of another thread. */
+	int (*new_like)(struct redlock_mutex **out, const struct redlock_mutex *mutex,
+			struct redlock_error *error);
 };
 
 /* Catches a second free, as long as the freed memory is not reused. */
@@ -124,6 +128,19 @@ static inline bool rlk_mutex_may_keep_lease(const struct redlock_mutex *mutex)
 {
 	return mutex->state == RLK_MUTEX_DETACHING && mutex->has_lease &&
 	       mutex->adoption % 2 == 0 && mutex->releases == 0;
+}
+
+/* Drop a reference. The memory of the mutex is freed with the last one. */
+static inline void rlk_mutex_drop(struct redlock_mutex *mutex)
+{
+	struct redlock_blocking *client = mutex->client;
+
+	if (atomic_fetch_sub(&mutex->refs, 1) == 1) {
+		free(mutex->risk_text);
+		free(mutex->loss_text);
+		free(mutex);
+		rlk_blocking_drop_announced(client);
+	}
 }
 
 /* An operation on a mutex, such as locking it. */
@@ -163,12 +180,6 @@ int rlk_thread_claim(struct redlock_mutex **own, struct redlock_mutex *mutex,
 /* Give up this thread's claim on @own, so that another thread may reuse it. */
 void rlk_thread_unclaim(struct redlock_mutex *own);
 
-/* ---- mutex_new.c ----------------------------------------------------------------------------- */
-
-/* Create the mutex of another thread for @mutex, which has the option per_thread. */
-int rlk_mutex_new_like(struct redlock_mutex **out, const struct redlock_mutex *mutex,
-		       struct redlock_error *error);
-
 /* ---- mutex_free.c ---------------------------------------------------------------------------- */
 
 /* Free or @detach a mutex that is not a shared handle. Returns true if it keeps its lease. */
@@ -186,8 +197,6 @@ void rlk_thread_unlist(struct redlock_mutex *own);
 
 /* ---- mutex_lease_end.c ----------------------------------------------------------------------- */
 
-/* Drop a reference. The memory of the mutex is freed with the last one. */
-void rlk_mutex_drop(struct redlock_mutex *mutex);
 /* Drop the program's reference, after the lock has been freed. */
 void rlk_mutex_drop_handle(struct redlock_mutex *mutex);
 /* Add a watch, on the client's thread. If there is no lease, it completes immediately. */

@@ -14,18 +14,6 @@
 #include "call.h"
 #include "mutex.h"
 
-void rlk_mutex_drop(struct redlock_mutex *mutex)
-{
-	struct redlock_blocking *client = mutex->client;
-
-	if (atomic_fetch_sub(&mutex->refs, 1) == 1) {
-		free(mutex->risk_text);
-		free(mutex->loss_text);
-		free(mutex);
-		rlk_blocking_drop_announced(client);
-	}
-}
-
 /* ---- Watches --------------------------------------------------------------------------------- */
 
 /* Complete @all watches, or only those that wait for a risk. Returns true if there were any. */

@@ -50,7 +50,7 @@ int rlk_thread_claim(struct redlock_mutex **own, struct redlock_mutex *mutex,
 		rlk_thread_list(*own);
 		return 0;
 	}
-	status = rlk_mutex_new_like(own, mutex, error);
+	status = mutex->new_like(own, mutex, error);
 	if (status != 0) {
 		return status;
 	}
