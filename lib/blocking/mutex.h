@@ -2,13 +2,9 @@
  *
  * Calls go down this list:
  *
- *   mutex.c              the operations and the getters
- *   mutex_per_thread.c   finds the calling thread's own mutex
- *   mutex_new.c          creates mutexes
- *   mutex_free.c         frees and detaches them
- *   mutex_thread_exit.c  stops renewing when a thread exits
- *   mutex_lease_end.c    follows the lease until it ends
- *   mutex_postpone.c     postpones operations that overlap */
+ *   mutex_life_cycle.c   creates, frees and detaches mutexes
+ *   mutex.c              the operations, the lease and the getters
+ *   mutex_per_thread.c   finds the calling thread's own mutex */
 #ifndef RLK_BLOCKING_MUTEX_H
 #define RLK_BLOCKING_MUTEX_H
 
@@ -78,7 +74,7 @@ struct redlock_mutex {
 	 * that is granted but not reported yet does not count, because it can end silently. */
 	_Atomic bool has_lease;
 
-	/* See mutex_lease_end.c. */
+	/* See mutex.c. */
 	bool has_callbacks; /* The program has set on_at_risk, on_lost or on_waiting. */
 	redlock_lock_cb on_at_risk, on_lost; /* The program's callbacks. */
 	struct rlk_watch *watches;
@@ -90,13 +86,13 @@ struct redlock_mutex {
 	bool renews;	      /* Its leases are renewed automatically. */
 	bool loss_untold;     /* No operation that ends the lease has returned that loss yet. */
 
-	/* See mutex_postpone.c. */
+	/* See mutex.c. */
 	bool releasing;		       /* A release is in progress. */
 	struct rlk_call *postponed;    /* The postponed operations, oldest first. */
 	_Atomic unsigned adoption;     /* Odd while an adoption has not been reported. */
 	_Atomic bool revoked_by_close; /* Closing the client has revoked the adoption. */
 
-	/* See mutex_per_thread.c and mutex_thread_exit.c. */
+	/* See mutex_per_thread.c. */
 	struct redlock_mutex *handle;	      /* This mutex itself, or its shared handle. */
 	struct rlk_pattern *pattern;	      /* Set only in the shared handle. */
 	_Atomic(struct redlock_mutex *) next; /* The list of mutexes behind the shared handle. */
@@ -180,12 +176,10 @@ int rlk_thread_claim(struct redlock_mutex **own, struct redlock_mutex *mutex,
 /* Give up this thread's claim on @own, so that another thread may reuse it. */
 void rlk_thread_unclaim(struct redlock_mutex *own);
 
-/* ---- mutex_free.c ---------------------------------------------------------------------------- */
+/* ---- mutex_life_cycle.c ---------------------------------------------------------------------- */
 
 /* Free or @detach a mutex that is not a shared handle. Returns true if it keeps its lease. */
 bool rlk_mutex_free_one(struct redlock_mutex *mutex, bool detach);
-
-/* ---- mutex_thread_exit.c --------------------------------------------------------------------- */
 
 /* Start to watch for threads that exit with a mutex. Only the first call has an effect. */
 void rlk_threads_watch(void);
@@ -195,7 +189,7 @@ void rlk_thread_list(struct redlock_mutex *own);
 /* Remove @own from the list of this thread. The caller must drop the list's reference. */
 void rlk_thread_unlist(struct redlock_mutex *own);
 
-/* ---- mutex_lease_end.c ----------------------------------------------------------------------- */
+/* ---- mutex.c --------------------------------------------------------------------------------- */
 
 /* Drop the program's reference, after the lock has been freed. */
 void rlk_mutex_drop_handle(struct redlock_mutex *mutex);
@@ -223,8 +217,6 @@ void rlk_mutex_warn_of_loss(struct redlock_mutex *mutex);
 bool rlk_mutex_finish_free(struct redlock_mutex *mutex);
 /* Free the lock of the mutex @data and set FREED. The signature suits rlk_blocking_alone(). */
 void rlk_mutex_free_lock(void *data);
-
-/* ---- mutex_postpone.c ------------------------------------------------------------------------ */
 
 /* Returns true if @operation cannot begin yet. It is then run again later. */
 bool rlk_mutex_postpone(struct rlk_operation *operation);
