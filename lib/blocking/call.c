@@ -22,11 +22,6 @@ bool rlk_blocking_is_forked(const struct redlock_blocking *client)
 	return rlk_is_forked(&client->process);
 }
 
-bool rlk_blocking_has_allocator(const struct redlock_blocking *client)
-{
-	return client->has_allocator;
-}
-
 struct redlock_client *rlk_blocking_client(struct redlock_blocking *client)
 {
 	return client->client;

@@ -47,6 +47,12 @@ struct redlock_blocking {
 	char *warnings; /* For the next completion, or NULL. Only the client's thread uses it. */
 };
 
+/* Returns the ID of the calling thread. */
+static inline uintptr_t rlk_thread_id(void)
+{
+	return (uintptr_t)pthread_self();
+}
+
 /* ---- Calls ----------------------------------------------------------------------------------- */
 
 /* Have the client's thread call @run, and wait for rlk_call_done(). Returns the status given to
@@ -92,8 +98,6 @@ void rlk_calls_run(uv_async_t *wake);
 bool rlk_blocking_is_inside(const struct redlock_blocking *client);
 /* In a child of the process that opened it? */
 bool rlk_blocking_is_forked(const struct redlock_blocking *client);
-/* Does the program have an allocator? Only the client's thread may call it. */
-bool rlk_blocking_has_allocator(const struct redlock_blocking *client);
 struct redlock_client *rlk_blocking_client(struct redlock_blocking *client);
 /* Count references: the client's memory stays until the last one is dropped. */
 void rlk_blocking_keep(struct redlock_blocking *client);

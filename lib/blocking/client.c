@@ -10,6 +10,7 @@
 
 #include "../client/client.h"
 #include "../client/memory.h"
+#include "../lock/lock.h"
 #include "../messages/status.h"
 #include "../system/thread.h"
 #include "../util/standard_streams.h"
@@ -198,10 +199,23 @@ int redlock_blocking_open(struct redlock_blocking **out, const char *const *urls
 
 /* ---- Closing --------------------------------------------------------------------------------- */
 
+/* The client must not wait for a scope of the thread that closes it. */
 static void begin_close(struct rlk_call *call)
 {
-	rlk_mutexes_before_close(call->client->client, call->client->closer);
-	redlock_client_close(call->client->client, on_gone, call->client);
+	struct redlock_client *client = rlk_blocking_client(call->client);
+	struct rlk_lock *core;
+
+	for (core = client->core.locks; core != NULL; core = core->next) {
+		struct redlock_lock *lock = rlk_lock_of(core);
+
+		if (!core->freed && lock->mutex != NULL) {
+			rlk_mutex_before_close(lock->mutex);
+		}
+		if (lock->locker == call->client->closer) {
+			rlk_lock_outlast_client(lock);
+		}
+	}
+	redlock_client_close(client, on_gone, call->client);
 }
 
 static void run_close(struct rlk_call *call)
@@ -217,9 +231,18 @@ static void run_close_early(struct rlk_call *call)
 	rlk_call_done(call, call->client->client->closing.awaits_scopes ? REDLOCK_EHELD : 0);
 }
 
+/* Treat all locks as bare ones, because their scopes will never run again. */
 static void run_close_at_exit(struct rlk_call *call)
 {
-	rlk_mutexes_end_scopes(call->client->client);
+	struct redlock_client *client = rlk_blocking_client(call->client);
+	struct rlk_lock *core;
+
+	for (core = client->core.locks; core != NULL; core = core->next) {
+		core->config.scope = REDLOCK_SCOPE_NONE;
+		if (client->closing.requested) {
+			rlk_plain_end_scope(rlk_lock_of(core));
+		}
+	}
 	run_close(call);
 }
 

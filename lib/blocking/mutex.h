@@ -1,15 +1,24 @@
-/* mutex.h - the state of a mutex, and what its files share.
+/* mutex.h - struct redlock_mutex: a lock or a permit that any thread may use.
  *
- * Calls go down this list:
+ * A mutex has three jobs. Each has one file, and one part of the struct that only this file writes.
+ * Calls go down the list.
  *
- *   mutex_life_cycle.c   creates, frees and detaches mutexes
- *   mutex.c              the operations, the lease and the getters
- *   mutex_per_thread.c   finds the calling thread's own mutex */
+ *   mutex_life_cycle.c   life      creates, frees and detaches a mutex
+ *   mutex.c              ops       locks, extends and unlocks it, and follows its lease
+ *   mutex_per_thread.c   threads   gives each thread its own mutex behind a shared handle
+ *
+ * A mutex has no pthread mutex of its own. Instead, each member belongs to one thread at a time:
+ *
+ *   life      belongs to the thread that creates or frees the mutex, until a call (call.h) passes
+ *             it to the client's thread. After that thread has ended, client->guard protects it.
+ *   ops       belongs to the client's thread.
+ *   threads   belongs to the thread that has claimed the mutex.
+ *
+ * Any thread may read the atomic members, and those that do not change after the creation. */
 #ifndef RLK_BLOCKING_MUTEX_H
 #define RLK_BLOCKING_MUTEX_H
 
 #include <assert.h>
-#include <pthread.h>
 #include <redlock/blocking.h>
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -18,18 +27,7 @@
 #include "../lock/handle.h"
 #include "call.h"
 
-struct rlk_pattern;
-
-/* The state of a mutex's copy of the owner token. A thread may read the copy while the client's
- * thread releases the lease. Each changes this state atomically, so either the release learns of
- * the read, or the reader gets no token. */
-enum rlk_token_state {
-	RLK_TOKEN_SEALED, /* There is no copy yet, or the next waiter may have inherited it. */
-	RLK_TOKEN_UNREAD,
-	RLK_TOKEN_READ
-};
-
-/* The life cycle of a mutex.
+/* The states of a mutex.
  *
  *             redlock_mutex_free()
  *   IN_USE ---------------------------> FREEING ------------------------.
@@ -52,63 +50,71 @@ enum rlk_mutex_state {
 	RLK_MUTEX_FREED	     /* The lock is freed. The last reference deallocates the mutex. */
 };
 
-struct redlock_mutex {
-	struct redlock_blocking *client;
-	struct redlock_lock *lock; /* NULL in the shared handle of per_thread. */
-	_Atomic int state;	   /* enum rlk_mutex_state */
-	_Atomic unsigned refs;	   /* Held by the program, operations and a thread's list. */
-	_Atomic unsigned releases; /* The number of started operations that unlock it. */
+struct rlk_mutex_life {
+	_Atomic int state;  /* enum rlk_mutex_state */
+	bool registered;    /* The client knows the lock. Only the client's thread may read this. */
+	bool has_callbacks; /* The program has set on_at_risk, on_lost or on_waiting. */
+	bool has_scope;	    /* The option scope is set, and the mutex is not detached. */
+	bool renews;	    /* Its leases are renewed automatically. */
+	redlock_lock_cb on_at_risk, on_lost;	  /* The program's callbacks. */
+	struct rlk_call register_call, free_call; /* Used if the calling thread does not wait. */
+};
 
-	/* The calls that register and free the mutex, if the calling thread does not wait for
-	 * them. */
-	struct rlk_call register_call, free_call;
-	bool registered; /* The client knows the lock. Only the client's thread may read this. */
-
-	/* The tokens of the last lease. Only the thread that acquired it may read token. */
-	_Atomic uint64_t fence;
-	_Atomic int token_state; /* enum rlk_token_state */
-	size_t token_len;
-	char token[REDLOCK_TOKEN_MAX + 1];
+struct rlk_mutex_ops {
+	/* Operations in progress. */
+	struct rlk_call *postponed; /* Those that cannot begin yet, oldest first. */
+	struct rlk_call *watches;   /* Those that wait until the lease is at risk or lost. */
+	_Atomic unsigned releases;  /* The number of started unlocks. Any thread changes it. */
+	bool releasing;		    /* The lock is carrying out a release. */
 
 	/* The lock has reported a lease, so it owes on_lost unless the lease is given up. A lease
 	 * that is granted but not reported yet does not count, because it can end silently. */
 	_Atomic bool has_lease;
 
-	/* See mutex.c. */
-	bool has_callbacks; /* The program has set on_at_risk, on_lost or on_waiting. */
-	redlock_lock_cb on_at_risk, on_lost; /* The program's callbacks. */
-	struct rlk_watch *watches;
+	/* What the lock has reported of the last lease. */
 	bool risk_unreported; /* on_at_risk was called while no watch was waiting for it. */
-	char *risk_text;      /* The explanation of the last on_at_risk, or NULL. */
-	_Atomic int loss;     /* The status of on_lost for the last lease, or 0. */
-	char *loss_text;      /* Its explanation, or NULL. */
-	bool has_scope;	      /* The option scope is set. */
-	bool renews;	      /* Its leases are renewed automatically. */
-	bool loss_untold;     /* No operation that ends the lease has returned that loss yet. */
+	bool loss_untold;     /* No operation that ends the lease has returned its loss yet. */
+	_Atomic int loss;     /* The status of on_lost, or 0. */
+	char *risk_text, *loss_text; /* The explanations of on_at_risk and on_lost, or NULL. */
 
-	/* See mutex.c. */
-	bool releasing;		       /* A release is in progress. */
-	struct rlk_call *postponed;    /* The postponed operations, oldest first. */
-	_Atomic unsigned adoption;     /* Odd while an adoption has not been reported. */
-	_Atomic bool revoked_by_close; /* Closing the client has revoked the adoption. */
+	/* The adoption of another process's lease. */
+	_Atomic unsigned adoption;     /* Odd until it is reported, which any thread may do. */
+	_Atomic bool revoked_by_close; /* Closing the client has revoked it. */
 
-	/* See mutex_per_thread.c. */
-	struct redlock_mutex *handle;	      /* This mutex itself, or its shared handle. */
-	struct rlk_pattern *pattern;	      /* Set only in the shared handle. */
+	/* The tokens of the last lease. The thread that acquired it may read them. */
+	_Atomic uint64_t fence;
+	_Atomic int token_state; /* enum token_state. That thread changes it too. */
+	size_t token_len;
+	char token[REDLOCK_TOKEN_MAX + 1];
+};
+
+/* All zero without the option per_thread. */
+struct rlk_mutex_threads {
+	struct redlock_mutex *handle;	      /* The shared handle that this mutex is behind. */
 	_Atomic(struct redlock_mutex *) next; /* The list of mutexes behind the shared handle. */
 	_Atomic uintptr_t thread;	      /* The thread that has claimed this mutex, or 0. */
-	bool listed;			      /* This mutex is in that thread's list. */
-	struct redlock_mutex *next_held;      /* The next mutex in that list. */
+	struct redlock_mutex *next_claimed;   /* The list of that thread's mutexes. */
 	struct rlk_call abandon_call;
-	/* In the shared handle: creates the mutex of another thread. */
-	int (*new_like)(struct redlock_mutex **out, const struct redlock_mutex *mutex,
-			struct redlock_error *error);
+};
+
+struct redlock_mutex {
+	struct redlock_blocking *client;
+	struct redlock_lock *lock; /* NULL in a shared handle. */
+	_Atomic unsigned refs;	   /* Held by the program, started operations and a thread. */
+	struct rlk_mutex_life life;
+	struct rlk_mutex_ops ops;
+	struct rlk_mutex_threads threads;
 };
 
 /* Catches a second free, as long as the freed memory is not reused. */
 #define RLK_EXPECT_MUTEX(mutex)                                                                    \
-	assert(((mutex) == NULL || (mutex)->state == RLK_MUTEX_IN_USE) &&                          \
+	assert(((mutex) == NULL || (mutex)->life.state == RLK_MUTEX_IN_USE) &&                     \
 	       "this mutex was already freed")
+
+static inline bool rlk_mutex_is_shared_handle(const struct redlock_mutex *mutex)
+{
+	return mutex->lock == NULL;
+}
 
 /* Returns the core of rlk_lock_current(), or NULL. */
 static inline struct rlk_lock *rlk_mutex_core(const struct redlock_mutex *mutex)
@@ -118,118 +124,70 @@ static inline struct rlk_lock *rlk_mutex_core(const struct redlock_mutex *mutex)
 	return lock == NULL ? NULL : &lock->core;
 }
 
-/* Returns true if the mutex is being detached, and on_lost is certain to free it later. That
- * excludes an unreported adoption, and a lease that an earlier operation is about to release. */
-static inline bool rlk_mutex_may_keep_lease(const struct redlock_mutex *mutex)
-{
-	return mutex->state == RLK_MUTEX_DETACHING && mutex->has_lease &&
-	       mutex->adoption % 2 == 0 && mutex->releases == 0;
-}
-
 /* Drop a reference. The memory of the mutex is freed with the last one. */
 static inline void rlk_mutex_drop(struct redlock_mutex *mutex)
 {
 	struct redlock_blocking *client = mutex->client;
 
 	if (atomic_fetch_sub(&mutex->refs, 1) == 1) {
-		free(mutex->risk_text);
-		free(mutex->loss_text);
+		free(mutex->ops.risk_text);
+		free(mutex->ops.loss_text);
 		free(mutex);
 		rlk_blocking_drop_announced(client);
 	}
 }
 
-/* An operation on a mutex, such as locking it. */
-struct rlk_operation {
-	struct rlk_call call;
-	struct redlock_mutex *mutex;
-	uint64_t wait_ms;
-	struct redlock_error *error; /* May be NULL. */
-	uintptr_t thread;	     /* The thread that asks for it. */
-	bool gives_up;		     /* It would have ended the lease, if there had been one. */
-	bool warns;		     /* Its caller may be unable to return a loss. */
-	bool cancellable;	     /* The operation locks or extends. */
-	bool adopts;		     /* It extends a lease that the mutex does not hold. */
-	unsigned adoption;	     /* The adoption that its success would report, or 0. */
-};
+/* ---- mutex.c, on any thread ------------------------------------------------------------------ */
 
-/* An operation that waits until the lease is at risk, or no longer held. */
-struct rlk_watch {
-	struct rlk_watch *next;
-	bool until_at_risk;
-	void (*done)(struct rlk_watch *watch, int status);
-};
+/* Returns true if on_lost is certain to follow. That excludes an unreported adoption, and a lease
+ * that a started operation is about to release. */
+bool rlk_mutex_expects_loss(const struct redlock_mutex *mutex);
+/* Returns true if there is a lease, or a loss, that the program has not put an end to. */
+bool rlk_mutex_is_still_locked(const struct redlock_mutex *mutex);
 
-/* ---- mutex_per_thread.c ---------------------------------------------------------------------- */
+/* ---- mutex.c, on the client's thread --------------------------------------------------------- */
 
-/* Returns the ID of the calling thread. */
-static inline uintptr_t rlk_thread_id(void)
-{
-	return (uintptr_t)pthread_self();
-}
-
-/* Returns @mutex itself or, with per_thread, the mutex that this thread has claimed, if any. */
-struct redlock_mutex *rlk_thread_mutex(const struct redlock_mutex *mutex);
-/* Set *@own to rlk_thread_mutex(), after claiming a mutex if this thread has none. */
-int rlk_thread_claim(struct redlock_mutex **own, struct redlock_mutex *mutex,
-		     struct redlock_error *error);
-/* Give up this thread's claim on @own, so that another thread may reuse it. */
-void rlk_thread_unclaim(struct redlock_mutex *own);
-
-/* ---- mutex_life_cycle.c ---------------------------------------------------------------------- */
-
-/* Free or @detach a mutex that is not a shared handle. Returns true if it keeps its lease. */
-bool rlk_mutex_free_one(struct redlock_mutex *mutex, bool detach);
-
-/* Start to watch for threads that exit with a mutex. Only the first call has an effect. */
-void rlk_threads_watch(void);
-/* Add @own to the list of this thread, which has locked it or tries to. If that sets own->listed,
- * the list has a reference to the mutex. */
-void rlk_thread_list(struct redlock_mutex *own);
-/* Remove @own from the list of this thread. The caller must drop the list's reference. */
-void rlk_thread_unlist(struct redlock_mutex *own);
-
-/* ---- mutex.c --------------------------------------------------------------------------------- */
-
-/* Drop the program's reference, after the lock has been freed. */
-void rlk_mutex_drop_handle(struct redlock_mutex *mutex);
-/* Add a watch, on the client's thread. If there is no lease, it completes immediately. */
-void rlk_mutex_watch(struct redlock_mutex *mutex, struct rlk_watch *watch);
-/* Link a new mutex to its lock, and intercept on_at_risk and on_lost. */
-void rlk_mutex_listen(struct redlock_mutex *mutex);
-/* Reset what is known of the lease, because the program has given it up or wants a new one. */
-void rlk_mutex_forget_lease(struct redlock_mutex *mutex);
+/* Record what on_at_risk or on_lost reports, and continue the operations that wait for it. */
+void rlk_mutex_note_risk(struct redlock_mutex *mutex, int status,
+			 const struct redlock_report *report);
+void rlk_mutex_note_loss(struct redlock_mutex *mutex, int status,
+			 const struct redlock_report *report);
 /* Give up an adoption that has not been reported to the program, without deleting its keys. Returns
  * true if there was one. */
 bool rlk_mutex_revoke_adoption(struct redlock_mutex *mutex);
-/* Prepare the mutexes of a client that @thread is about to close: revoke their adoptions, and do
- * not let the client wait for a scope of that thread. */
-void rlk_mutexes_before_close(struct redlock_client *client, uintptr_t thread);
-/* Treat all locks of a client as bare ones, because their scopes will never run again. */
-void rlk_mutexes_end_scopes(struct redlock_client *client);
-/* Before a release: allow no more reads of the token, and report any earlier one to the core.
- * Returns the previous state. */
-int rlk_mutex_seal_token(struct redlock_mutex *mutex);
-/* Warn if the lease of a scope has expired or was lost, and the program has not been told. */
-void rlk_mutex_warn_of_loss(struct redlock_mutex *mutex);
-/* On the client's thread: move a DETACHING mutex that keeps a lease to DETACHED, and return true.
- * Move any other mutex to FREED, which releases its lease. */
-bool rlk_mutex_finish_free(struct redlock_mutex *mutex);
-/* Free the lock of the mutex @data and set FREED. The signature suits rlk_blocking_alone(). */
-void rlk_mutex_free_lock(void *data);
+/* Revoke an unreported adoption with REDLOCK_ECLOSED, because the client is about to be closed. */
+void rlk_mutex_before_close(struct redlock_mutex *mutex);
+/* Cancel the watches and end the scope, because the mutex is about to be freed. Returns true if
+ * that has begun a release, which frees the lock when it completes. */
+bool rlk_mutex_before_free(struct redlock_mutex *mutex);
+/* Run the postponed operations. If the mutex is freed, they fail. */
+void rlk_mutex_run_postponed(struct redlock_mutex *mutex);
 
-/* Returns true if @operation cannot begin yet. It is then run again later. */
-bool rlk_mutex_postpone(struct rlk_operation *operation);
-/* Remove the postponed operations from the mutex, for rlk_calls_run_all(). */
-struct rlk_call *rlk_mutex_pop_postponed(struct redlock_mutex *mutex);
-/* Cancel the postponed operations that lock or extend. Returns true if there were any. */
-bool rlk_mutex_cancel_postponed(struct redlock_mutex *mutex);
-/* Set operation->adoption, after @operation has started to extend the lease. */
-void rlk_adoption_track(struct rlk_operation *operation);
-/* Call this, on any thread, just before the success of @operation reaches the program. Returns 0,
- * or the error to report instead because the adoption was revoked. */
-int rlk_adoption_report(const struct rlk_operation *operation);
-/* Prevent the adoption from being reported as a success. Returns false if none is unreported. */
-bool rlk_adoption_revoke(struct redlock_mutex *mutex);
+/* ---- mutex_per_thread.c ---------------------------------------------------------------------- */
+
+/* Creates a mutex without the option per_thread. */
+typedef int rlk_mutex_new_fn(struct redlock_mutex **out, struct redlock_blocking *client,
+			     const struct redlock_resource *resources, size_t count,
+			     const struct redlock_lock_options *options);
+
+/* Returns a shared handle with @first behind it, or NULL if out of memory. The handle gets further
+ * mutexes from @create. It is one block of memory, for free(). */
+struct redlock_mutex *rlk_shared_handle_new(struct redlock_mutex *first, rlk_mutex_new_fn *create,
+					    const struct redlock_resource *resources, size_t count,
+					    const struct redlock_lock_options *options);
+/* Returns the first mutex behind a shared handle, or else @mutex itself, which may be NULL. The
+ * others follow through threads.next. */
+struct redlock_mutex *rlk_mutex_first(const struct redlock_mutex *mutex);
+/* Returns the mutex that this thread has claimed behind a shared handle, if any. Returns any other
+ * @mutex itself. */
+struct redlock_mutex *rlk_thread_mutex(const struct redlock_mutex *mutex);
+/* Claim a mutex behind @handle for this thread, which has none. */
+int rlk_thread_claim(struct redlock_mutex **own, struct redlock_mutex *handle,
+		     struct redlock_error *error);
+/* Give up this thread's claim on @own, so that another thread may reuse it. */
+void rlk_thread_unclaim(struct redlock_mutex *own);
+/* Before @own is freed: if this thread has claimed it, drop the thread's reference. Otherwise the
+ * memory would remain allocated until the thread exits. */
+void rlk_thread_forget(struct redlock_mutex *own);
 
 #endif
