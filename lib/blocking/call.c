@@ -74,8 +74,9 @@ static bool withdraw(struct redlock_blocking *client, struct rlk_call *call)
 	return true;
 }
 
-/* Queue @call and wait for it to complete. The caller must hold client->guard. This takes a
- * reference, which the caller must drop, because another thread may close the client meanwhile. */
+/* Queue @call and wait for it to complete. The caller must use rlk_guard_lock(), because the
+ * client's thread gets a pointer into its stack. This takes a reference, which the caller must
+ * drop, because another thread may close the client meanwhile. */
 static void wait_for(struct redlock_blocking *client, struct rlk_call *call)
 {
 	pthread_cond_t over;
@@ -112,19 +113,15 @@ int rlk_call(struct redlock_blocking *client, struct rlk_call *call, void (*run)
 	call->client = client;
 	call->done = false;
 	call->status = REDLOCK_ECLOSED;
-	/* If this thread were canceled here, it would leave client->guard locked, and the client's
-	 * thread with a pointer into its stack. */
-	pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &cancel_state);
-	pthread_mutex_lock(&client->guard);
+	cancel_state = rlk_guard_lock(&client->guard);
 	waits = !client->over;
 	if (waits) {
 		wait_for(client, call);
 	}
-	pthread_mutex_unlock(&client->guard);
+	rlk_guard_unlock(&client->guard, cancel_state);
 	if (waits) {
 		rlk_blocking_drop(client);
 	}
-	pthread_setcancelstate(cancel_state, NULL);
 	return call->status;
 }
 
@@ -140,8 +137,7 @@ int rlk_call_start(struct redlock_blocking *client, struct rlk_call *call,
 	call->run = run;
 	call->on_done = on_done;
 	call->client = client;
-	pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &cancel_state);
-	pthread_mutex_lock(&client->guard);
+	cancel_state = rlk_guard_lock(&client->guard);
 	over = client->over;
 	if (!over && call->can_wait && client->waiting < WAITING_MAX) {
 		client->waiting++;
@@ -149,25 +145,8 @@ int rlk_call_start(struct redlock_blocking *client, struct rlk_call *call,
 	} else if (!over) {
 		rlk_calls_put(client, call);
 	}
-	pthread_mutex_unlock(&client->guard);
-	pthread_setcancelstate(cancel_state, NULL);
+	rlk_guard_unlock(&client->guard, cancel_state);
 	return over ? REDLOCK_ECLOSED : 0;
-}
-
-int rlk_call_start_kept(struct redlock_blocking *client, struct rlk_call *call,
-			void (*run)(struct rlk_call *), void (*on_done)(struct rlk_call *))
-{
-	int status;
-
-	if (rlk_blocking_is_forked(client)) {
-		return REDLOCK_EFORKED; /* In a child, client->guard may stay locked forever. */
-	}
-	rlk_blocking_keep(client);
-	status = rlk_call_start(client, call, run, on_done);
-	if (status != 0) {
-		rlk_blocking_drop(client);
-	}
-	return status;
 }
 
 int rlk_call_here(struct redlock_blocking *client, int (*make)(void *data), void *data,
@@ -181,15 +160,13 @@ int rlk_call_here(struct redlock_blocking *client, int (*make)(void *data), void
 	if (rlk_blocking_is_inside(client)) {
 		return REDLOCK_EBUSY;
 	}
-	pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &cancel_state);
-	pthread_mutex_lock(&client->guard);
+	cancel_state = rlk_guard_lock(&client->guard);
 	status = client->closing ? REDLOCK_ECLOSED : make(data);
 	if (status == 0) {
 		client->users++;
 		append(client, enter); /* It precedes any call that closes the client. */
 	}
-	pthread_mutex_unlock(&client->guard);
-	pthread_setcancelstate(cancel_state, NULL);
+	rlk_guard_unlock(&client->guard, cancel_state);
 	return status;
 }
 

@@ -22,6 +22,7 @@ struct rlk_call {
 	int status;
 	/* If no thread waits: hears of the end, and owns the call from then on. */
 	void (*on_done)(struct rlk_call *call);
+	void *data; /* For on_done. */
 };
 
 struct redlock_blocking {
@@ -53,6 +54,23 @@ static inline uintptr_t rlk_thread_id(void)
 	return (uintptr_t)pthread_self();
 }
 
+/* Lock @guard and disable cancellation, because a canceled thread would leave it locked. Returns
+ * the previous cancellation state, for rlk_guard_unlock(). */
+static inline int rlk_guard_lock(pthread_mutex_t *guard)
+{
+	int cancel_state;
+
+	pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &cancel_state);
+	pthread_mutex_lock(guard);
+	return cancel_state;
+}
+
+static inline void rlk_guard_unlock(pthread_mutex_t *guard, int cancel_state)
+{
+	pthread_mutex_unlock(guard);
+	pthread_setcancelstate(cancel_state, NULL);
+}
+
 /* ---- Calls ----------------------------------------------------------------------------------- */
 
 /* Have the client's thread call @run, and wait for rlk_call_done(). Returns the status given to
@@ -68,9 +86,6 @@ const char *rlk_call_strerror(int status);
  * REDLOCK_EFORKED. */
 int rlk_call_start(struct redlock_blocking *client, struct rlk_call *call,
 		   void (*run)(struct rlk_call *), void (*on_done)(struct rlk_call *));
-/* Like rlk_call_start(), and takes a reference to the client, which @on_done must drop. */
-int rlk_call_start_kept(struct redlock_blocking *client, struct rlk_call *call,
-			void (*run)(struct rlk_call *), void (*on_done)(struct rlk_call *));
 /* Complete a call: wake the thread that waits for it, or run its on_done. */
 void rlk_call_done(struct rlk_call *call, int status);
 /* On the client's thread: run each call of a list. */

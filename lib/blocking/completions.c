@@ -72,24 +72,53 @@ static void set_readable(const struct redlock_completions *completions, bool rea
 	(void)done;
 }
 
+/* ---- Warnings -------------------------------------------------------------------------------- */
+
+/* Append @more to *@lines, which may be NULL. Does nothing if the size limit would be exceeded, or
+ * if out of memory. */
+static void add_lines(char **lines, const char *more)
+{
+	size_t used = *lines != NULL ? strlen(*lines) + 1 : 0, size = strlen(more) + 1;
+	char *longer = used + size <= WARNINGS_SIZE_MAX ? realloc(*lines, used + size) : NULL;
+
+	if (longer == NULL) {
+		return;
+	}
+	if (used > 0) {
+		longer[used - 1] = '\n';
+	}
+	memcpy(longer + used, more, size);
+	*lines = longer;
+}
+
+void rlk_completion_queue_warning(const char *line, void *client)
+{
+	add_lines(&((struct redlock_blocking *)client)->warnings, line);
+}
+
+/* The caller must hold completions->guard. If out of memory, the warnings are kept for the next
+ * result. */
+static const char *take_warnings(struct redlock_completions *completions)
+{
+	struct lent_warnings **at = &completions->lent;
+
+	while (*at != NULL && pthread_equal((*at)->thread, pthread_self()) == 0) {
+		at = &(*at)->next;
+	}
+	if (*at == NULL) {
+		*at = calloc(1, sizeof **at);
+	}
+	if (*at == NULL) {
+		return NULL;
+	}
+	free((*at)->lines);
+	(*at)->thread = pthread_self();
+	(*at)->lines = completions->warnings;
+	completions->warnings = NULL;
+	return (*at)->lines;
+}
+
 /* ---- Entries --------------------------------------------------------------------------------- */
-
-/* Lock the queue and disable thread cancellation, because read() and write() are cancellation
- * points. Returns the previous cancellation state. */
-static int lock_queue(struct redlock_completions *completions)
-{
-	int cancel_state;
-
-	pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &cancel_state);
-	pthread_mutex_lock(&completions->guard);
-	return cancel_state;
-}
-
-static void unlock_queue(struct redlock_completions *completions, int cancel_state)
-{
-	pthread_mutex_unlock(&completions->guard);
-	pthread_setcancelstate(cancel_state, NULL);
-}
 
 static void free_entry(struct rlk_completion *entry)
 {
@@ -113,11 +142,11 @@ static void free_lent(struct lent_warnings *lent)
 
 static void drop(struct redlock_completions *completions)
 {
-	int cancel_state = lock_queue(completions);
+	int cancel_state = rlk_guard_lock(&completions->guard);
 	bool last = --completions->users == 0;
 	struct rlk_completion *entry, *next;
 
-	unlock_queue(completions, cancel_state);
+	rlk_guard_unlock(&completions->guard, cancel_state);
 	if (!last) {
 		return;
 	}
@@ -145,9 +174,9 @@ int rlk_completion_open(struct rlk_completion *entry, struct redlock_completions
 	if (rlk_is_forked(&completions->process)) {
 		return REDLOCK_EFORKED;
 	}
-	cancel_state = lock_queue(completions);
+	cancel_state = rlk_guard_lock(&completions->guard);
 	completions->users++;
-	unlock_queue(completions, cancel_state);
+	rlk_guard_unlock(&completions->guard, cancel_state);
 	entry->completions = completions;
 	return 0;
 }
@@ -162,103 +191,72 @@ void rlk_completion_drop(struct rlk_completion *entry)
 	}
 }
 
-void rlk_completion_done(struct rlk_completion *entry, int status)
+void rlk_completion_done(struct rlk_completion *entry, const struct rlk_call *call)
 {
 	struct redlock_completions *completions = entry->completions;
-	int cancel_state;
+	struct redlock_blocking *client = call->client;
+	int status = call->status, cancel_state;
 
 	if (completions == NULL) {
-		free_entry(entry);
+		free_entry(entry); /* The client's warnings wait for a result that is delivered. */
 		return;
 	}
 	/* If the operation has written no message, use the default one for its status. */
 	if (entry->result.error.status != status || entry->result.error.text[0] == '\0') {
 		rlk_error_of_status(&entry->result.error, status);
 	}
-	cancel_state = lock_queue(completions);
+	cancel_state = rlk_guard_lock(&completions->guard);
+	if (client->warnings != NULL) {
+		add_lines(&completions->warnings, client->warnings);
+		free(client->warnings);
+		client->warnings = NULL;
+	}
 	if (completions->first == NULL) {
 		set_readable(completions, true);
 	}
 	entry->next = NULL;
 	*completions->last = entry;
 	completions->last = &entry->next;
-	unlock_queue(completions, cancel_state);
+	rlk_guard_unlock(&completions->guard, cancel_state);
 	drop(completions);
 }
 
-void rlk_completion_done_kept(struct rlk_completion *entry, struct rlk_call *call)
+static void on_done(struct rlk_call *call)
 {
-	struct redlock_blocking *client = call->client;
-	int status = call->status; /* The call is freed together with the entry. */
+	struct rlk_completion *entry = call->data;
+	struct redlock_blocking *client = call->client; /* The call is freed with the entry. */
 
-	if (client->warnings != NULL) {
-		rlk_completion_pass_warnings(entry, client);
+	if (entry->clean_up != NULL) {
+		entry->clean_up(entry, call->status);
 	}
 	/* The program may close the client as soon as it has the result. */
 	rlk_blocking_announce_drop(client);
-	rlk_completion_done(entry, status);
+	rlk_completion_done(entry, call);
 	rlk_blocking_drop_announced(client);
 }
 
-/* ---- Warnings -------------------------------------------------------------------------------- */
-
-/* Append @more to *@lines, which may be NULL. Does nothing if the size limit would be exceeded, or
- * if out of memory. */
-static void add_lines(char **lines, const char *more)
+int rlk_completion_start(struct rlk_completion *entry, struct redlock_completions *completions,
+			 void *data, struct redlock_blocking *client, struct rlk_call *call,
+			 void (*run)(struct rlk_call *))
 {
-	size_t used = *lines != NULL ? strlen(*lines) + 1 : 0, size = strlen(more) + 1;
-	char *longer = used + size <= WARNINGS_SIZE_MAX ? realloc(*lines, used + size) : NULL;
+	/* In a child, client->guard may stay locked forever. */
+	int status = rlk_blocking_is_forked(client) ? REDLOCK_EFORKED
+						    : rlk_completion_open(entry, completions, data);
 
-	if (longer == NULL) {
-		return;
+	if (status == 0) {
+		call->data = entry;
+		rlk_blocking_keep(client);
+		status = rlk_call_start(client, call, run, on_done);
+		if (status == 0) {
+			return 0;
+		}
+		rlk_blocking_drop(client);
 	}
-	if (used > 0) {
-		longer[used - 1] = '\n';
+	if (entry->clean_up != NULL) {
+		entry->clean_up(entry, status);
 	}
-	memcpy(longer + used, more, size);
-	*lines = longer;
-}
-
-void rlk_completion_queue_warning(const char *line, void *client)
-{
-	add_lines(&((struct redlock_blocking *)client)->warnings, line);
-}
-
-void rlk_completion_pass_warnings(const struct rlk_completion *entry,
-				  struct redlock_blocking *client)
-{
-	int cancel_state;
-
-	if (entry->completions == NULL) {
-		return; /* Keep the warnings for an operation whose result is delivered. */
-	}
-	cancel_state = lock_queue(entry->completions);
-	add_lines(&entry->completions->warnings, client->warnings);
-	unlock_queue(entry->completions, cancel_state);
-	free(client->warnings);
-	client->warnings = NULL;
-}
-
-/* The caller must hold completions->guard. If out of memory, the warnings are kept for the next
- * result. */
-static const char *take_warnings(struct redlock_completions *completions)
-{
-	struct lent_warnings **at = &completions->lent;
-
-	while (*at != NULL && pthread_equal((*at)->thread, pthread_self()) == 0) {
-		at = &(*at)->next;
-	}
-	if (*at == NULL) {
-		*at = calloc(1, sizeof **at);
-	}
-	if (*at == NULL) {
-		return NULL;
-	}
-	free((*at)->lines);
-	(*at)->thread = pthread_self();
-	(*at)->lines = completions->warnings;
-	completions->warnings = NULL;
-	return (*at)->lines;
+	rlk_completion_drop(entry);
+	return status;
 }
 
 /* ---- The public functions -------------------------------------------------------------------- */
@@ -295,7 +293,7 @@ int redlock_completions_fd(const struct redlock_completions *completions)
 
 static struct rlk_completion *take(struct redlock_completions *completions, const char **warnings)
 {
-	int cancel_state = lock_queue(completions);
+	int cancel_state = rlk_guard_lock(&completions->guard);
 	struct rlk_completion *entry = completions->first;
 
 	if (entry != NULL) {
@@ -306,7 +304,7 @@ static struct rlk_completion *take(struct redlock_completions *completions, cons
 		completions->last = &completions->first;
 		set_readable(completions, false);
 	}
-	unlock_queue(completions, cancel_state);
+	rlk_guard_unlock(&completions->guard, cancel_state);
 	return entry;
 }
 

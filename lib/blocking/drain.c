@@ -68,27 +68,15 @@ struct started {
 	struct draining wait;
 };
 
-static void on_done(struct rlk_call *call)
-{
-	rlk_completion_done_kept(&RLK_CONTAINER_OF(call, struct started, wait.call)->entry, call);
-}
-
 int redlock_drain_start(struct redlock_blocking *client, uint64_t wait_ms,
 			struct redlock_completions *completions, void *data)
 {
 	struct started *started = client == NULL ? NULL : calloc(1, sizeof *started);
-	int status;
 
 	if (started == NULL) {
 		return client == NULL ? REDLOCK_EINVAL : REDLOCK_ENOMEM;
 	}
 	started->wait.wait_ms = wait_ms;
-	status = rlk_completion_open(&started->entry, completions, data);
-	if (status == 0) {
-		status = rlk_call_start_kept(client, &started->wait.call, run_drain, on_done);
-	}
-	if (status != 0) {
-		rlk_completion_drop(&started->entry);
-	}
-	return status;
+	return rlk_completion_start(&started->entry, completions, data, client, &started->wait.call,
+				    run_drain);
 }

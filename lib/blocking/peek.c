@@ -79,18 +79,11 @@ struct started {
 	char resource[];
 };
 
-static void on_done(struct rlk_call *call)
-{
-	rlk_completion_done_kept(&RLK_CONTAINER_OF(call, struct started, request.call)->entry,
-				 call);
-}
-
 int redlock_peek_start(struct redlock_blocking *client, const void *resource, size_t given_len,
 		       struct redlock_completions *completions, void *data)
 {
 	size_t resource_len = rlk_name_len(resource, given_len);
 	struct started *started;
-	int status;
 
 	if (client == NULL || resource == NULL || resource_len == 0 ||
 	    resource_len > RLK_RESOURCE_MAX) {
@@ -105,12 +98,6 @@ int redlock_peek_start(struct redlock_blocking *client, const void *resource, si
 					    .resource_len = resource_len,
 					    .holder = &started->entry.result.holder,
 					    .error = &started->entry.result.error};
-	status = rlk_completion_open(&started->entry, completions, data);
-	if (status == 0) {
-		status = rlk_call_start_kept(client, &started->request.call, run_peek, on_done);
-	}
-	if (status != 0) {
-		rlk_completion_drop(&started->entry);
-	}
-	return status;
+	return rlk_completion_start(&started->entry, completions, data, client,
+				    &started->request.call, run_peek);
 }

@@ -145,13 +145,12 @@ static struct started *copy_urls(const char *const *urls, size_t url_count)
 	return started;
 }
 
-static void on_done(struct rlk_call *call)
+static void clean_up(struct rlk_completion *entry, int status)
 {
-	struct started *started = RLK_CONTAINER_OF(call, struct started, change.call);
+	struct started *started = (struct started *)entry;
 
-	finish(&started->change, call->status);
+	finish(&started->change, status);
 	rlk_wipe(started->urls, started->size);
-	rlk_completion_done_kept(&started->entry, call);
 }
 
 int redlock_set_nodes_start(struct redlock_blocking *client, const char *const *urls,
@@ -159,7 +158,6 @@ int redlock_set_nodes_start(struct redlock_blocking *client, const char *const *
 			    struct redlock_completions *completions, void *data)
 {
 	struct started *started;
-	int status;
 
 	if (client == NULL || (urls == NULL && url_count > 0)) {
 		return REDLOCK_EINVAL;
@@ -174,14 +172,7 @@ int redlock_set_nodes_start(struct redlock_blocking *client, const char *const *
 		started->change.settings_status =
 			redlock_settings_read(&started->change.settings, started->change.error);
 	}
-	status = rlk_completion_open(&started->entry, completions, data);
-	if (status == 0) {
-		status = rlk_call_start_kept(client, &started->change.call, run_set_nodes, on_done);
-	}
-	if (status != 0) {
-		finish(&started->change, status);
-		rlk_wipe(started->urls, started->size);
-		rlk_completion_drop(&started->entry);
-	}
-	return status;
+	started->entry.clean_up = clean_up;
+	return rlk_completion_start(&started->entry, completions, data, client,
+				    &started->change.call, run_set_nodes);
 }
