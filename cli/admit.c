@@ -131,6 +131,8 @@ static void warn_of_mismatch(struct args *args, struct inspection *inspection)
 	}
 }
 
+/* ---- The list -------------------------------------------------------------------------------- */
+
 static bool has_node(const struct rlk_node_list *nodes, const char *url)
 {
 	for (size_t i = 0; i < nodes->count; i++) {
@@ -141,7 +143,14 @@ static bool has_node(const struct rlk_node_list *nodes, const char *url)
 	return false;
 }
 
-/* ---- The list -------------------------------------------------------------------------------- */
+/* The checks below would overlook a server whose URL is invalid, and the library never sees the old
+ * list. */
+static int refuse_invalid_urls(const struct args *args)
+{
+	struct redlock_error error;
+	int status = rlk_node_list_check(&args->nodes, &error);
+	return status != 0 ? session_refused(args, status, &error) : 0;
+}
 
 /* Refuse options that name only some of the nodes in this machine's settings. */
 static int refuse_part_of_list(const struct args *args)
@@ -187,17 +196,13 @@ static void choose_credentials(struct args *args, size_t first)
 {
 	const struct rlk_node_list *nodes = &args->nodes;
 	const struct credentials_files files = args->credentials;
-	if (files.count < 2 || nodes_url(nodes, files.count - 1) == NULL ||
-	    nodes_url(nodes, files.count) != NULL) {
+	struct entries entries = entries_of(nodes);
+	if (files.count < 2 || files.count != entries.count) {
 		return; /* One file for all nodes, or a wrong count, which the library reports. */
 	}
 	for (size_t i = first; i < nodes->count; i++) {
-		size_t index = 0;
-		while (index + 1 < files.count &&
-		       !nodes_same(nodes_url(nodes, index), nodes->urls[i])) {
-			index++;
-		}
-		args->credentials.paths[i - first] = files.paths[index];
+		args->credentials.paths[i - first] =
+			files.paths[entries_find(&entries, nodes->urls[i])];
 		args->credentials.count = i - first + 1;
 	}
 }
@@ -233,6 +238,9 @@ int verb_admit(struct args *args)
 {
 	struct inspection inspection;
 	int code = args_find_nodes(args);
+	if (code == 0) {
+		code = refuse_invalid_urls(args);
+	}
 	if (code == 0) {
 		code = refuse_part_of_list(args);
 	}

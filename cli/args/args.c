@@ -47,20 +47,25 @@ static const char *check_after_nodes(struct reader *reader, char *const *rest)
 {
 	struct args *args = reader->args;
 	const struct rlk_node_list *nodes = &args->nodes;
-	if (nodes_continue_in(nodes, rest[0])) {
+	const char *url = nodes->urls[nodes->count - 1];
+	if (!rlk_node_list_ends_in_group(nodes)) {
+		return NULL;
+	}
+	if (strncmp(rest[0], "--node", 6) != 0 &&
+	    (nodes->unfinished || rlk_group_url_continues_in(url, rest[0]))) {
 		return nodes->unfinished ? RLK_GROUP_URL_TORN
 					 : RLK_GROUP_URL_TORN
 			       ". If the next argument is the NAME, put '--' before it";
 	}
 	/* Only a login can tell a NAME from the rest of a password. */
-	const char *url = nodes->urls[nodes->count - 1];
-	if (rlk_password_parameter(url) == NULL || !rlk_node_list_ends_in_group(nodes)) {
+	if (rlk_password_parameter(url) == NULL) {
 		return NULL;
 	}
 	reader->after_password = rest[0];
 	if (!looks_like_option(rest[0])) {
+		struct entries entries = entries_of(nodes);
 		args->manner.hidden = rest;
-		args->manner.hidden_node = nodes_index(nodes, url);
+		args->manner.hidden_node = entries.first_node[entries_find(&entries, url)];
 	}
 	return NULL;
 }

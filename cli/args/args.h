@@ -149,10 +149,6 @@ const char *option_set(const struct option *option, struct args *args, char *val
 /* The groups of an option of the client. */
 unsigned option_groups(enum rlk_option_id id);
 
-/* Overwrite what may be a password in a list of URLs. This is done to the program's own arguments
- * once they are copied, so that `ps` does not go on showing it. */
-void nodes_blot(char *list);
-
 /* ---- Settings, nodes and credentials files: settings.c --------------------------------------- */
 
 /* Read the settings, unless the command line names nodes. args_find_nodes() reports errors. */
@@ -166,25 +162,28 @@ bool settings_have(const struct args *args, enum rlk_option_id id);
 /* Where the nodes were named, in words. */
 const char *settings_nodes_from(const struct args *args);
 
-/* ---- nodes.c --------------------------------------------------------------------------------- */
-
-/* Do two URLs lead to one server or group, as far as the text tells? */
-bool nodes_same(const char *url, const char *other);
-/* Returns true if the scheme of @url turns TLS on. */
-bool nodes_is_tls(const char *url);
-/* The URL of the entry @index, or NULL. Entries are numbered like credentials files: a server or
- * group of both lists counts once. */
-char *nodes_url(const struct rlk_node_list *nodes, size_t index);
-/* The entry of the node that has this index in reports, where voters=3 makes three nodes. */
-size_t nodes_entry(const struct rlk_node_list *nodes, size_t node);
-/* The index in reports of the first node of @url, which must be in the list. */
-size_t nodes_index(const struct rlk_node_list *nodes, const char *url);
-/* Does @word, the argument after a list of nodes, look like the rest of a group's URL? */
-bool nodes_continue_in(const struct rlk_node_list *nodes, const char *word);
-
 /* The file names in the form of redlock_options.credentials_file, to be freed; NULL: no files. */
 char *credentials_names(const struct credentials_files *files);
 /* A file with a password that every user of this machine may read, or NULL. */
 const char *credentials_exposed(const struct args *args);
+
+/* ---- The nodes of reports: nodes.c ----------------------------------------------------------- */
+
+/* The distinct servers and groups of a list. They are numbered like credentials files: one that is
+ * in both lists counts once. In reports, an entry with voters=3 is three nodes. */
+struct entries {
+	size_t count;
+	char *urls[REDLOCK_NODES_MAX];
+	bool is_tls[REDLOCK_NODES_MAX];
+	size_t first_node[REDLOCK_NODES_MAX];
+	size_t of_node[REDLOCK_NODES_MAX]; /* The entry of each node. */
+};
+
+/* Invalid URLs are left out. */
+struct entries entries_of(const struct rlk_node_list *nodes);
+/* Returns the entry of @url, or entries->count. */
+size_t entries_find(const struct entries *entries, const char *url);
+/* Are both URLs valid, and do they lead to one server or group? */
+bool nodes_same(const char *url, const char *other);
 
 #endif

@@ -90,7 +90,7 @@ static void translate(const struct args *args, const char *text, char *out, size
 	} else if ((reason = rlk_reason_about(text, RLK_SUBJECT_RESOURCE)) != NULL) {
 		snprintf(out, size, "NAME: %s", reason);
 	} else {
-		rlk_node_list_explain(&args->nodes, text, out, size);
+		snprintf(out, size, "%s", text);
 	}
 }
 
@@ -156,7 +156,9 @@ static void on_warning(struct redlock_client *client, const struct redlock_warni
 
 int session_refused(const struct args *args, int status, const struct redlock_error *error)
 {
-	const char *text = error->text[0] != '\0' ? error->text : redlock_strerror(status);
+	struct redlock_error placed = *error;
+	rlk_node_list_explain(&args->nodes, &placed);
+	const char *text = placed.text[0] != '\0' ? placed.text : redlock_strerror(status);
 	if (status == REDLOCK_EINVAL || status == REDLOCK_EUNSUPPORTED) {
 		report_refusal(args, text);
 		return CODE_USAGE;

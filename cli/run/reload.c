@@ -12,6 +12,7 @@
 #include "run.h"
 
 #include "../../lib/messages/restart_advice.h"
+#include "../../lib/messages/status.h"
 #include "../args/args.h"
 #include "../common/explain.h"
 
@@ -148,17 +149,14 @@ static bool offer_nodes(struct reload *reload, struct rlk_node_list *nodes,
 /* Report a refused list, with the file and the line of the URL at fault. The library adds both if
  * it has read the settings itself. */
 static void refuse_nodes(const struct reload *reload, const struct rlk_node_list *nodes,
-			 const char *refusal)
+			 struct redlock_error *error)
 {
-	char with_line[600];
-	char why[800];
-	if (reload->args->nodes_file == NULL) {
-		refuse(reload, refusal);
-		return;
+	if (reload->args->nodes_file != NULL && error->node != 0) {
+		rlk_node_list_explain(nodes, error);
+	} else if (reload->args->nodes_file != NULL) {
+		rlk_error(error, error->status, "%s: %s", reload->path, error->text);
 	}
-	rlk_node_list_explain(nodes, refusal, with_line, sizeof with_line);
-	snprintf(why, sizeof why, "%s: %s", reload->path, with_line);
-	refuse(reload, why);
+	refuse(reload, error->text);
 }
 
 static void read_again(struct reload *reload)
@@ -171,12 +169,11 @@ static void read_again(struct reload *reload)
 		rlk_node_list_clear(&nodes);
 		return;
 	}
-	nodes.source = NULL; /* refuse_nodes() names the file. */
 	/* While a change is pending, the edit may have corrected the name of a credentials file. */
 	if (!reload->pending && same_nodes(&nodes, &reload->args->nodes)) {
 		rlk_node_list_clear(&nodes);
 	} else if (!offer_nodes(reload, &nodes, &error)) {
-		refuse_nodes(reload, &nodes, error.text);
+		refuse_nodes(reload, &nodes, &error);
 		reload->refused = nodes;
 	}
 }

@@ -94,14 +94,15 @@ static struct reading read_clock(const struct args *args, size_t index, const ch
 	struct args alone = *args;
 	struct session session;
 	struct inspection *inspection = malloc(sizeof *inspection);
-	size_t entry = nodes_entry(&args->nodes, index);
-	alone.nodes = (struct rlk_node_list){.urls = {nodes_url(&args->nodes, entry)}, .count = 1};
+	struct entries entries = entries_of(&args->nodes);
+	size_t entry = entries.of_node[index];
+	alone.nodes = (struct rlk_node_list){.urls = {entries.urls[entry]}, .count = 1};
 	if (args->credentials.count > 1) {
 		alone.credentials.paths[0] = args->credentials.paths[entry];
 		alone.credentials.count = 1;
 	}
 	/* The TLS files are for other nodes, and would make this one look like a mistake. */
-	if (!nodes_is_tls(alone.nodes.urls[0])) {
+	if (!entries.is_tls[entry]) {
 		alone.client.tls_ca_file = NULL;
 		alone.client.tls_cert_file = alone.client.tls_key_file = NULL;
 	}

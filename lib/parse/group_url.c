@@ -7,6 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
+#define DIGITS "0123456789"
 #define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 
 #define USE_SENTINEL(scheme) "for Sentinel, write " scheme RLK_SENTINEL_FORM
@@ -52,6 +53,44 @@ const char *rlk_password_parameter(const char *text)
 	static const char name[] = "password=";
 	const char *at = find(text, strlen(text), name);
 	return at != NULL ? at + strlen(name) : NULL;
+}
+
+/* ---- A URL that the shell has split ---------------------------------------------------------- */
+
+/* Do the two addresses differ only in their numbers, as db1:7000 and db2:7001 do? */
+static bool is_sibling(const char *host, const char *word)
+{
+	bool numbered = false;
+	while (strchr(",/?", *host) == NULL) {
+		size_t ours = strspn(host, DIGITS), theirs = strspn(word, DIGITS);
+		if (ours > 0 && theirs > 0) {
+			numbered = true;
+			host += ours;
+			word += theirs;
+		} else if (*host++ != *word++) {
+			return false;
+		}
+	}
+	return numbered && strchr(",/?", *word) != NULL;
+}
+
+bool rlk_group_url_continues_in(const char *url, const char *word)
+{
+	const char *hosts = url + rlk_group_scheme(url) + strlen("://"), *at = strchr(hosts, '@');
+
+	if (word[0] == ',' || strstr(word, "?voters=") != NULL ||
+	    strstr(word, "sentinel_password=") != NULL) {
+		return true;
+	}
+	if (strpbrk(hosts, "/?") != NULL) {
+		return false;
+	}
+	if (at != NULL) {
+		return is_sibling(strrchr(at, '@') + 1, word);
+	}
+	/* In "user:12 34@host:port", the credentials pass for a host. */
+	at = strncmp(word, "--", 2) != 0 ? strchr(word, '@') : NULL;
+	return (at != NULL && strpbrk(at, ":,") != NULL) || is_sibling(hosts, word);
 }
 
 /* ---- The URL formats of other clients -------------------------------------------------------- */

@@ -20,6 +20,9 @@ size_t rlk_group_scheme(const char *text);
 /* Returns true if @url is a group's URL that a comma could continue, because it ends in a host or
  * in credentials. */
 bool rlk_group_url_is_open(const char *url);
+/* Returns true if the argument @word looks like the rest of @url, a group's URL that precedes it.
+ */
+bool rlk_group_url_continues_in(const char *url, const char *word);
 /* Returns the start of the value of the first password parameter, such as sentinel_password, or
  * NULL. */
 const char *rlk_password_parameter(const char *text);

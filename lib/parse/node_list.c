@@ -16,10 +16,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "../messages/status.h"
 #include "../util/secret.h"
 #include "file.h"
 #include "group_url.h"
-#include "option_table.h"
+#include "url.h"
 
 /* ---- Showing a URL without its password ------------------------------------------------------ */
 
@@ -84,6 +85,18 @@ bool rlk_hide_password(char *shown, size_t size, const char *url)
 	snprintf(shown, size, "%.*s%s%.*s%s", (int)scheme, url, at != NULL ? "***@" : "",
 		 (int)length, host, whole ? host + length : "***");
 	return length > 0 || scheme > 0;
+}
+
+void rlk_blot_passwords(char *list)
+{
+	char *at = strstr(list, "://");
+	at = at != NULL ? at + 3 : list;
+	const char *parameter = rlk_password_parameter(at);
+	char *rest = at + (parameter != NULL ? (size_t)(parameter - at) : strlen(at));
+	for (char *end = strrchr(at, '@'); end != NULL && at < end; at++) {
+		*at = '*';
+	}
+	memset(rest, '*', strlen(rest));
 }
 
 /* ---- Adding one URL -------------------------------------------------------------------------- */
@@ -372,29 +385,34 @@ const char *rlk_node_list_end(struct rlk_node_list *list)
 	return rlk_node_list_is_bar(list->urls[list->count - 1]) ? fail(&reader, BOTH_SIDES) : NULL;
 }
 
-/* Returns the index of node @number, which counts from 1, or list->count if there is no such
- * node. */
-static size_t find_node(const struct rlk_node_list *list, size_t number)
+int rlk_node_list_check(const struct rlk_node_list *list, struct redlock_error *error)
 {
-	size_t bar = find_bar(list);
-	size_t at = number - 1 + (number > bar);
-	return number > 0 && at < list->count ? at : list->count;
+	struct rlk_url url;
+	const char *bad = NULL;
+	unsigned number = 0;
+
+	for (size_t i = 0; bad == NULL && i < list->count; i++) {
+		if (!rlk_node_list_is_bar(list->urls[i])) {
+			bad = rlk_url_parse(&url, list->urls[i]);
+			number++;
+		}
+	}
+	rlk_url_wipe(&url);
+	if (bad != NULL && error != NULL) {
+		rlk_error_of_url(error, REDLOCK_EINVAL, number, "%s", bad);
+		rlk_node_list_explain(list, error);
+	}
+	return bad != NULL ? REDLOCK_EINVAL : 0;
 }
 
-void rlk_node_list_explain(const struct rlk_node_list *list, const char *refusal, char *text,
-			   size_t size)
+void rlk_node_list_explain(const struct rlk_node_list *list, struct redlock_error *error)
 {
-	char url[RLK_SHOWN_MAX] = "***";
-	char line[32] = "";
-	size_t number = 0;
-	int length = 0;
-	bool found = sscanf(refusal, RLK_SUBJECT_URL "%zu:%n", &number, &length) == 1 && length > 0;
-	size_t at = found ? find_node(list, number) : list->count;
-	if (at == list->count) {
-		snprintf(text, size, "%s", refusal);
+	size_t at = error->node - 1 + (error->node > find_bar(list));
+	char url[RLK_SHOWN_MAX] = "***", line[32] = "";
+
+	if (error->node == 0 || at >= list->count) {
 		return;
 	}
-	const char *source = list->source != NULL ? list->source : "";
 	if (list->lines[at] > 0) {
 		snprintf(line, sizeof line, "line %u: ", list->lines[at]);
 	}
@@ -402,8 +420,9 @@ void rlk_node_list_explain(const struct rlk_node_list *list, const char *refusal
 	if (at == 0 || rlk_password_parameter(list->urls[at - 1]) == NULL) {
 		rlk_hide_password(url, sizeof url, list->urls[at]);
 	}
-	snprintf(text, size, "%s%s%s" RLK_SUBJECT_URL "%zu (%s):%s", source,
-		 source[0] != '\0' ? ": " : "", line, number, url, refusal + length);
+	rlk_error_subject(error, "%s%s%sURL of node %u (%s)",
+			  list->source != NULL ? list->source : "",
+			  list->source != NULL ? ": " : "", line, error->node, url);
 }
 
 void rlk_node_list_clear(struct rlk_node_list *list)

@@ -39,10 +39,11 @@ bool rlk_node_list_is_bar(const char *url);
 /* Returns true if the last entry is the URL of a Sentinel group or a Cluster. */
 bool rlk_node_list_ends_in_group(const struct rlk_node_list *list);
 
-/* Copy the error message @refusal to @text. If it begins like "URL of node 3", add the source and
- * line of that URL, and the URL itself with any password hidden. The '|' has no number. */
-void rlk_node_list_explain(const struct rlk_node_list *list, const char *refusal, char *text,
-			   size_t size);
+/* Parse each URL, and write the error of the first invalid one. Returns 0 or REDLOCK_EINVAL. */
+int rlk_node_list_check(const struct rlk_node_list *list, struct redlock_error *error);
+/* If @error is about a node, add the source and line of its URL, and the URL itself with any
+ * password hidden. The '|' has no number. */
+void rlk_node_list_explain(const struct rlk_node_list *list, struct redlock_error *error);
 
 /* Overwrite and free the URLs. */
 void rlk_node_list_clear(struct rlk_node_list *list);
@@ -55,6 +56,8 @@ void rlk_node_list_clear(struct rlk_node_list *list);
 /* Write a form of @url that is safe to show, even on a terminal. Anything that could be a password
  * is replaced with "***". Returns false if nothing else is left. */
 bool rlk_hide_password(char *shown, size_t size, const char *url);
+/* Overwrite anything that could be a password in @list, a text with any number of URLs. */
+void rlk_blot_passwords(char *list);
 
 /* ---- Finding the URLs in a line (node_list_scan.c) ------------------------------------------- */
 

@@ -86,8 +86,7 @@ void rlk_options_fill(struct redlock_options *options, const struct redlock_opti
  * subject is ever compared, so any part of a message may be reworded. */
 #define RLK_SUBJECT_RESOURCE "resource"
 #define RLK_SUBJECT_NO_NODES "no nodes"
-#define RLK_SUBJECT_URL "URL of node " /* Followed by the node's number. */
-#define RLK_SUBJECT_TLS "option tls"   /* The option of the Node.js and Go packages. */
+#define RLK_SUBJECT_TLS "option tls" /* The option of the Node.js and Go packages. */
 
 /* Returns the reason in @message if the message is about @subject, and otherwise NULL. */
 const char *rlk_reason_about(const char *message, const char *subject);

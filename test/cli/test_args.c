@@ -25,8 +25,8 @@ TEST(the_password_of_the_sentinels_is_blotted_out)
 {
 	char plain[] = "redis+sentinel://a,b,c/m?sentinel_password=one,two";
 	char with_at[] = "redis+sentinel://a,b,c/m?sentinel_password=one@two";
-	nodes_blot(plain);
-	nodes_blot(with_at);
+	rlk_blot_passwords(plain);
+	rlk_blot_passwords(with_at);
 	ck_assert_str_eq(plain, "redis+sentinel://a,b,c/m?sentinel_password=*******");
 	ck_assert(strstr(with_at, "one") == NULL && strstr(with_at, "two") == NULL);
 }
@@ -52,7 +52,7 @@ TEST(three_voters_belong_to_one_entry)
 		struct rlk_node_list nodes = {0};
 		ck_assert_ptr_null(rlk_node_list_add(&nodes, lists[i][0]));
 		for (size_t node = 0; node < 4; node++) {
-			ck_assert_uint_eq(nodes_entry(&nodes, node),
+			ck_assert_uint_eq(entries_of(&nodes).of_node[node],
 					  (size_t)(lists[i][1][node] - '0'));
 		}
 		rlk_node_list_clear(&nodes);
@@ -65,10 +65,10 @@ TEST(passwords_are_blotted_out)
 	char two[] = "redis://:one@a,redis://:two@b";
 	char none[] = "redis://host:1/2";
 	char odd[] = "u:secret@host";
-	nodes_blot(one);
-	nodes_blot(two);
-	nodes_blot(none);
-	nodes_blot(odd);
+	rlk_blot_passwords(one);
+	rlk_blot_passwords(two);
+	rlk_blot_passwords(none);
+	rlk_blot_passwords(odd);
 	ck_assert_str_eq(one, "redis://********@host:1");
 	ck_assert_ptr_null(strstr(two, "one"));
 	ck_assert_ptr_null(strstr(two, "two"));
@@ -85,10 +85,11 @@ TEST(a_server_of_both_lists_is_one_node)
 	ck_assert_ptr_null(rlk_node_list_add(&nodes, "redis://a redis://:p|w@b:7/1 unix:///c | "
 						     "redis://:w@B:7 redis://d unix:///c?db=1 "
 						     "redis://A:6379/2"));
+	struct entries entries = entries_of(&nodes);
 	for (size_t i = 0; i < COUNT(urls); i++) {
-		ck_assert_str_eq(nodes_url(&nodes, i), urls[i]);
+		ck_assert_str_eq(entries.urls[i], urls[i]);
 	}
-	ck_assert_ptr_null(nodes_url(&nodes, COUNT(urls)));
+	ck_assert_uint_eq(entries.count, COUNT(urls));
 	ck_assert(!nodes_same("unix:///c", "unix:///C"));
 	ck_assert(!nodes_same("redis://a:6379", "redis://a:63790"));
 	rlk_node_list_clear(&nodes);

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "messages/status.h"
 #include "parse/file.h"
 #include "suite.h"
 
@@ -224,17 +225,22 @@ TEST(a_file_that_may_not_be_read_comes_with_the_next_step)
 
 TEST(a_refused_url_is_shown_with_its_place)
 {
-	char text[256];
+	struct redlock_error error;
 	ck_assert_ptr_null(
 		read_file("# Munich\n" A "\n" B "\n", strlen("# Munich\n" A "\n" B "\n")));
-	rlk_node_list_explain(&nodes, "URL of node 2: port: wrong", text, sizeof text);
-	ck_assert_ptr_nonnull(strstr(text, path));
+	rlk_error_of_url(&error, REDLOCK_EINVAL, 2, "port: wrong");
+	rlk_node_list_explain(&nodes, &error);
+	ck_assert_ptr_nonnull(strstr(error.text, path));
 	ck_assert_ptr_nonnull(
-		strstr(text, ": line 3: URL of node 2 (redis://***@b:2/3): port: wrong"));
-	rlk_node_list_explain(&nodes, "ttl_ms: wrong", text, sizeof text);
-	ck_assert_str_eq(text, "ttl_ms: wrong");
-	rlk_node_list_explain(&nodes, "URL of node 9: wrong", text, sizeof text);
-	ck_assert_str_eq(text, "URL of node 9: wrong");
+		strstr(error.text, ": line 3: URL of node 2 (redis://***@b:2/3): port: wrong"));
+	ck_assert_uint_eq(error.node, 2);
+	ck_assert_str_eq(error.text + error.reason_at, "port: wrong");
+	rlk_error_about(&error, "ttl_ms", "wrong");
+	rlk_node_list_explain(&nodes, &error);
+	ck_assert_str_eq(error.text, "ttl_ms: wrong");
+	rlk_error_of_url(&error, REDLOCK_EINVAL, 9, "wrong");
+	rlk_node_list_explain(&nodes, &error);
+	ck_assert_str_eq(error.text, "URL of node 9: wrong");
 }
 
 static const char *const urls[][2] = {
