@@ -20,21 +20,22 @@
 
 static bool shows_error(const struct inspection_node *node)
 {
-	return !node->can_vote && node->state != REDLOCK_NODE_CONNECTING && node->error[0] != '\0';
+	return !node->can_vote && node->status->state != REDLOCK_NODE_CONNECTING &&
+	       node->status->error[0] != '\0';
 }
 
 static const char *describe_node(const struct inspection_node *node)
 {
 	if (shows_error(node)) {
-		return node->error;
+		return node->status->error;
 	}
 	if (node->can_vote) {
 		return "votes";
 	}
-	if (node->state == REDLOCK_NODE_CONNECTING) {
+	if (node->status->state == REDLOCK_NODE_CONNECTING) {
 		return "some nodes have not answered, and may already be in use";
 	}
-	if (node->group.kind != GROUP_NONE) {
+	if (node->group != NULL) {
 		return "is not new, because its master was already in use or has changed: the "
 		       "group "
 		       "will vote after the startup delay, which 'redlock status' shows";
@@ -51,7 +52,7 @@ static void print_json(const struct inspection *inspection, int code)
 	json_open(&json, "nodes", '[');
 	for (size_t i = 0; i < inspection->node_count; i++) {
 		json_open(&json, NULL, '{');
-		json_string(&json, "address", inspection->nodes[i].address);
+		json_string(&json, "address", inspection->nodes[i].status->address);
 		json_bool(&json, "can_vote", inspection->nodes[i].can_vote);
 		json_string(&json, "message", describe_node(&inspection->nodes[i]));
 		json_close(&json, '{');
@@ -73,7 +74,7 @@ static int report(const struct args *args, const struct inspection *inspection)
 			out_node_error(text, sizeof text, describe_node(node),
 				       shows_error(node) ? node->error_code
 							 : REDLOCK_NODE_ERROR_NONE);
-			printf("%s: %s%s\n", node->address,
+			printf("%s: %s%s\n", node->status->address,
 			       node->can_vote ? "" : "unchanged: ", text);
 		}
 	}
@@ -86,9 +87,9 @@ static uint64_t group_wait_ms(const struct inspection *inspection)
 	uint64_t longest = 0;
 	for (size_t i = 0; i < inspection->node_count; i++) {
 		const struct inspection_node *node = &inspection->nodes[i];
-		if (node->group.kind != GROUP_NONE && node->state == REDLOCK_NODE_UP &&
-		    node->guard_ms <= GROUP_WAIT_MS && node->guard_ms > longest) {
-			longest = node->guard_ms;
+		if (node->group != NULL && node->status->state == REDLOCK_NODE_UP &&
+		    node->status->guard_ms <= GROUP_WAIT_MS && node->status->guard_ms > longest) {
+			longest = node->status->guard_ms;
 		}
 	}
 	return longest;
@@ -236,7 +237,7 @@ static int drop_old_list(struct args *args)
 
 int verb_admit(struct args *args)
 {
-	struct inspection inspection;
+	struct inspection inspection = {0};
 	int code = args_find_nodes(args);
 	if (code == 0) {
 		code = refuse_invalid_urls(args);
@@ -257,5 +258,6 @@ int verb_admit(struct args *args)
 	if (code == CODE_OK) {
 		warn_of_mismatch(args, &inspection);
 	}
+	inspection_clear(&inspection);
 	return code;
 }

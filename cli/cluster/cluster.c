@@ -112,7 +112,7 @@ static int launch(struct servers *servers, const char *chosen)
 static bool all_up(const struct inspection *inspection)
 {
 	for (size_t i = 0; i < inspection->node_count; i++) {
-		if (inspection->nodes[i].state != REDLOCK_NODE_UP) {
+		if (inspection->nodes[i].status->state != REDLOCK_NODE_UP) {
 			return false;
 		}
 	}
@@ -134,7 +134,7 @@ static void say_guarded(const struct inspection *inspection)
 {
 	uint64_t longest_ms = 0;
 	for (size_t i = 0; i < inspection->node_count; i++) {
-		uint64_t guard_ms = inspection->nodes[i].guard_ms;
+		uint64_t guard_ms = inspection->nodes[i].status->guard_ms;
 		longest_ms = guard_ms > longest_ms ? guard_ms : longest_ms;
 	}
 	if (longest_ms > 0) {
@@ -281,6 +281,10 @@ static int look_at(const struct servers *servers, struct args *args, struct insp
 		inspection_take(inspection, &session, NULL);
 		session_close(&session);
 	}
+	if (inspection->status != 0) {
+		out_error("cluster", "%s", redlock_strerror(inspection->status));
+		return CODE_SYSTEM;
+	}
 	return code;
 }
 
@@ -298,7 +302,7 @@ static void print_table(const struct servers *servers, const struct inspection *
 		if (running > 0) {
 			snprintf(pid, sizeof pid, "%d", (int)running);
 		}
-		const char *cells[] = {node->address, pid, inspection_state_text(node),
+		const char *cells[] = {node->status->address, pid, inspection_state_text(node),
 				       inspection_server(node, program, sizeof program),
 				       servers->at[i].dir};
 		table_add(&table, cells);
@@ -317,11 +321,11 @@ static void print_json(const struct servers *servers, const struct inspection *i
 	for (size_t i = 0; i < servers->count; i++) {
 		const struct inspection_node *node = &inspection->nodes[i];
 		json_open(&json, NULL, '{');
-		json_string(&json, "address", node->address);
+		json_string(&json, "address", node->status->address);
 		json_int(&json, "pid", server_pid(&servers->at[i]));
 		json_string(&json, "state", inspection_state(node));
-		json_string(&json, "product", node->product);
-		json_string(&json, "version", node->version);
+		json_string(&json, "product", node->status->product);
+		json_string(&json, "version", node->status->version);
 		json_string(&json, "dir", servers->at[i].dir);
 		json_close(&json, '{');
 	}

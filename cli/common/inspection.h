@@ -10,69 +10,25 @@
 
 /* ---- Nodes ----------------------------------------------------------------------------------- */
 
-enum group_kind { GROUP_NONE, GROUP_SENTINEL, GROUP_CLUSTER };
-
-/* As in struct redlock_group_status. */
-struct inspection_group {
-	enum group_kind kind;
-	char master[256];
-	bool has_replica;
-	size_t first_voter;
-	size_t total, quorum, agree, missing, down;
-	char down_ids[384];
-	size_t answering, connecting; /* Numbers of witnesses. */
-	char stranger[256];	      /* The first witness that belongs to another group, or "". */
-};
-
-struct inspection_witness {
-	char address[256];
-	char master[256];
-	uint64_t epoch;
-	char error[256];
-	enum redlock_node_error error_code;
-};
-
-/* The witnesses of one node. */
-struct witnesses {
-	size_t count;
-	struct inspection_witness *at;
-};
-
 #define OWNER_REVOKED "revoked" /* Shown as the owner of such a lease. */
 
+/* The library's answer about a node, and what follows from it. */
 struct inspection_node {
-	char address[256];
-	char product[32];
-	char version[32];
-	char role[32];
-	char error[256];
+	/* Without the owner: any client that knows the token can release the lock. */
+	const struct redlock_node_status *status;
+	const struct redlock_group_status *group; /* NULL for a single server. */
 	enum redlock_node_error error_code;
-	char lacks[128];
-	enum redlock_node_state state;
-	uint32_t rtt_us;
-	uint64_t guard_ms; /* Until it votes. */
 	uint64_t early_ms; /* It votes early: what is left of its restart guard. Else 0. */
-	bool durable;
 	bool can_vote;
-	bool answered;
-	bool held;
-	bool other_data; /* Under the resource's key is something that no lock is, as a hash. */
-	/* The token itself is not kept: any client that knows the token can release the lock. */
-	char owner_shown[48];
-	int64_t remaining_ms;
-	int32_t in_line; /* -1: the node has no queue, or not known. */
-	char mode[32];
-	char eviction[32];
-	int64_t clock_ahead_ms;
-	unsigned same_as; /* Counts from 1. */
-	unsigned unseen;
-	struct inspection_group group;
+	char owner_shown[48]; /* Empty unless the node has the key. */
 };
 
 /* What the library concludes from the answers about a resource. */
 enum verdict { VERDICT_NONE, VERDICT_HELD, VERDICT_NOT_HELD };
 
+/* Initialize this struct to zero, and pass it to inspection_clear() at the end. */
 struct inspection {
+	struct redlock_inspection *copy; /* Owns what the nodes point to. All texts are escaped. */
 	const char *exposed; /* A file with a password that every user may read, or NULL. */
 	bool done;
 	int status;
@@ -84,24 +40,22 @@ struct inspection {
 	int64_t remaining_ms;  /* Of the holder's lease; -1: no holder, or no expiry. */
 	struct inspection_node nodes[REDLOCK_NODES_MAX];
 	/* Sets of nodes, as in majority.h. */
-	uint32_t voters;     /* Grant locks now. */
-	uint32_t answered;   /* Answered about the resource. */
-	uint32_t empty;	     /* Answered, and have no key. */
-	uint32_t guarded;    /* Answered, and are in their restart guard. */
-	uint32_t other_data; /* Have the key in use for something else. */
-	uint32_t refused;    /* Are up, and answered with an error instead of the key. */
-	char mismatch[2048]; /* How other clients' settings differ: a line for each. */
+	uint32_t voters;      /* Grant locks now. */
+	uint32_t answered;    /* Answered about the resource. */
+	uint32_t empty;	      /* Answered, and have no key. */
+	uint32_t guarded;     /* Answered, and are in their restart guard. */
+	uint32_t other_data;  /* Have the key in use for something else. */
+	uint32_t refused;     /* Are up, and answered with an error instead of the key. */
+	const char *mismatch; /* How other clients' settings differ: a line for each. */
 };
 
 /* Ask all nodes, and run the loop until they have answered or will not.
  * @name may be NULL. */
 void inspection_take(struct inspection *inspection, struct session *session, const char *name);
-/* Like inspection_take(), but also waits for slow witnesses, and replaces the contents of
- * @witnesses, which must be zeroed before the first call. */
+/* Like inspection_take(), but also waits for slow witnesses. */
 void inspection_take_with_witnesses(struct inspection *inspection, struct session *session,
-				    const char *name,
-				    struct witnesses witnesses[REDLOCK_NODES_MAX]);
-void witnesses_free(struct witnesses witnesses[REDLOCK_NODES_MAX]);
+				    const char *name);
+void inspection_clear(struct inspection *inspection);
 
 /* Does the library call one of the slots of the semaphore @name free? Runs the loop. */
 bool inspection_has_free_permit(struct session *session, const char *name, unsigned permits);
@@ -115,6 +69,8 @@ bool is_readers_token(const char *owner, size_t length);
  * both. Returns the other node of such a pair, or NULL. */
 const struct inspection_node *inspection_twin(const struct inspection *inspection,
 					      const struct inspection_node *node);
+/* Returns the number of witnesses with the error @code. @group may be NULL. */
+size_t count_witnesses(const struct redlock_group_status *group, enum redlock_node_error code);
 /* Has the node completed the login? */
 bool inspection_is_connected(const struct inspection_node *node);
 /* How many clients wait in the resource's queue: the largest count of any node. -1: too few nodes

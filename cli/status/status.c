@@ -19,10 +19,8 @@ struct view {
 	const char *name;
 	const char *partner; /* An earlier name that was locked together with this one, or NULL. */
 	struct inspection inspection;
-	struct witnesses witnesses[REDLOCK_NODES_MAX];
 	struct holder holder;
 	struct clients clients;
-	struct clock_rates clocks;
 };
 
 /* How many clients wait for the lock, or for a permit; -1: too few nodes have a queue. */
@@ -54,12 +52,12 @@ static void show_ms(char *text, size_t size, int64_t ms)
 static const char *remark(const struct inspection_node *node, char *text, size_t size)
 {
 	if (node->error_code == REDLOCK_NODE_ERROR_UNCONFIRMED) {
-		return node->error; /* Its next step is to run this command. */
+		return node->status->error; /* Its next step is to run this command. */
 	}
-	if (node->error[0] != '\0' || node->lacks[0] == '\0') {
-		out_node_error(text, size, node->error, node->error_code);
+	if (node->status->error[0] != '\0' || node->status->lacks[0] == '\0') {
+		out_node_error(text, size, node->status->error, node->error_code);
 	} else {
-		snprintf(text, size, "its user lacks %s", node->lacks);
+		snprintf(text, size, "its user lacks %s", node->status->lacks);
 	}
 	return text;
 }
@@ -74,21 +72,21 @@ static void add_node(struct table *table, const struct inspection_node *node, bo
 	char left[32] = "";
 	char text[600];
 	const char *why = remark(node, text, sizeof text);
-	const char *owner = node->answered ? "free" : "?";
-	if (node->rtt_us > 0) {
-		snprintf(trip, sizeof trip, "%.2f ms", (double)node->rtt_us / 1000);
+	const char *owner = node->status->answered ? "free" : "?";
+	if (node->status->rtt_us > 0) {
+		snprintf(trip, sizeof trip, "%.2f ms", (double)node->status->rtt_us / 1000);
 	}
-	if (node->guard_ms > 0) {
-		show_ms(guard, sizeof guard, (int64_t)node->guard_ms);
+	if (node->status->guard_ms > 0) {
+		show_ms(guard, sizeof guard, (int64_t)node->status->guard_ms);
 	}
-	if (node->held) {
+	if (node->status->held) {
 		owner = node->owner_shown;
-		show_ms(left, sizeof left, node->remaining_ms);
+		show_ms(left, sizeof left, node->status->remaining_ms);
 	}
 	const char *cells[] = {list,
-			       node->address,
+			       node->status->address,
 			       inspection_state_text(node),
-			       or_dash(node->role),
+			       or_dash(node->status->role),
 			       inspection_server(node, server, sizeof server),
 			       trip,
 			       guard,
@@ -102,8 +100,10 @@ static void add_node(struct table *table, const struct inspection_node *node, bo
 static void add_twin(struct table *table, const struct inspection_node *node,
 		     const struct inspection_node *twin, bool named)
 {
-	struct inspection_node shown = node->same_as > 0 ? *twin : *node;
-	memcpy(shown.address, node->address, sizeof shown.address);
+	struct inspection_node shown = node->status->same_as > 0 ? *twin : *node;
+	struct redlock_node_status status = *shown.status;
+	status.address = node->status->address;
+	shown.status = &status;
 	add_node(table, &shown, named, node < twin ? "old" : "new");
 }
 
@@ -188,10 +188,11 @@ static void print_votes(const struct inspection *inspection)
 
 /* ---- As JSON --------------------------------------------------------------------------------- */
 
-static void warnings_json(struct json *json, const struct view *view)
+static void warnings_json(struct json *json, const struct inspection *inspection,
+			  const struct clock_rates *clocks)
 {
 	struct warnings warnings;
-	warnings_find(&warnings, &view->inspection, &view->clocks);
+	warnings_find(&warnings, inspection, clocks);
 	json_open(json, "warnings", '[');
 	for (size_t i = 0; i < warnings.count; i++) {
 		const char *address = warnings.at[i].address;
@@ -213,43 +214,43 @@ static void holder_json(struct json *json, const struct holder *holder, const ch
 	json_int(json, "remaining_ms", holder->remaining_ms);
 }
 
-static void node_json(struct json *json, const struct inspection_node *node,
-		      const struct witnesses *witnesses, bool named)
+static void node_json(struct json *json, const struct inspection_node *node, bool named)
 {
 	json_open(json, NULL, '{');
-	json_string(json, "address", node->address);
+	json_string(json, "address", node->status->address);
 	json_string(json, "state", inspection_state(node));
 	json_bool(json, "can_vote", node->can_vote);
-	json_string(json, "role", node->role);
-	json_string(json, "product", node->product);
-	json_string(json, "version", node->version);
-	json_uint(json, "rtt_us", node->rtt_us);
-	json_uint(json, "guard_ms", node->guard_ms);
+	json_string(json, "role", node->status->role);
+	json_string(json, "product", node->status->product);
+	json_string(json, "version", node->status->version);
+	json_uint(json, "rtt_us", node->status->rtt_us);
+	json_uint(json, "guard_ms", node->status->guard_ms);
 	json_uint(json, "early_ms", node->early_ms);
-	json_bool(json, "durable", node->durable);
-	json_string(json, "mode", node->mode);
-	json_string(json, "eviction", node->eviction);
-	json_int(json, "clock_ahead_ms", node->clock_ahead_ms);
-	json_string(json, "error", node->error);
-	json_string(json, "lacks", node->lacks);
+	json_bool(json, "durable", node->status->durable);
+	json_string(json, "mode", node->status->mode);
+	json_string(json, "eviction", node->status->eviction);
+	json_int(json, "clock_ahead_ms", node->status->clock_ahead_ms);
+	json_string(json, "error", node->status->error);
+	json_string(json, "lacks", node->status->lacks);
 	if (named) {
-		json_bool(json, "answered", node->answered);
-		json_bool(json, "held", node->held);
-		json_string(json, "owner", node->held ? node->owner_shown : NULL);
-		json_int(json, "remaining_ms", node->held ? node->remaining_ms : -1);
-		json_int(json, "in_line", node->in_line);
+		json_bool(json, "answered", node->status->answered);
+		json_bool(json, "held", node->status->held);
+		json_string(json, "owner", node->status->held ? node->owner_shown : NULL);
+		json_int(json, "remaining_ms",
+			 node->status->held ? node->status->remaining_ms : -1);
+		json_int(json, "in_line", node->status->in_line);
 	}
-	group_json(json, &node->group, witnesses);
+	group_json(json, node->group);
 	json_close(json, '{');
 }
 
 static const char *address_of(const void *data, size_t node)
 {
 	const struct inspection *inspection = data;
-	return inspection->nodes[node].address;
+	return inspection->nodes[node].status->address;
 }
 
-static void print_json(const struct view *view, int code)
+static void print_json(const struct view *view, const struct clock_rates *clocks, int code)
 {
 	const struct inspection *inspection = &view->inspection;
 	const char *name = view->name;
@@ -272,10 +273,10 @@ static void print_json(const struct view *view, int code)
 	}
 	json_open(&json, "nodes", '[');
 	for (size_t i = 0; i < inspection->node_count; i++) {
-		node_json(&json, &inspection->nodes[i], &view->witnesses[i], name != NULL);
+		node_json(&json, &inspection->nodes[i], name != NULL);
 	}
 	json_close(&json, '[');
-	warnings_json(&json, view);
+	warnings_json(&json, inspection, clocks);
 	json_end(&json);
 }
 
@@ -361,7 +362,7 @@ static int look_at(struct view *view, const struct args *args, struct session *s
 	if (args->manner.quiet && !args->manner.json) {
 		inspection_take(&view->inspection, session, name);
 	} else {
-		inspection_take_with_witnesses(&view->inspection, session, name, view->witnesses);
+		inspection_take_with_witnesses(&view->inspection, session, name);
 	}
 	if (view->inspection.status == REDLOCK_EINVAL) {
 		return out_usage("status", "NAME: longer than 64 KiB");
@@ -375,7 +376,7 @@ static int look_at(struct view *view, const struct args *args, struct session *s
 		return CODE_SYSTEM;
 	}
 	for (size_t i = 0; i < view->inspection.node_count; i++) {
-		if (view->inspection.nodes[i].answered) {
+		if (view->inspection.nodes[i].status->answered) {
 			out_logged_in(i);
 		}
 	}
@@ -417,22 +418,23 @@ static int worse(int code, int other)
 }
 
 /* The nodes once, then each name. With --json, an object for each name. */
-static int print_all(const struct args *args, struct session *session, struct view *view,
+static int print_all(const struct args *args, struct session *session, struct view views[2],
 		     uint32_t *leases)
 {
 	int names = args->operand_count;
 	bool text = !args->manner.json && !args->manner.quiet;
-	struct inspection nodes;
-	int code = look_at(view, args, session, names == 1 ? args->operands[0] : NULL);
-	nodes = view->inspection;
+	const struct inspection *nodes = &views[0].inspection;
+	struct view *view = &views[names > 1];
+	struct clock_rates clocks = {0};
+	int code = look_at(&views[0], args, session, names == 1 ? args->operands[0] : NULL);
 	if (text && goes_on(code)) {
 		if (args->status.watch) {
 			watch_turn_page();
 		}
-		print_nodes(&nodes, names == 1);
-		groups_print(&nodes, view->witnesses);
+		print_nodes(nodes, names == 1);
+		groups_print(nodes);
 	} else if (args->manner.json && goes_on(code)) {
-		warnings_measure_clocks(&view->clocks, args, &nodes);
+		warnings_measure_clocks(&clocks, args, nodes);
 	}
 	for (int i = 0; i < names && goes_on(code); i++) {
 		if (names > 1) {
@@ -442,33 +444,32 @@ static int print_all(const struct args *args, struct session *session, struct vi
 		if (text && goes_on(code)) {
 			print_name(view);
 		} else if (args->manner.json && goes_on(code)) {
-			print_json(view, code);
+			print_json(view, &clocks, code);
 		}
 	}
 	if (names == 0 && args->manner.json && goes_on(code)) {
-		print_json(view, code);
+		print_json(view, &clocks, code);
 	}
 	if (text && goes_on(code)) {
-		print_votes(&nodes);
+		print_votes(nodes);
 		fflush(stdout); /* Show this much before the clocks are compared. */
-		warnings_measure_clocks(&view->clocks, args, &nodes);
-		print_warnings(&nodes, &view->clocks);
+		warnings_measure_clocks(&clocks, args, nodes);
+		print_warnings(nodes, &clocks);
 	}
 	return code;
 }
 
 static int look(const struct args *args, struct session *session)
 {
-	struct view *view = calloc(1, sizeof *view);
+	struct view views[2] = {0};
 	uint32_t *leases = calloc((size_t)args->operand_count + 1, sizeof *leases);
-	int code = CODE_SYSTEM;
-	if (view == NULL || leases == NULL) {
+	if (leases == NULL) {
 		out_note(NULL, "out of memory");
-	} else {
-		code = print_all(args, session, view, leases);
-		witnesses_free(view->witnesses);
+		return CODE_SYSTEM;
 	}
-	free(view);
+	int code = print_all(args, session, views, leases);
+	inspection_clear(&views[0].inspection);
+	inspection_clear(&views[1].inspection);
 	free(leases);
 	return out_flush() || code != CODE_OK ? code : CODE_OUTPUT;
 }

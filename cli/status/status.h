@@ -33,16 +33,15 @@ int holder_code(const struct holder *holder);
 
 /* ---- Sentinel groups and Clusters ------------------------------------------------------------ */
 
+bool group_is_cluster(const struct redlock_group_status *group);
 /* "Sentinels" or "Cluster servers". */
-const char *group_witnesses_name(const struct inspection_group *group);
+const char *group_witnesses_name(const struct redlock_group_status *group);
 /* The set of nodes whose group has the node @first as its first voter. */
 uint32_t group_voters(const struct inspection *inspection, size_t first);
 /* For each group, a line for each master and a table of the witnesses. */
-void groups_print(const struct inspection *inspection,
-		  const struct witnesses witnesses[REDLOCK_NODES_MAX]);
+void groups_print(const struct inspection *inspection);
 /* The member "group" of a node, unless it is a single server. */
-void group_json(struct json *json, const struct inspection_group *group,
-		const struct witnesses *witnesses);
+void group_json(struct json *json, const struct redlock_group_status *group);
 
 /* ---- Warnings -------------------------------------------------------------------------------- */
 

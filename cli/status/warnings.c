@@ -67,13 +67,13 @@ static double read_ms(clockid_t clock)
 
 static bool tells_time(const struct inspection_node *node)
 {
-	return inspection_is_connected(node) && !(node->unseen & REDLOCK_UNSEEN_CLOCK);
+	return inspection_is_connected(node) && !(node->status->unseen & REDLOCK_UNSEEN_CLOCK);
 }
 
 static bool is_suspect(const struct inspection_node *node)
 {
-	return tells_time(node) && llabs(node->clock_ahead_ms) >= OFF_MS &&
-	       node->rtt_us <= RTT_MAX_US;
+	return tells_time(node) && llabs(node->status->clock_ahead_ms) >= OFF_MS &&
+	       node->status->rtt_us <= RTT_MAX_US;
 }
 
 /* One URL can stand for three nodes. Returns NULL if none has that address. */
@@ -81,7 +81,7 @@ static const struct inspection_node *find_node(const struct inspection *inspecti
 					       const char *address)
 {
 	for (size_t i = 0; i < inspection->node_count; i++) {
-		if (strcmp(inspection->nodes[i].address, address) == 0) {
+		if (strcmp(inspection->nodes[i].status->address, address) == 0) {
 			return &inspection->nodes[i];
 		}
 	}
@@ -93,7 +93,7 @@ static struct reading read_clock(const struct args *args, size_t index, const ch
 	struct reading reading = {.opened_ms = read_ms(CLI_CLOCK)};
 	struct args alone = *args;
 	struct session session;
-	struct inspection *inspection = malloc(sizeof *inspection);
+	struct inspection inspection = {0};
 	struct entries entries = entries_of(&args->nodes);
 	size_t entry = entries.of_node[index];
 	alone.nodes = (struct rlk_node_list){.urls = {entries.urls[entry]}, .count = 1};
@@ -106,20 +106,20 @@ static struct reading read_clock(const struct args *args, size_t index, const ch
 		alone.client.tls_ca_file = NULL;
 		alone.client.tls_cert_file = alone.client.tls_key_file = NULL;
 	}
-	if (inspection != NULL && session_open(&session, &alone) == 0) {
-		inspection_take(inspection, &session, NULL);
+	if (session_open(&session, &alone) == 0) {
+		inspection_take(&inspection, &session, NULL);
 		reading.ended_ms = read_ms(CLI_CLOCK);
-		const struct inspection_node *node = find_node(inspection, address);
+		const struct inspection_node *node = find_node(&inspection, address);
 		if (node != NULL && inspection_is_connected(node)) {
 			/* The library compares with the wall clock here, which may be set in
 			 * between. */
-			reading.ahead_ms = (double)node->clock_ahead_ms + read_ms(CLOCK_REALTIME) -
-					   reading.ended_ms;
+			reading.ahead_ms = (double)node->status->clock_ahead_ms +
+					   read_ms(CLOCK_REALTIME) - reading.ended_ms;
 			reading.taken = true;
 		}
 		session_close(&session);
 	}
-	free(inspection);
+	inspection_clear(&inspection);
 	return reading;
 }
 
@@ -148,8 +148,8 @@ void warnings_measure_clocks(struct clock_rates *clocks, const struct args *args
 	for (size_t i = 0; i < inspection->node_count; i++) {
 		if (is_suspect(&inspection->nodes[i])) {
 			out_detail(NULL, "%s: its clock is off; reading it twice more",
-				   inspection->nodes[i].address);
-			first[i] = read_clock(args, i, inspection->nodes[i].address);
+				   inspection->nodes[i].status->address);
+			first[i] = read_clock(args, i, inspection->nodes[i].status->address);
 			any = any || first[i].taken;
 		}
 	}
@@ -158,7 +158,8 @@ void warnings_measure_clocks(struct clock_rates *clocks, const struct args *args
 	}
 	for (size_t i = 0; i < inspection->node_count; i++) {
 		if (first[i].taken) {
-			struct reading second = read_clock(args, i, inspection->nodes[i].address);
+			struct reading second =
+				read_clock(args, i, inspection->nodes[i].status->address);
 			clocks->faster[i] = compare(&first[i], &second);
 		}
 	}
@@ -202,15 +203,14 @@ static void look_at_numbers(struct warnings *warnings, const struct inspection *
 	for (size_t i = 0; i < majority.list_count; i++) {
 		const char *which = majority.list_count == 1 ? "" : i == 0 ? "old " : "new ";
 		const struct inspection_node *only = find_only(inspection, i);
-		if (only == NULL || only->group.kind == GROUP_NONE) {
+		if (only == NULL || only->group == NULL) {
 			look_at_number(warnings, &majority.lists[i], which);
 			continue;
 		}
 		add(warnings, "",
 		    "one %svoter: every failover stops new locks for --max-ttl plus 3 s; to avoid "
 		    "that, use three or five independent masters%s",
-		    which,
-		    only->group.kind == GROUP_CLUSTER ? ", or voters=3 with three shards" : "");
+		    which, group_is_cluster(only->group) ? ", or voters=3 with three shards" : "");
 	}
 }
 
@@ -234,7 +234,7 @@ static int64_t middle_clock_ms(const struct inspection *inspection)
 	int64_t clocks[REDLOCK_NODES_MAX];
 	size_t count = 0;
 	for (size_t i = 0; i < inspection->node_count; i++) {
-		int64_t ms = inspection->nodes[i].clock_ahead_ms;
+		int64_t ms = inspection->nodes[i].status->clock_ahead_ms;
 		if (!tells_time(&inspection->nodes[i])) {
 			continue;
 		}
@@ -259,17 +259,18 @@ static bool is_far(int64_t ms)
 static void look_at_clock(struct warnings *warnings, const struct inspection *inspection,
 			  const struct inspection_node *node)
 {
-	int64_t off_ms = tells_time(node) ? node->clock_ahead_ms - middle_clock_ms(inspection) : 0;
+	int64_t off_ms =
+		tells_time(node) ? node->status->clock_ahead_ms - middle_clock_ms(inspection) : 0;
 	const char *whose = "the others'";
-	bool guarded = node->guard_ms > 0 || node->early_ms > 0;
+	bool guarded = node->status->guard_ms > 0 || node->early_ms > 0;
 	if (guarded && tells_time(node) && !is_far(off_ms)) {
-		off_ms = node->clock_ahead_ms;
+		off_ms = node->status->clock_ahead_ms;
 		whose = "this machine's";
 	}
 	if (!is_far(off_ms)) {
 		return;
 	}
-	add(warnings, node->address, "its clock is %.0f s %s %s: %s",
+	add(warnings, node->status->address, "its clock is %.0f s %s %s: %s",
 	    (double)(off_ms < 0 ? -off_ms : off_ms) / 1000, off_ms < 0 ? "behind" : "ahead of",
 	    whose,
 	    guarded ? "stop the server, set the clock, then start it; if the clock is set while it "
@@ -282,7 +283,7 @@ static void look_at_rate(struct warnings *warnings, const struct inspection_node
 			 double faster)
 {
 	if (faster != 0) {
-		add(warnings, node->address,
+		add(warnings, node->status->address,
 		    "its clock runs %.0f %% %s than this machine's, and leases allow for 1 %%, so "
 		    "two clients may hold one lock: correct clocks more slowly, as with chrony's "
 		    "'maxslewrate 5000'",
@@ -298,11 +299,12 @@ static bool all_look_new(const struct inspection *inspection, const struct redlo
 {
 	for (size_t i = 0; i < inspection->node_count; i++) {
 		const struct inspection_node *node = &inspection->nodes[i];
-		bool guarded = node->guard_ms > 0 || node->early_ms > 0;
+		bool guarded = node->status->guard_ms > 0 || node->early_ms > 0;
 		/* admit has to know the server process. */
 		if ((list->nodes >> i & 1) &&
-		    (node->state != REDLOCK_NODE_UP || !guarded || node->held ||
-		     node->error[0] != '\0' || (node->unseen & REDLOCK_UNSEEN_PROCESS))) {
+		    (node->status->state != REDLOCK_NODE_UP || !guarded || node->status->held ||
+		     node->status->error[0] != '\0' ||
+		     (node->status->unseen & REDLOCK_UNSEEN_PROCESS))) {
 			return false;
 		}
 	}
@@ -329,23 +331,23 @@ static void look_at_guard(struct warnings *warnings, const struct inspection *in
 			  size_t index)
 {
 	const struct inspection_node *node = &inspection->nodes[index];
-	bool in_group = node->group.kind != GROUP_NONE || inspection_twin(inspection, node) != NULL;
-	if (node->guard_ms == 0 || node->state == REDLOCK_NODE_BARRED) {
+	bool in_group = node->group != NULL || inspection_twin(inspection, node) != NULL;
+	if (node->status->guard_ms == 0 || node->status->state == REDLOCK_NODE_BARRED) {
 		return;
 	}
 	char when[32] = "?";
-	time_t until = time(NULL) + (time_t)((node->guard_ms + 999) / 1000);
+	time_t until = time(NULL) + (time_t)((node->status->guard_ms + 999) / 1000);
 	struct tm parts;
 	if (localtime_r(&until, &parts) != NULL) {
 		strftime(when, sizeof when, "%H:%M:%S", &parts);
 	}
 	if (names_loss(node->error_code)) {
-		add(warnings, node->address, "does not vote until %s (%.1f s): %s", when,
-		    (double)node->guard_ms / 1000, node->error);
+		add(warnings, node->status->address, "does not vote until %s (%.1f s): %s", when,
+		    (double)node->status->guard_ms / 1000, node->status->error);
 		return;
 	}
-	add(warnings, node->address, "does not vote until %s (%.1f s): %s. Wait%s", when,
-	    (double)node->guard_ms / 1000,
+	add(warnings, node->status->address, "does not vote until %s (%.1f s): %s. Wait%s", when,
+	    (double)node->status->guard_ms / 1000,
 	    in_group ? "its master is newly confirmed, and may lack locks that a former master "
 		       "granted"
 		     : "it may have restarted and lost locks",
@@ -358,35 +360,36 @@ static void look_at_guard(struct warnings *warnings, const struct inspection *in
 static void look_at_refusal(struct warnings *warnings, const struct inspection_node *node)
 {
 	char why[600];
-	if (node->state == REDLOCK_NODE_UP && node->guard_ms == 0 && !node->can_vote) {
-		out_node_error(why, sizeof why, node->error, node->error_code);
-		add(warnings, node->address, "is connected, but grants no lock: %s", why);
+	if (node->status->state == REDLOCK_NODE_UP && node->status->guard_ms == 0 &&
+	    !node->can_vote) {
+		out_node_error(why, sizeof why, node->status->error, node->error_code);
+		add(warnings, node->status->address, "is connected, but grants no lock: %s", why);
 	}
 }
 
 static void look_at_role(struct warnings *warnings, const struct inspection *inspection,
 			 const struct inspection_node *node)
 {
-	if (strcmp(node->role, "replica") == 0) {
-		add(warnings, node->address,
+	if (strcmp(node->status->role, "replica") == 0) {
+		add(warnings, node->status->address,
 		    "is a replica, which never votes: list a master instead");
-	} else if (node->role[0] != '\0' && strcmp(node->role, "master") != 0) {
-		add(warnings, node->address,
+	} else if (node->status->role[0] != '\0' && strcmp(node->status->role, "master") != 0) {
+		add(warnings, node->status->address,
 		    "has the role '%s', and only masters vote: list a master that shares no data "
 		    "with other servers instead",
-		    node->role);
+		    node->status->role);
 	}
-	if (node->same_as > 0 && node->same_as <= inspection->node_count &&
+	if (node->status->same_as > 0 && node->status->same_as <= inspection->node_count &&
 	    inspection_twin(inspection, node) == NULL) {
-		add(warnings, node->address,
+		add(warnings, node->status->address,
 		    "is the same server as %s, and has no vote of its own: list each server once",
-		    inspection->nodes[node->same_as - 1].address);
+		    inspection->nodes[node->status->same_as - 1].status->address);
 	}
 }
 
 static bool is_sentinel(const struct inspection_node *node)
 {
-	return strcmp(node->mode, "sentinel") == 0;
+	return strcmp(node->status->mode, "sentinel") == 0;
 }
 
 /* A cluster node without slots fails the login, but has reported its mode by then. */
@@ -394,10 +397,10 @@ static void look_at_mode(struct warnings *warnings, const struct inspection_node
 {
 	const char *step = rlk_next_step(node->error_code);
 	if (is_sentinel(node) && step != NULL) {
-		add(warnings, node->address, "%s: %s", node->error, step);
+		add(warnings, node->status->address, "%s: %s", node->status->error, step);
 	}
-	if (strcmp(node->mode, "cluster") == 0 && node->group.kind == GROUP_NONE) {
-		add(warnings, node->address,
+	if (strcmp(node->status->mode, "cluster") == 0 && node->group == NULL) {
+		add(warnings, node->status->address,
 		    "runs in cluster mode, where a whole cluster counts as one server: list it "
 		    "once, "
 		    "as redis+cluster://HOST:PORT, which follows failovers, or use "
@@ -409,21 +412,21 @@ static void look_at_mode(struct warnings *warnings, const struct inspection_node
  * missing. */
 static bool lacks(const struct inspection_node *node, const char *right)
 {
-	return rlk_acl_has_command(node->lacks, right);
+	return rlk_acl_has_command(node->status->lacks, right);
 }
 
 static bool has_no_config(const struct inspection_node *node)
 {
-	return (node->unseen & REDLOCK_UNSEEN_DISK) && !lacks(node, "+config");
+	return (node->status->unseen & REDLOCK_UNSEEN_DISK) && !lacks(node, "+config");
 }
 
 static void look_at_eviction(struct warnings *warnings, const struct inspection_node *node)
 {
-	if (rlk_policy_evicts(node->eviction)) {
-		add(warnings, node->address,
+	if (rlk_policy_evicts(node->status->eviction)) {
+		add(warnings, node->status->address,
 		    "maxmemory-policy %s may delete locks, so it does not vote for a while after "
 		    "any eviction: %s",
-		    node->eviction,
+		    node->status->eviction,
 		    has_no_config(node) ? "choose noeviction in the settings of that service"
 					: "CONFIG SET maxmemory-policy noeviction");
 	}
@@ -432,23 +435,23 @@ static void look_at_eviction(struct warnings *warnings, const struct inspection_
 static void look_at_info(struct warnings *warnings, const struct inspection_node *node)
 {
 	/* Without a run_id, a group cannot vote at all. */
-	bool process = (node->unseen & REDLOCK_UNSEEN_PROCESS) && node->group.kind == GROUP_NONE;
-	bool eviction = node->unseen & REDLOCK_UNSEEN_EVICTION;
+	bool process = (node->status->unseen & REDLOCK_UNSEEN_PROCESS) && node->group == NULL;
+	bool eviction = node->status->unseen & REDLOCK_UNSEEN_EVICTION;
 	if ((process || eviction) && lacks(node, "+info")) {
-		add(warnings, node->address,
+		add(warnings, node->status->address,
 		    "cannot see whether it %s%s%s: grant +info to its ACL user",
 		    process ? "came back from an old copy, or is listed twice" : "",
 		    process && eviction ? ", or " : "", eviction ? "may delete locks" : "");
 		return;
 	}
 	if (process) {
-		add(warnings, node->address,
+		add(warnings, node->status->address,
 		    "its INFO has no run_id, so clients cannot see that it is listed twice, and "
 		    "need master_replid or uptime_in_seconds to see a restart or failover: list it "
 		    "once");
 	}
 	if (eviction) {
-		add(warnings, node->address,
+		add(warnings, node->status->address,
 		    "cannot see whether it may delete locks: make sure that its maxmemory-policy "
 		    "is "
 		    "noeviction");
@@ -457,15 +460,15 @@ static void look_at_info(struct warnings *warnings, const struct inspection_node
 
 static void look_at_disk(struct warnings *warnings, const struct inspection_node *node)
 {
-	if (node->group.kind != GROUP_NONE) {
+	if (node->group != NULL) {
 		return; /* Durability does not shorten the wait of a group. */
 	}
 	if (has_no_config(node)) {
-		add(warnings, node->address,
+		add(warnings, node->status->address,
 		    "has no CONFIG command, so clients cannot see whether it writes every change "
 		    "to disk: to be safe, it does not vote for a while after a restart");
-	} else if (node->unseen & REDLOCK_UNSEEN_DISK) {
-		add(warnings, node->address,
+	} else if (node->status->unseen & REDLOCK_UNSEEN_DISK) {
+		add(warnings, node->status->address,
 		    "cannot see whether it writes every change to disk, so it does not vote for a "
 		    "while after a restart: grant +config|get to its ACL user");
 	}
@@ -474,8 +477,9 @@ static void look_at_disk(struct warnings *warnings, const struct inspection_node
 static void look_at_rights(struct warnings *warnings, const struct inspection_node *node)
 {
 	look_at_disk(warnings, node);
-	if ((node->unseen & REDLOCK_UNSEEN_CLOCK) && node->state != REDLOCK_NODE_BARRED) {
-		add(warnings, node->address,
+	if ((node->status->unseen & REDLOCK_UNSEEN_CLOCK) &&
+	    node->status->state != REDLOCK_NODE_BARRED) {
+		add(warnings, node->status->address,
 		    "cannot see its clock: grant +time and +eval to its ACL user");
 	}
 }
@@ -484,47 +488,52 @@ static void look_at_rights(struct warnings *warnings, const struct inspection_no
 
 static void look_at_witnesses(struct warnings *warnings, const struct inspection_node *node)
 {
-	const struct inspection_group *group = &node->group;
+	const struct redlock_group_status *group = node->group;
 	const char *name = group_witnesses_name(group);
-	if (group->answering == 0 || node->error_code == REDLOCK_NODE_ERROR_GROUP_SIZE) {
+	size_t answering = count_witnesses(group, REDLOCK_NODE_ERROR_NONE);
+	if (answering == 0 || node->error_code == REDLOCK_NODE_ERROR_GROUP_SIZE) {
 		return; /* The node's error says it all. */
 	}
-	if (group->stranger[0] != '\0') {
-		add(warnings, node->address,
-		    "the server at %s belongs to another group, which could grant the same locks: "
-		    "%s",
-		    group->stranger, rlk_next_step(REDLOCK_NODE_ERROR_OTHER_GROUP));
+	for (size_t i = 0; i < group->witness_count; i++) {
+		if (group->witnesses[i].error_code == REDLOCK_NODE_ERROR_OTHER_GROUP) {
+			add(warnings, node->status->address,
+			    "the server at %s belongs to another group, which could grant the same "
+			    "locks: %s",
+			    group->witnesses[i].address,
+			    rlk_next_step(REDLOCK_NODE_ERROR_OTHER_GROUP));
+			break;
+		}
 	}
 	if (group->missing > 0) {
 		size_t missing = group->missing;
 		char step[RLK_MISSING_STEP_MAX];
-		rlk_next_step_for_missing(step, group->kind == GROUP_SENTINEL, missing, group->down,
+		rlk_next_step_for_missing(step, !group_is_cluster(group), missing, group->down,
 					  group->down_ids);
-		add(warnings, node->address,
+		add(warnings, node->status->address,
 		    "%zu of %zu %s %s not answer, and the group cannot vote with fewer than %zu: "
 		    "%s",
 		    missing, group->total, name, missing == 1 ? "does" : "do", group->quorum, step);
 	}
-	if (group->answering == group->quorum) {
-		add(warnings, node->address,
+	if (answering == group->quorum) {
+		add(warnings, node->status->address,
 		    "tolerates the loss of no %switness: it stops voting if one fails, even if the "
 		    "master is healthy%s",
-		    group->answering < group->total ? "further " : "",
+		    answering < group->total ? "further " : "",
 		    group->total < 3 ? "; run at least three servers" : "");
 	}
 }
 
 static void look_at_agreement(struct warnings *warnings, const struct inspection_node *node)
 {
-	const struct inspection_group *group = &node->group;
+	const struct redlock_group_status *group = node->group;
 	if (node->error_code == REDLOCK_NODE_ERROR_UNCONFIRMED && group->agree < group->quorum &&
-	    group->answering >= group->quorum) {
-		add(warnings, node->address,
+	    count_witnesses(group, REDLOCK_NODE_ERROR_NONE) >= group->quorum) {
+		add(warnings, node->status->address,
 		    "enough %s answer, but they do not agree on a master: if no failover is under "
 		    "way, check that they can reach each other, and %s",
 		    group_witnesses_name(group),
-		    group->kind == GROUP_SENTINEL ? "that all monitor the same master"
-						  : "run 'redis-cli --cluster check'");
+		    group_is_cluster(group) ? "run 'redis-cli --cluster check'"
+					    : "that all monitor the same master");
 	}
 }
 
@@ -534,15 +543,15 @@ static void look_at_shard(struct warnings *warnings, const struct inspection *in
 	static const char *const tags[] = {"{redlock}", "{redlock2}", "{redlock3}"};
 	const struct inspection_node *node = &inspection->nodes[index];
 	uint32_t earlier =
-		group_voters(inspection, node->group.first_voter) & ((UINT32_C(1) << index) - 1);
-	for (size_t i = 0; i < index && node->group.master[0] != '\0'; i++) {
+		group_voters(inspection, node->group->first_voter) & ((UINT32_C(1) << index) - 1);
+	for (size_t i = 0; i < index && node->group->master[0] != '\0'; i++) {
 		if ((earlier >> i & 1) &&
-		    strcmp(inspection->nodes[i].group.master, node->group.master) == 0) {
-			add(warnings, node->address,
+		    strcmp(inspection->nodes[i].group->master, node->group->master) == 0) {
+			add(warnings, node->status->address,
 			    "has the same master as %s, so one failover stops all locks: move the "
 			    "slot "
 			    "of %s to a shard that has no voter",
-			    inspection->nodes[i].address, tags[count_nodes(earlier)]);
+			    inspection->nodes[i].status->address, tags[count_nodes(earlier)]);
 			return;
 		}
 	}
@@ -552,16 +561,16 @@ static void look_at_group(struct warnings *warnings, const struct inspection *in
 			  size_t index)
 {
 	const struct inspection_node *node = &inspection->nodes[index];
-	if (node->group.first_voter == index) {
+	if (node->group->first_voter == index) {
 		look_at_witnesses(warnings, node);
 	}
 	look_at_agreement(warnings, node);
 	look_at_shard(warnings, inspection, index);
-	if (inspection_is_connected(node) && !(node->unseen & REDLOCK_UNSEEN_PROCESS) &&
-	    !node->group.has_replica) {
-		add(warnings, node->address,
+	if (inspection_is_connected(node) && !(node->status->unseen & REDLOCK_UNSEEN_PROCESS) &&
+	    !node->group->has_replica) {
+		add(warnings, node->status->address,
 		    "its master has no replica that could take over%s: add one",
-		    node->group.kind == GROUP_CLUSTER
+		    group_is_cluster(node->group)
 			    ? ", and by default the whole Cluster stops while one shard is down"
 			    : "");
 	}
@@ -584,7 +593,7 @@ void warnings_find(struct warnings *warnings, const struct inspection *inspectio
 	for (size_t i = 0; i < inspection->node_count; i++) {
 		const struct inspection_node *node = &inspection->nodes[i];
 		look_at_mode(warnings, node);
-		if (node->group.kind != GROUP_NONE) {
+		if (node->group != NULL) {
 			look_at_group(warnings, inspection, i);
 		}
 		if (!inspection_is_connected(node) || is_sentinel(node)) {

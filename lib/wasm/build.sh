@@ -22,7 +22,7 @@ launcher=$(command -v ccache || true)
 {
 	# All but lib/blocking and lib/system.
 	ls lib/client/*.c lib/config/*.c lib/core/*.c lib/inspect/*.c lib/lock/*.c lib/messages/*.c \
-		lib/parse/*.c lib/redis/*.c lib/*/*/*.c lib/wasm/*.c
+		lib/parse/*.c lib/redis/*.c lib/util/*.c lib/*/*/*.c lib/wasm/*.c
 	for name in alloc async hiredis read sds; do
 		echo "$objects/include/hiredis/$name.c"
 	done
