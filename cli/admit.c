@@ -105,7 +105,7 @@ static int inspect_nodes(const struct args *args, struct inspection *inspection)
 	inspection_take(inspection, &session, NULL);
 	for (uint64_t ms; (ms = group_wait_ms(inspection)) > 0;) {
 		out_detail(NULL, "waiting until no client can trust a former master");
-		session_pause(&session, ms);
+		session_run_for(&session, NULL, ms);
 		inspection_take(inspection, &session, NULL);
 	}
 	session_close(&session);

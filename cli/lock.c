@@ -28,19 +28,6 @@ static void on_settled(struct redlock_client *client, int status,
 	*(bool *)done = true;
 }
 
-static void on_closed(struct redlock_client *client, int status, const void *unused, void *done)
-{
-	(void)client;
-	(void)status;
-	(void)unused;
-	*(bool *)done = true;
-}
-
-static void on_settle_timer(uv_timer_t *timer)
-{
-	*(bool *)timer->data = true;
-}
-
 /* A lease is granted or renewed as soon as a majority has agreed. The requests to the other nodes
  * should arrive as well before the connections close. The answer to a later request proves that
  * they have.
@@ -49,18 +36,12 @@ static void on_settle_timer(uv_timer_t *timer)
  * Without that, they could get no lock until the lease would have expired, even after an unlock. */
 static _Noreturn void leave_and_exit(struct session *session, struct redlock_lock *lock, int code)
 {
-	bool settled = false, closed = false;
-	uv_timer_t timer = {.data = &settled};
-	uv_timer_init(&session->loop, &timer);
-	uv_timer_start(&timer, on_settle_timer, SETTLE_MS, 0);
+	bool settled = false;
 	if (redlock_inspect(session->client, NULL, 0, on_settled, &settled) == 0) {
-		session_run(session, &settled);
+		session_run_for(session, &settled, SETTLE_MS);
 	}
-	timer.data = &closed;
-	uv_timer_start(&timer, on_settle_timer, SETTLE_MS, 0);
-	if (redlock_leave(lock) == 0 &&
-	    redlock_client_close(session->client, on_closed, &closed) == 0) {
-		session_run(session, &closed);
+	if (redlock_leave(lock) == 0) {
+		session_close_within(session, SETTLE_MS);
 	}
 	session_keep(code);
 }

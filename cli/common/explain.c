@@ -6,6 +6,7 @@
 #include "explain.h"
 
 #include "../output/output.h"
+#include "../tool.h"
 #include "inspection.h"
 
 #include <stdio.h>
@@ -107,18 +108,6 @@ static void on_found(enum obstacle obstacle, void *data)
 	explain->search.done = true;
 }
 
-static void on_timer(uv_timer_t *timer)
-{
-	struct explain *explain = timer->data;
-	explain->search.done = true;
-}
-
-static void on_timer_closed(uv_handle_t *timer)
-{
-	struct explain *explain = timer->data;
-	explain->search.timer_closed = true;
-}
-
 static void on_clients(struct redlock_client *client, int status,
 		       const struct redlock_clients *clients, void *data)
 {
@@ -134,13 +123,13 @@ static void on_clients(struct redlock_client *client, int status,
 /* Find the holder's name, but only for a person at a terminal. A node has to go through all its
  * connections to answer, which is too costly for cron jobs that are refused on all machines at
  * once. */
-static void find_holder(struct explain *explain)
+static void find_holder(struct explain *explain, uint64_t ms)
 {
 	const char *name = explain->args->operands[0];
 	explain->search.done = false;
 	if (isatty(STDERR_FILENO) && redlock_find_clients(explain->session->client, name,
 							  strlen(name), on_clients, explain) == 0) {
-		session_run(explain->session, &explain->search.done);
+		session_run_for(explain->session, &explain->search.done, ms);
 	}
 }
 
@@ -157,8 +146,6 @@ static bool needs_obstacle(const struct args *args, const struct outcome *outcom
 
 void explain_find_obstacle(struct explain *explain, const struct outcome *outcome)
 {
-	struct session *session = explain->session;
-	uv_timer_t timer;
 	if (outcome_is_taken(outcome) && outcome->status == REDLOCK_EOTHERDATA) {
 		explain->obstacle = OBSTACLE_DATA; /* The library has seen that already. */
 		explain->query.name = explain->args->operands[0];
@@ -168,17 +155,14 @@ void explain_find_obstacle(struct explain *explain, const struct outcome *outcom
 	    explain_ask_obstacle(explain, on_found, explain) != 0) {
 		return;
 	}
-	uv_timer_init(&session->loop, &timer);
-	timer.data = explain;
-	uv_timer_start(&timer, on_timer, FIND_MS, 0);
-	session_run(session, &explain->search.done);
+	uint64_t until_ms = clock_ms() + FIND_MS;
+	bool answered = session_run_for(explain->session, &explain->search.done, FIND_MS);
+	uint64_t now_ms = clock_ms();
 	explain->obstacle = explain->search.answer; /* An answer that comes later is ignored. */
-	if (explain->obstacle == OBSTACLE_OTHER && !explain->args->wait.quiet_if_held &&
-	    uv_is_active((uv_handle_t *)&timer)) {
-		find_holder(explain);
+	if (answered && now_ms < until_ms && explain->obstacle == OBSTACLE_OTHER &&
+	    !explain->args->wait.quiet_if_held) {
+		find_holder(explain, until_ms - now_ms);
 	}
-	uv_close((uv_handle_t *)&timer, on_timer_closed);
-	session_run(session, &explain->search.timer_closed);
 }
 
 static const char *text_of(enum obstacle obstacle)

@@ -40,8 +40,7 @@ struct explain {
 	} query;
 	struct {
 		enum obstacle answer;
-		bool done; /* The nodes have answered, or the search has timed out. */
-		bool timer_closed;
+		bool done; /* The nodes have answered. */
 	} search;
 };
 

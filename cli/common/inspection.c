@@ -183,7 +183,7 @@ void inspection_take_with_witnesses(struct inspection *inspection, struct sessio
 	uint64_t until_ms = uv_now(&session->loop) + WITNESSES_WAIT_MS;
 	inspection_take(inspection, session, name);
 	while (awaits_a_group(inspection) && uv_now(&session->loop) < until_ms) {
-		session_pause(session, WITNESSES_PAUSE_MS);
+		session_run_for(session, NULL, WITNESSES_PAUSE_MS);
 		inspection_take(inspection, session, name);
 	}
 }

@@ -205,8 +205,10 @@ int session_open(struct session *session, const struct args *args)
 		/* A client that failed half-way may have handles that are still closing. */
 		uv_run(&session->loop, UV_RUN_DEFAULT);
 		uv_loop_close(&session->loop);
+		return code;
 	}
-	return code;
+	uv_timer_init(&session->loop, &session->timer);
+	return 0;
 }
 
 void session_run(struct session *session, const bool *done)
@@ -216,25 +218,20 @@ void session_run(struct session *session, const bool *done)
 	}
 }
 
-static void on_pause_closed(uv_handle_t *timer)
+static void on_time_up(uv_timer_t *timer)
 {
-	*(bool *)timer->data = true;
+	uv_stop(timer->loop); /* Otherwise, this turn of the loop could still wait for I/O. */
 }
 
-static void on_pause_over(uv_timer_t *timer)
+bool session_run_for(struct session *session, const bool *done, uint64_t ms)
 {
-	uv_close((uv_handle_t *)timer, on_pause_closed);
-}
-
-void session_pause(struct session *session, uint64_t ms)
-{
-	bool over = false;
-	uv_timer_t timer;
-	uv_timer_init(&session->loop, &timer);
-	timer.data = &over;
 	uv_update_time(&session->loop);
-	uv_timer_start(&timer, on_pause_over, ms, 0);
-	session_run(session, &over);
+	uv_timer_start(&session->timer, on_time_up, ms, 0);
+	while ((done == NULL || !*done) && uv_is_active((uv_handle_t *)&session->timer)) {
+		uv_run(&session->loop, UV_RUN_ONCE);
+	}
+	uv_timer_stop(&session->timer);
+	return done != NULL && *done;
 }
 
 static void on_closed(struct redlock_client *client, int status, const void *unused, void *data)
@@ -251,10 +248,18 @@ void session_close(struct session *session)
 	if (redlock_client_close(session->client, on_closed, session) == 0) {
 		session_run(session, &session->closed);
 	}
+	uv_close((uv_handle_t *)&session->timer, NULL);
 	uv_run(&session->loop, UV_RUN_DEFAULT);
 	uv_loop_close(&session->loop);
 	while (session->postponed_count > 0) {
 		free(session->postponed[--session->postponed_count]);
+	}
+}
+
+void session_close_within(struct session *session, uint64_t ms)
+{
+	if (redlock_client_close(session->client, on_closed, session) == 0) {
+		session_run_for(session, &session->closed, ms);
 	}
 }
 

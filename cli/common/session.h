@@ -15,6 +15,7 @@
 
 struct session {
 	uv_loop_t loop;
+	uv_timer_t timer; /* Of session_run_for(). */
 	struct redlock_client *client;
 	const struct args *args;
 	bool closed;
@@ -41,12 +42,14 @@ void session_show_warnings(struct session *session);
 /* Run the loop until *@done. */
 void session_run(struct session *session, const bool *done);
 
-/* Run the loop for @ms. */
-void session_pause(struct session *session, uint64_t ms);
+/* Run the loop for @ms, or until *@done if that is not NULL. Returns false if the time is up. */
+bool session_run_for(struct session *session, const bool *done, uint64_t ms);
 
 /* Close the client, which releases all that it holds or may hold, and the loop. The verb's own
  * handles have to be closing already. */
 void session_close(struct session *session);
+/* Close only the client, and wait at most @ms for that. Call session_keep() afterward. */
+void session_close_within(struct session *session, uint64_t ms);
 
 /* End the process without releasing anything: the lease outlives it. */
 _Noreturn void session_keep(int code);

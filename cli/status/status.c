@@ -284,50 +284,12 @@ static void print_json(const struct view *view, const struct clock_rates *clocks
 
 #define INTERVAL_MS 1000
 
-struct watch {
-	struct session *session;
-	struct signals signals;
-	uv_timer_t timer;
-	bool due;
-	bool over; /* A signal came. */
-};
-
 static const int ending[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, 0};
 
-static void on_signal(int signum, void *data)
+static void on_signal(int signum, void *over)
 {
-	struct watch *watch = data;
 	(void)signum;
-	watch->over = watch->due = true;
-}
-
-static void on_timer(uv_timer_t *timer)
-{
-	struct watch *watch = timer->data;
-	watch->due = true;
-}
-
-/* Returns 0 or an exit code. */
-static int watch_open(struct watch *watch, struct session *session)
-{
-	*watch = (struct watch){.session = session};
-	uv_timer_init(&session->loop, &watch->timer);
-	watch->timer.data = watch;
-	int error = signals_watch(&watch->signals, &session->loop, ending, on_signal, watch);
-	if (error != 0) {
-		out_note(NULL, "%s", uv_strerror(error));
-		return CODE_SYSTEM;
-	}
-	return 0;
-}
-
-/* Wait until the next turn. False: a signal has ended the watch. */
-static bool watch_wait(struct watch *watch)
-{
-	watch->due = watch->over;
-	uv_timer_start(&watch->timer, on_timer, INTERVAL_MS, 0);
-	session_run(watch->session, &watch->due);
-	return !watch->over;
+	*(bool *)over = true;
 }
 
 /* Where the next picture goes: over the last one, on a terminal. */
@@ -343,12 +305,6 @@ static void watch_turn_page(void)
 		strftime(now, sizeof now, "%H:%M:%S", &local);
 	}
 	printf("\033[H\033[J%s, every second; press Ctrl-C to quit\n\n", now);
-}
-
-static void watch_close(struct watch *watch)
-{
-	uv_close((uv_handle_t *)&watch->timer, NULL);
-	signals_close(&watch->signals);
 }
 
 /* ---- The verb -------------------------------------------------------------------------------- */
@@ -474,22 +430,26 @@ static int look(const struct args *args, struct session *session)
 	return out_flush() || code != CODE_OK ? code : CODE_OUTPUT;
 }
 
-static int keep_looking(const struct args *args, struct session *session, struct watch *watch)
+static int keep_looking(const struct args *args, struct session *session, struct signals *signals)
 {
-	int code = watch_open(watch, session);
-	if (code == 0) {
+	bool over = false;
+	int code = CODE_SYSTEM;
+	int error = signals_watch(signals, &session->loop, ending, on_signal, &over);
+	if (error != 0) {
+		out_note(NULL, "%s", uv_strerror(error));
+	} else {
 		do {
 			code = look(args, session);
-		} while (goes_on(code) && watch_wait(watch));
+		} while (goes_on(code) && !session_run_for(session, &over, INTERVAL_MS));
 	}
-	watch_close(watch);
+	signals_close(signals);
 	return code;
 }
 
 int verb_status(struct args *args)
 {
 	struct session session;
-	struct watch watch; /* Its handles are closed with the session. */
+	struct signals signals; /* Its handles are closed with the session. */
 	int code = args_find_nodes(args);
 	if (code == 0) {
 		out_detail(NULL, "the nodes are from %s", settings_nodes_from(args));
@@ -498,7 +458,7 @@ int verb_status(struct args *args)
 	if (code != 0) {
 		return code;
 	}
-	code = args->status.watch ? keep_looking(args, &session, &watch) : look(args, &session);
+	code = args->status.watch ? keep_looking(args, &session, &signals) : look(args, &session);
 	session_close(&session);
 	return code;
 }
