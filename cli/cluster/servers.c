@@ -216,34 +216,6 @@ bool server_failed(struct server *server)
 
 /* ---- Stopping a server ----------------------------------------------------------------------- */
 
-/* When a process was started, in the kernel's ticks: no other has both its number and this. 0 if it
- * has ended, reaped or not. */
-static unsigned long long born(pid_t pid)
-{
-	char path[64];
-	char text[1024];
-	char state;
-	unsigned threads;
-	unsigned long long ticks;
-	snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
-	FILE *file = fopen(path, "re");
-	if (file == NULL) {
-		return 0;
-	}
-	text[fread(text, 1, sizeof text - 1, file)] = '\0';
-	fclose(file);
-	/* The process name, in front, may have any bytes in it. */
-	const char *behind = strrchr(text, ')');
-	if (behind == NULL || sscanf(behind,
-				     ") %c %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s "
-				     "%*s %*s %u %*s %llu",
-				     &state, &threads, &ticks) != 3) {
-		return 0;
-	}
-	/* The process keeps its port as long as it has another thread. */
-	return (state == 'Z' || state == 'X') && threads <= 1 ? 0 : ticks;
-}
-
 /* A server that was just launched may not have its pidfile or title yet; and a server that ends
  * removes its pidfile long before it has let go of its port and its files. */
 static bool running(const struct server *server, pid_t pid)
@@ -251,13 +223,14 @@ static bool running(const struct server *server, pid_t pid)
 	if (server->launched == pid) {
 		return waitpid(pid, NULL, WNOHANG) == 0;
 	}
-	return server->born != 0 && born(pid) == server->born;
+	struct process now = server->asked;
+	return process_refresh(&now) && !now.exited;
 }
 
 pid_t server_ask_to_end(struct server *server)
 {
 	pid_t pid = server->launched > 0 ? server->launched : server_pid(server);
-	server->born = born(pid);
+	process_read(&server->asked, pid);
 	if (pid == 0 || !running(server, pid)) {
 		return 0;
 	}

@@ -3,6 +3,7 @@
 #define CLI_CLUSTER_SERVERS_H
 
 #include "../args/args.h"
+#include "../guardian/process.h"
 
 #include <limits.h>
 #include <stdbool.h>
@@ -12,9 +13,9 @@
 
 struct server {
 	unsigned port;
-	char dir[PATH_MAX];	 /* Of its data, log and pidfile; absolute. */
-	pid_t launched;		 /* Started by this process, or 0. */
-	unsigned long long born; /* Start time of the process that was asked to end. */
+	char dir[PATH_MAX];   /* Of its data, log and pidfile; absolute. */
+	pid_t launched;	      /* Started by this process, or 0. */
+	struct process asked; /* The process that was asked to end. */
 };
 
 /* The server of @port under the cluster's directory. False if that is too long. */
