@@ -67,7 +67,6 @@ void explain_failure(struct explain *explain, const struct outcome *outcome, con
 /* Initialize this struct to zero. */
 struct progress {
 	struct explain *explain; /* NULL unless a wait is in progress. */
-	bool shown;		 /* The progress line is on the terminal. */
 	bool reported_quorum;	 /* A missing quorum was reported, and still lasts. */
 	bool reported_guard;	 /* That report included the restart guard. */
 	bool asked;		 /* explain_ask_obstacle() was called. */
@@ -79,8 +78,6 @@ void progress_begin(struct progress *progress, struct explain *explain);
 /* An on_waiting callback whose @data is the struct progress. @lock is not used. */
 void progress_on_waiting(struct redlock_lock *lock, int status, const struct redlock_report *report,
 			 void *data);
-/* Clear the line from the terminal. The next report draws the line again. */
-void progress_hide(struct progress *progress);
 void progress_end(struct progress *progress);
 
 #endif

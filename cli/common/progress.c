@@ -154,15 +154,6 @@ static void show(struct progress *progress, int status, const struct redlock_rep
 	/* A line that wraps could not be erased completely. */
 	size_t width = columns() - 1;
 	out_show_line(line, width < sizeof line ? width : sizeof line);
-	progress->shown = true;
-}
-
-void progress_hide(struct progress *progress)
-{
-	if (progress->shown) {
-		out_hide_line();
-		progress->shown = false;
-	}
 }
 
 /* ---- Messages -------------------------------------------------------------------------------- */
@@ -180,7 +171,6 @@ static void report_no_quorum(struct progress *progress, const struct redlock_rep
 	progress->reported_quorum = true;
 	progress->reported_guard = guard;
 	outcome_keep_nodes(&outcome, REDLOCK_ENOQUORUM, report);
-	progress_hide(progress);
 	/* With --once, a log gets this only with -v: every machine waits for restarted servers, and
 	 * cron would send mail from each. */
 	(args->run.once_ms > 0 && !has_terminal(args) ? out_detail : out_note)(
@@ -193,7 +183,6 @@ static void on_obstacle(enum obstacle obstacle, void *data)
 	struct explain *explain = progress->explain;
 	progress->obstacle = obstacle;
 	if (explain != NULL && obstacle != OBSTACLE_OTHER && explain->args->run.once_ms == 0) {
-		progress_hide(progress);
 		explain_obstacle(explain, obstacle, true);
 	}
 }
@@ -226,7 +215,6 @@ void progress_on_waiting(struct redlock_lock *lock, int status, const struct red
 		progress->reported_quorum = progress->reported_guard = false;
 		ask_obstacle(progress);
 	} else if (status == REDLOCK_EMISMATCH) {
-		progress_hide(progress);
 		session_show_warnings(progress->explain->session);
 	} else {
 		report_no_quorum(progress, report);
@@ -236,6 +224,6 @@ void progress_on_waiting(struct redlock_lock *lock, int status, const struct red
 
 void progress_end(struct progress *progress)
 {
-	progress_hide(progress);
+	out_hide_line();
 	progress->explain = NULL;
 }

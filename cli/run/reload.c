@@ -14,7 +14,6 @@
 #include "../../lib/messages/restart_advice.h"
 #include "../../lib/messages/status.h"
 #include "../args/args.h"
-#include "../common/explain.h"
 
 #include <errno.h>
 #include <string.h>
@@ -62,7 +61,6 @@ static const char *name_of(const struct reload *reload)
  * nodes are removed. */
 static void refuse(const struct reload *reload, const char *why)
 {
-	progress_hide(reload->progress);
 	out_alarm(name_of(reload), "goes on with the nodes that it has: %s", why);
 }
 
@@ -102,7 +100,6 @@ static void on_changed(struct redlock_client *client, int status,
 	if (status != 0) {
 		return;
 	}
-	progress_hide(reload->progress);
 	/* If the delay was reported, report its end in the same way. */
 	(reload->reported ? out_alarm : out_note)(
 		name_of(reload), "goes on with %zu node%s: %s has changed", report->node_count,
@@ -116,7 +113,6 @@ static void report_if_late(struct reload *reload)
 		return;
 	}
 	reload->reported = true;
-	progress_hide(reload->progress);
 	out_alarm(name_of(reload),
 		  "the nodes in %s are not in use yet: too few of them can vote, or the lease has "
 		  "to be renewed first. Run 'redlock status' on this machine, and do not continue "
@@ -210,10 +206,9 @@ static const char *find_path(const struct args *args)
 }
 
 void reload_start(struct reload *reload, uv_loop_t *loop, struct redlock_client *client,
-		  struct args *args, struct progress *progress)
+		  struct args *args)
 {
-	*reload = (struct reload){
-		.client = client, .args = args, .progress = progress, .path = find_path(args)};
+	*reload = (struct reload){.client = client, .args = args, .path = find_path(args)};
 	uv_timer_init(loop, &reload->timer);
 	reload->timer.data = reload;
 	/* reload->seen starts empty, so a change since the nodes were read is found, too. */

@@ -392,7 +392,7 @@ static void stop(struct run *run)
 	if (run->started && !run->over) {
 		control_signal(&run->control, SIGTSTP);
 	}
-	progress_hide(&run->progress);
+	out_hide_line();
 	raise(SIGSTOP);
 }
 
@@ -643,7 +643,7 @@ static int watch(struct run *run)
 	uv_timer_init(loop, &run->timer);
 	run->timer.data = run;
 	metrics_start(&run->metrics, loop, run->session.client, run->name, run->args->run.stats);
-	reload_start(&run->reload, loop, run->session.client, run->args, &run->progress);
+	reload_start(&run->reload, loop, run->session.client, run->args);
 	int error = control_watch(&run->control, loop, on_news, run);
 	if (error == 0) {
 		error = signals_watch(&run->signals, loop, watched_signals, on_signal, run);

@@ -102,8 +102,7 @@ void once_on_record_over(struct run *run, int status);
 struct reload {
 	struct redlock_client *client;
 	struct args *args;
-	struct progress *progress; /* Its line is cleared before a message. */
-	const char *path;	   /* The file. NULL: the nodes are not from one. */
+	const char *path; /* The file. NULL: the nodes are not from one. */
 	uv_timer_t timer;
 	uv_stat_t seen; /* The file at the last check. All 0: no file. */
 	bool changed;	/* Read the file once it stops changing. */
@@ -118,7 +117,7 @@ struct reload {
  * a new list is in use or stays pending, or why the client refuses it. @args has the client's
  * present nodes. */
 void reload_start(struct reload *reload, uv_loop_t *loop, struct redlock_client *client,
-		  struct args *args, struct progress *progress);
+		  struct args *args);
 void reload_stop(struct reload *reload);
 
 /* ---- The metrics file of --stats ------------------------------------------------------------- */
