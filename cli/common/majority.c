@@ -5,11 +5,7 @@
 
 size_t count_nodes(uint32_t nodes)
 {
-	size_t count = 0;
-	for (; nodes != 0; nodes &= nodes - 1) {
-		count++;
-	}
-	return count;
+	return (size_t)__builtin_popcount(nodes);
 }
 
 size_t count_nodes_in(const struct redlock_list *list, uint32_t nodes)

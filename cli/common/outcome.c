@@ -1,6 +1,7 @@
 /* outcome.c - how an operation on a lock ended, kept after its callback. */
 #include "outcome.h"
 
+#include "../../lib/messages/append.h"
 #include "../../lib/messages/status.h"
 #include "../../lib/messages/unreachable.h"
 #include "../output/output.h"
@@ -119,14 +120,12 @@ static uint32_t voted(const struct outcome *outcome, enum redlock_vote vote)
 /* "2 granted, 3 timed out". */
 static void list_votes(const struct outcome *outcome, char *text, size_t size)
 {
-	size_t used = 0;
 	text[0] = '\0';
 	for (size_t i = 0; i < sizeof votes / sizeof *votes; i++) {
 		size_t number = count_nodes(voted(outcome, votes[i]));
-		if (number > 0 && used < size) {
-			used += (size_t)snprintf(text + used, size - used, "%s%zu %s",
-						 used > 0 ? ", " : "", number,
-						 vote_text(votes[i], number));
+		if (number > 0) {
+			rlk_append(text, size, "%s%zu %s", text[0] != '\0' ? ", " : "", number,
+				   vote_text(votes[i], number));
 		}
 	}
 }

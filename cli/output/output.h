@@ -11,11 +11,7 @@
 
 /* ---- Messages -------------------------------------------------------------------------------- */
 
-#if defined(__GNUC__)
 #define OUT_FORMAT(text, first) __attribute__((format(printf, text, first)))
-#else
-#define OUT_FORMAT(text, first)
-#endif
 
 /* How talkative. Outcomes go into the JSON object instead when there is one. */
 struct out_manner {

@@ -1,6 +1,7 @@
 /* holder.c - the library's verdict on a resource, as a state and in words; pure. */
 #include "status.h"
 
+#include "../../lib/messages/append.h"
 #include "../tool.h"
 
 #include <string.h>
@@ -78,12 +79,11 @@ static void name_cause(struct holder *holder, const struct inspection *inspectio
 static void name_guard(struct holder *holder, const struct inspection *inspection)
 {
 	uint32_t guarded = inspection->guarded;
-	size_t used = strlen(holder->text);
 	if (guarded != 0) {
-		snprintf(holder->text + used, sizeof holder->text - used,
-			 "; %s nodes are new or restarted, and may have lost a holder's key: ask "
-			 "again when they vote",
-			 majority_format_count(&inspection->majority, guarded).text);
+		rlk_append(holder->text, sizeof holder->text,
+			   "; %s nodes are new or restarted, and may have lost a holder's key: ask "
+			   "again when they vote",
+			   majority_format_count(&inspection->majority, guarded).text);
 	}
 }
 
@@ -147,9 +147,8 @@ void holder_count(struct holder *holder, const struct clients *clients, unsigned
 	if (holder->state == HOLDER_FREE && clients->permits > 0) {
 		count_permits(holder, clients, permits);
 	} else if (holder->state == HOLDER_HELD && clients->readers > 0) {
-		size_t used = strlen(holder->text);
-		snprintf(holder->text + used, sizeof holder->text - used, "; %zu reader%s",
-			 clients->readers, clients->readers == 1 ? "" : "s");
+		rlk_append(holder->text, sizeof holder->text, "; %zu reader%s", clients->readers,
+			   clients->readers == 1 ? "" : "s");
 	}
 }
 
