@@ -114,6 +114,12 @@ def test_beside_old_servers_the_new_ones_are_admitted_alone(new_nodes, monkeypat
     assert redlock(TAKE).code == 0
 
 
+def test_an_invalid_url_does_not_hide_that_both_lists_have_a_server(three, monkeypatch):
+    monkeypatch.delenv("REDLOCK_NODES")
+    result = redlock(f"admit --node '{three[0].url}/x | {three[0].url}'")
+    assert result.code == 64 and "URL of node 1" in result.err and result.out == ""
+
+
 def test_a_server_that_has_a_lock_is_not_admitted(three):
     three[0].ask("SET", "jobs", OWNER, "PX", 60000)
     three[1].ask("SET", "jobs:fence", 1790000000000000, "PX", 60000)
