@@ -126,7 +126,7 @@ static void on_inspected(struct redlock_client *client, int status,
 		struct inspection_node *node = &inspection->nodes[i];
 		node->status = &copy->nodes[i];
 		node->group = copy->groups[i];
-		node->error_code = rlk_code_for_people(from->error_codes[i], from->nodes[i].error);
+		node->error_code = rlk_advice_code(from->error_codes[i], from->nodes[i].announced);
 		node->can_vote = from->can_vote[i];
 		node->early_ms = early_ms_of(client, i, node);
 		add_to_sets(inspection, i);

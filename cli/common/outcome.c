@@ -37,7 +37,7 @@ static void copy_node(struct outcome_node *node, const struct redlock_report *re
 		.vote = from->vote,
 		.rtt_us = from->rtt_us,
 		.remaining_ms = from->remaining_ms,
-		.error_code = rlk_code_for_people(report->error_codes[index], from->error),
+		.error_code = rlk_advice_code(report->error_codes[index], from->announced),
 		.unseen_failovers = (report->unseen_failovers >> index & 1) != 0,
 	};
 	snprintf(node->address, sizeof node->address, "%s", from->address);

@@ -111,6 +111,8 @@ struct redlock_node_status {
 	/* The permissions that the node has denied to its user since the handshake, in the syntax
 	 * of ACL SETUSER, such as "+info +config|get". */
 	const char *lacks;
+	/* True if @error has occurred at an address that a Sentinel or a Cluster has announced. */
+	bool announced;
 };
 
 /* The latest answer of a witness, which is a Sentinel or a server of a Cluster. */

@@ -103,7 +103,7 @@ static void deliver(struct rlk_identification *all, int status)
 		.node_count = client->shown_count,
 		.answers = rlk_count(rlk_lists_nodes(&client->core.lists) & ~census->dropped),
 		.error = census->error.text,
-		.error_code = census->error.code,
+		.error_code = rlk_plain_code(census->error.code),
 		.count = all->count,
 		.locks = listing->locks,
 	};

@@ -3,11 +3,9 @@
 #define RLK_UNREACHABLE_H
 
 #include <redlock/redlock.h>
-#include <string.h>
 
-#define RLK_PHRASE_ANNOUNCED "at the announced address"
-/* Selects the advice for an error at such an address. enum redlock_node_error leaves this number
- * free, and programs never get it. */
+/* Selects the advice for an error at an announced address. enum redlock_node_error leaves this
+ * number free, and programs never get it. */
 #define RLK_ANNOUNCED ((enum redlock_node_error)63)
 
 static inline bool rlk_is_unreached(enum redlock_node_error code)
@@ -25,14 +23,10 @@ static inline bool rlk_is_about_address(enum redlock_node_error code)
 	       code == REDLOCK_NODE_ERROR_READONLY;
 }
 
-/* Returns the code that selects the wording and the advice. Programs get the exact cause, so only
- * the text of a report or an inspection shows that the address was announced. */
-static inline enum redlock_node_error rlk_code_for_people(enum redlock_node_error code,
-							  const char *error)
+/* Returns the code that selects the wording and the advice for an error. */
+static inline enum redlock_node_error rlk_advice_code(enum redlock_node_error code, bool announced)
 {
-	bool may_be = rlk_is_about_address(code) || code == REDLOCK_NODE_ERROR_UNCONFIRMED;
-
-	return may_be && strstr(error, RLK_PHRASE_ANNOUNCED) != NULL ? RLK_ANNOUNCED : code;
+	return announced ? RLK_ANNOUNCED : code;
 }
 
 /* A node without a connection has the vote "unreachable" and the state "down" even if its server

@@ -24,8 +24,9 @@ static bool is_coming_back(const struct rlk_node *node)
 
 	return node->counts.downs > 0 &&
 	       rlk_later(node->lost_us, login_us) >= core->grace.begun_us &&
-	       (node->state == RLK_UP ? !node->suspect
-				      : node->error.code != REDLOCK_NODE_ERROR_NO_ANSWER);
+	       (node->state == RLK_UP
+			? !node->suspect
+			: rlk_plain_code(node->error.code) != REDLOCK_NODE_ERROR_NO_ANSWER);
 }
 
 /* Returns true if a quorum of free nodes depends on new connections, and they can provide it. */

@@ -116,9 +116,23 @@ struct rlk_flushes {
 
 /* An empty text means that there is no error. */
 struct rlk_node_error {
-	enum redlock_node_error code;
+	enum redlock_node_error code; /* It may include RLK_AT_ANNOUNCED. */
 	char text[RLK_NODE_ERROR_MAX];
 };
+
+/* A flag in the code of a node's error: it has occurred at an address that the node's group has
+ * announced. Programs get the flag apart from the code. */
+#define RLK_AT_ANNOUNCED 0x100U
+
+static inline bool rlk_is_announced(enum redlock_node_error code)
+{
+	return (code & RLK_AT_ANNOUNCED) != 0;
+}
+
+static inline enum redlock_node_error rlk_plain_code(enum redlock_node_error code)
+{
+	return (enum redlock_node_error)(code & ~RLK_AT_ANNOUNCED);
+}
 
 /* The server that a client expects behind an address: switch.c. */
 struct rlk_occupant {
