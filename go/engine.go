@@ -115,10 +115,11 @@ func (e *engine) make(urls []string) (warning string, why *Error) {
 	if why := checkURLs(urls); why != nil {
 		return "", why
 	}
-	if e.withURLs(urls, e.module.Xopen) != 0 {
+	const spelling = 3 // REDLOCK_SPELLING_GO
+	if e.withURLs(urls, func(list, count int32) int32 { return e.module.Xopen(list, count, spelling) }) != 0 {
 		return "", e.refusal()
 	}
-	return e.optionMessage(e.module.Xwarning(), "TLS", "TLSCAFile", "TLSCertFile"), nil
+	return e.message(e.module.Xwarning()), nil
 }
 
 // withURLs passes the URLs to the library. An empty list selects the servers in this machine's settings.
@@ -278,5 +279,7 @@ func (e *engine) put(text string, at, size int32) int32 {
 
 // refusal returns the error of the last library call that failed.
 func (e *engine) refusal() *Error {
-	return &Error{Words: e.optionMessage(e.module.XerrorText(), "TLS"), cause: Status(e.module.XerrorStatus())}
+	why := &Error{Words: e.message(e.module.XerrorText()), cause: Status(e.module.XerrorStatus())}
+	why.Option, why.Server = e.text(e.module.XerrorOption()), int(e.module.XerrorNode())
+	return why
 }

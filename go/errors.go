@@ -85,6 +85,8 @@ type Error struct {
 	Words   string       // The error message.
 	Answers []Answer     // Each server's answer, if any server was asked.
 	Lists   []ServerList // The vote count for each list of servers.
+	Option  string       // For ErrInvalid, the field of Options or the argument that is invalid, if it is known.
+	Server  int          // The position of the invalid URL, counting from 1, or 0.
 	cause   error
 	details string // The suffix of Words that lists the servers' answers.
 	also    error  // A second error that this one matches.
@@ -102,6 +104,11 @@ func (err *Error) Unwrap() error { return err.cause }
 
 // badArgument is the error for a wrong argument.
 func badArgument(message string) *Error { return &Error{Words: message, cause: ErrInvalid} }
+
+// badOption is the error for a wrong field of Options.
+func badOption(name, reason string) *Error {
+	return &Error{Words: name + ": " + reason, Option: name, cause: ErrInvalid}
+}
 
 func noContext() *Error {
 	return badArgument("ctx: expected a context, such as context.Background(), not nil")

@@ -98,7 +98,10 @@ func (lock *lockState) describe() string { return "lock " + quoted(strings.Join(
 
 // failure returns a copy of why whose message starts with the name of the lock.
 func (lock *lockState) failure(why *Error) *Error {
-	return &Error{Words: lock.describe() + ": " + why.Words, Answers: why.Answers, Lists: why.Lists, cause: why.cause, details: why.details}
+	return &Error{
+		Words: lock.describe() + ": " + why.Words, Answers: why.Answers, Lists: why.Lists, Option: why.Option,
+		cause: why.cause, details: why.details,
+	}
 }
 
 func (lock *lockState) closedFailure() *Error {

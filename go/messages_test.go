@@ -1,6 +1,6 @@
 package redlock
 
-// The library's messages in Go's words, and what is printed for Go's values.
+// The library's messages, and what is printed for Go's values.
 
 import (
 	"fmt"
@@ -8,15 +8,9 @@ import (
 	"testing"
 )
 
-func TestMessagesUseTheNamesAndUnitsOfGo(t *testing.T) {
-	for text, want := range map[string]string{
-		"ttl_ms: 90000 is above the client's max_ttl_ms, 60000 ms: raise max_ttl_ms": "TTL: 1m30s is above the client's MaxTTL, 1m0s: raise MaxTTL",
-		"credentials_file: /etc/key_format: my_file":                                 "CredentialsFile: /etc/key_format: my_file",
-		"a\nb\u0085c\u2028\x7f\xff":                                                  `a\nb\u0085c\u2028\x7f` + "\xff",
-	} {
-		if got := printable(renamed(text)); got != want {
-			t.Errorf("%q", got)
-		}
+func TestMessagesStayOnOneLine(t *testing.T) {
+	if got := printable("a\nb\u0085c\u2028\x7f\xff"); got != `a\nb\u0085c\u2028\x7f`+"\xff" {
+		t.Errorf("%q", got)
 	}
 }
 

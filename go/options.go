@@ -259,13 +259,13 @@ func (e *engine) warnOfIgnored(given *Options) {
 // the caller releases once the library has copied them.
 func (e *engine) set(options *Options, own, others []setting, place string) ([]int32, *Error) {
 	if options.Keep {
-		return nil, badArgument("Keep: this option is only for Do")
+		return nil, badOption("Keep", "this option is only for Do")
 	}
 	var texts []int32
 	all := reflect.ValueOf(options).Elem()
 	for _, setting := range others {
 		if !all.Field(setting.field).IsZero() && !tolerated[setting.name] {
-			return nil, badArgument(setting.name + ": this option is for " + place)
+			return nil, badOption(setting.name, "this option is for " + place)
 		}
 	}
 	e.module.Xbegin()
@@ -286,7 +286,7 @@ func (e *engine) set(options *Options, own, others []setting, place string) ([]i
 		}
 		if why != "" {
 			e.release(texts...)
-			return nil, badArgument(setting.name + ": " + why)
+			return nil, badOption(setting.name, why)
 		}
 	}
 	return texts, nil

@@ -65,7 +65,7 @@ func (w *warnings) once(text string) {
 
 func (w *warnings) log(text string) {
 	select {
-	case w.lines <- "redlock: " + printable(renamed(text)):
+	case w.lines <- "redlock: " + printable(text):
 	default: // The logger is blocked.
 	}
 }

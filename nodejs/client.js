@@ -8,12 +8,12 @@
 //   'trace', 'quorum', 'closed', 'broken'        events of the client itself
 //   'warning'                                    a line for the log, in @why
 //
-// @why is { code, text, servers, lists }, where lists is optional.
+// @why is { code, text, servers, lists, option, server }, where the last three are optional.
 
 const { path, util: { types: { isUint8Array } } } = require('./builtins.js');
 const { typeOf, unknownOption } = require('./hints.js');
 const { Machine } = require('./machine.js');
-const { respell, respellOptions } = require('./spelling.js');
+const { DENIED } = require('./paths.js');
 
 const OPERATIONS = { acquire: 0, extend: 1, release: 2, keep: 3 }; // enum rlk_operation
 const EVENTS = [ // enum rlk_notice
@@ -21,6 +21,7 @@ const EVENTS = [ // enum rlk_notice
 ];
 const RESULTS = { acquire: 'acquired', extend: 'extended', release: 'released', keep: 'released' };
 const SCOPES = { release: 1, keep: 2 }; // enum redlock_scope
+const JAVASCRIPT = 2; // enum redlock_spelling
 const CLOSED = { code: 'ECLOSED', text: 'the client is closed', servers: [] };
 const PACKAGE_OPTIONS = { client: ['worker'], lock: ['signal'] }; // Options that the package handles without the library.
 
@@ -40,8 +41,6 @@ function optionNames() {
   return [...known.client.keys(), ...known.lock.keys()];
 }
 
-const isOption = (name) => known.client.has(name) || known.lock.has(name);
-
 function misplaced(kind, name) {
   if (name === 'keep') return 'option keep: only valid in using()';
   if (kind === 'client' && (known.lock.has(name) || name === 'signal')) return `option ${name}: only valid in acquire() and using()`;
@@ -52,7 +51,6 @@ function misplaced(kind, name) {
 class Client {
   warning; // A warning about options that have no effect, for the caller to print.
   #machine;
-  #files = []; // Paths that messages may quote.
   #leases = new Map(); // Maps the caller's IDs to the library's lease pointers.
   #scopes = new Set(); // The IDs of the leases that belong to a call of using().
 
@@ -65,12 +63,11 @@ class Client {
     this.report = report;
     const reports = this.#reporters();
     this.#machine = new Machine(options, (kind, ...values) => reports[kind](...values), worked, saved);
-    if (saved) this.#files = saved.files;
     known ??= readOptionTable(this.#machine);
   }
 
   /** Call this between open() and start(). */
-  save() { return { ...this.#machine.save(), files: this.#files }; }
+  save() { return this.#machine.save(); }
 
   /** Connects to the servers. */
   start() { this.#machine.wake(); }
@@ -78,34 +75,34 @@ class Client {
   /** Validates the arguments and reads the files, without connecting. */
   open(servers, options) {
     const { exports } = this.#machine;
-    this.#files = [options.tlsCaFile, options.tlsCertFile, options.tlsKeyFile].filter(Boolean).map(String);
-    const given = { ...options, tls: options.tls !== undefined };
-    if (given.credentialsFile !== undefined) {
-      given.credentialsFile = given.credentialsFile.map((file) => path.resolve(file)).join('\n');
-    }
-    const texts = this.#set('client', given);
-    const status = this.#withServers(servers, (urls, count) => exports.open(urls, count));
+    const files = options.credentialsFile?.map((file) => path.resolve(file));
+    const texts = this.#set('client', { ...options, tls: options.tls !== undefined, credentialsFile: files?.join('\n') });
+    const status = this.#withServers(servers, (urls, count) => exports.open(urls, count, JAVASCRIPT));
     for (const text of texts) exports.release(text);
-    if (status !== 0) throw this.#error();
+    // A client with its own URLs does without a settings file that is denied.
+    if (status !== 0) throw this.#error(servers === undefined || files?.includes(this.#machine.denied));
     const warning = exports.warning();
-    this.warning = warning === 0 ? this.#machine.sockets.tls.warning : respell(this.#machine.text(warning), isOption, this.#files);
+    this.warning = warning === 0 ? this.#machine.sockets.tls.warning : this.#machine.text(warning);
   }
 
   #withServers(servers, use) {
     const list = Array.isArray(servers);
     const urls = servers === undefined ? 0 : this.#machine.copy(list ? `${servers.join('\0')}\0` : String(servers));
+    this.#machine.denied = undefined;
     const status = use(urls, list ? servers.length : 0);
     this.#machine.exports.release(urls);
     return status;
   }
 
   #code(status) { return this.#machine.text(this.#machine.exports.statusName(status)).slice('REDLOCK_'.length); }
-  #error() {
+
+  /** @param needsFile whether the call fails if the permission model of Node.js has denied it a file. */
+  #error(needsFile = false) {
     if (this.#machine.fault) return this.#machine.fault;
-    const { exports } = this.#machine;
-    const code = this.#code(exports.errorStatus()), text = this.#machine.withHint(this.#machine.text(exports.errorText()));
-    const isOfArgument = code === 'EINVAL' || code === 'EUNSUPPORTED';
-    return { code, text: isOfArgument ? respell(text, isOption, this.#files) : respellOptions(text, isOption), servers: [] };
+    const { exports, denied } = this.#machine;
+    const text = this.#machine.text(exports.errorText()) + (needsFile && denied ? ` (${DENIED})` : '');
+    const option = this.#machine.text(exports.errorOption()) || undefined;
+    return { code: this.#code(exports.errorStatus()), text, servers: [], option, server: exports.errorNode() || undefined };
   }
 
   /** Sets the options. Returns the allocated strings, which the caller frees once the library has copied them. */
@@ -119,7 +116,7 @@ class Client {
       const expected = which === undefined ? undefined : this.#setOne(which, value, texts);
       if (which === undefined || expected) {
         for (const text of texts) exports.release(text);
-        throw { code: 'EINVAL', text: expected ? `option ${name}: ${expected}` : misplaced(kind, name), servers: [] };
+        throw { code: 'EINVAL', text: expected ? `option ${name}: ${expected}` : misplaced(kind, name), servers: [], option: expected && name };
       }
     }
     return texts;
@@ -259,7 +256,7 @@ class Client {
 
   setNodes(id, servers) {
     const status = this.#withServers(servers, (urls, count) => this.#machine.call('setNodes', urls, count, id));
-    if (status !== 0) this.report(id, 'changed', this.#error());
+    if (status !== 0) this.report(id, 'changed', this.#error(servers === undefined));
     this.#machine.wake();
   }
 
@@ -289,11 +286,7 @@ class Client {
   // ---- Events from the WebAssembly instance ----
 
   #why(why) {
-    if (why === undefined) return undefined;
-    for (const server of why.servers) {
-      if (server.error) server.error = respellOptions(server.error, isOption);
-    }
-    return { code: this.#code(why.status), text: respellOptions(why.why, isOption), servers: why.servers, lists: why.lists };
+    return why && { code: this.#code(why.status), text: why.why, servers: why.servers, lists: why.lists };
   }
 
   // Not the initializer of a field, where Rollup's CommonJS plugin would replace `this`.

@@ -39,7 +39,9 @@ class RedlockError extends Error {
 }
 
 /** @param why as client.js reports it. */
-const errorOf = (why, lock, code = why.code) => new RedlockError(code, why.text, lock, why.servers, why.lists);
+function errorOf({ code: its, text, servers, lists, option, server }, lock, code = its) {
+  return Object.assign(new RedlockError(code, text, lock, servers, lists), option && { option }, server && { server });
+}
 
 /** Returns a copy, because @cause may refer to @error, and a chain of causes must not be circular. */
 const withCause = (error, cause) => Object.assign(new RedlockError(error.message, { cause }), error);

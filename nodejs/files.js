@@ -14,19 +14,19 @@ const kindOf = (stats) => stats.isFile() ? REGULAR : stats.isDirectory() ? DIREC
 
 /**
  * @param machine has the memory that the functions read and write.
- * @param denied() is called when the permission model of Node.js refuses a file: WASI has no error for that.
+ * @param denied(file) is called when the permission model of Node.js refuses a file: WASI has no error for that.
  */
 function wasi(machine, denied) {
   const view = () => new DataView(machine.exports.memory.buffer);
   const bytes = (at, size) => new Uint8Array(machine.exports.memory.buffer, at, size);
   // Runs a function, and returns a WASI error number or 0.
-  const attempt = (act) => {
+  const attempt = (act, file) => {
     try {
       act();
       return 0;
     } catch (error) {
       if (!isDenied(error)) return ERRORS[error.code] ?? ERRORS.EIO;
-      denied();
+      denied(file);
       return ERRORS.EPERM;
     }
   };
@@ -65,7 +65,7 @@ function wasi(machine, denied) {
     path_open(folder, follow, at, size, how, rights, inherited, flags, opened) {
       // A Windows path with a drive letter, or one that begins with \\, arrives unchanged, and resolve() leaves it as it is.
       const name = path.resolve('/', Buffer.from(bytes(at, size)).toString());
-      return attempt(() => view().setUint32(opened, FILES + fs.openSync(name, fs.constants.O_RDONLY | (fs.constants.O_NONBLOCK ?? 0)), true));
+      return attempt(() => view().setUint32(opened, FILES + fs.openSync(name, fs.constants.O_RDONLY | (fs.constants.O_NONBLOCK ?? 0)), true), name);
     },
     fd_read(fd, list, count, got) {
       return attempt(() => {

@@ -116,6 +116,10 @@ export class RedlockError extends Error {
   readonly servers: readonly ServerAnswer[];
   /** The vote count for each list of servers. */
   readonly lists: readonly ServerList[];
+  /** For `EINVAL`, the option or argument that is invalid, such as `'maxTtl'`, if it is known. */
+  readonly option?: string;
+  /** The position of the invalid URL in the list of servers, counting from 1. */
+  readonly server?: number;
   /** Set by `using()` to the error that the work threw while the lease was at risk or lost. */
   readonly cause?: unknown;
 }

@@ -47,7 +47,7 @@ class Redlock {
       [servers, this.#options] = clientArguments(servers, options);
       this.#lifetime = new Lifetime(servers, this.#options, this.#listener);
     } catch (why) {
-      throw why.code && why.text ? new RedlockError(why.code, why.text) : why;
+      throw why.code && why.text ? errorOf(why) : why;
     }
     this.#client = this.#lifetime.client;
     this.#owner = {

@@ -328,7 +328,7 @@ int args_read(struct args *args, int argc, char **argv,
 int args_find_nodes(struct args *args)
 {
 	const char *verb = args->verb->name;
-	const char *said = args->settings_error.text;
+	const struct redlock_error *said = &args->settings_error;
 	if (args->nodes.count == 0 && args->nodes_file != NULL) {
 		const char *wrong = rlk_node_list_read(&args->nodes, args->nodes_file);
 		char shown[RLK_PATH_SHOWN_MAX];
@@ -340,12 +340,11 @@ int args_find_nodes(struct args *args)
 		const char *wrong = rlk_node_list_end(&args->nodes);
 		return wrong == NULL ? 0 : out_usage(verb, "--node: %s", wrong);
 	}
-	const char *remedy = rlk_reason_about(said, RLK_SUBJECT_NO_NODES);
-	if (remedy == NULL) {
-		return out_usage(verb, "%s", said);
+	if (said->option == NULL || strcmp(said->option, "urls") != 0 || said->node != 0) {
+		return out_usage(verb, "%s", said->text);
 	}
 	return out_usage(verb, "no nodes: give --node URL (once for each) or --nodes-file FILE, %s",
-			 remedy);
+			 said->text + said->reason_at);
 }
 
 uint64_t args_wait_ms(const struct args *args)

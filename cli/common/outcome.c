@@ -50,23 +50,13 @@ static bool shows_login(enum redlock_vote vote)
 	       vote == REDLOCK_VOTE_MISSING || vote == REDLOCK_VOTE_WITHHELD;
 }
 
-/* A report lists every mismatch, but its message has one only if that has caused the failure. */
-static size_t find_blame(const char *message, const char *mismatch)
-{
-	char beginning[64];
-	snprintf(beginning, sizeof beginning, "%s", mismatch != NULL ? mismatch : "");
-	const char *at = strstr(message, beginning);
-	return at != NULL ? (size_t)(at - message) : 0;
-}
-
 const char *outcome_blame(const struct outcome *outcome)
 {
-	return outcome->blame_at > 0 ? outcome->words.text + outcome->blame_at : "";
+	return outcome->words.reason_at > 0 ? outcome->words.text + outcome->words.reason_at : "";
 }
 
 void outcome_keep_nodes(struct outcome *outcome, int status, const struct redlock_report *report)
 {
-	outcome->blame_at = 0;
 	if (report == NULL) {
 		redlock_report_text(NULL, status, &outcome->words);
 		return;
@@ -74,7 +64,6 @@ void outcome_keep_nodes(struct outcome *outcome, int status, const struct redloc
 	struct redlock_report unnamed = *report; /* Every message begins with the name already. */
 	unnamed.resource = NULL;
 	redlock_report_text(&unnamed, status, &outcome->words);
-	outcome->blame_at = find_blame(outcome->words.text, report->mismatch);
 	outcome->node_count = report->node_count;
 	outcome->quorum = report->quorum;
 	outcome->majority = majority_of(report->lists, report->list_count);

@@ -32,7 +32,6 @@ struct outcome {
 	uint64_t fence;
 	struct outcome_node nodes[REDLOCK_NODES_MAX];
 	struct redlock_error words; /* From redlock_report_text(), without the name of the lock. */
-	size_t blame_at;	    /* Where that begins to describe another client, or 0. */
 };
 
 /* Keep a copy of what a callback brought. The first is a redlock_lock_cb whose

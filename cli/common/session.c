@@ -8,13 +8,12 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "../../lib/messages/status.h"
 #include "../../lib/parse/resource_name.h"
 #include "../tool.h"
 
 /* Time for each step of the search for locks on a node. */
 #define ADMIT_MS 10000
-/* Room for a message of the library and the path of the settings file. */
-#define MESSAGE_MAX 2048
 
 /* ---- The options of the client --------------------------------------------------------------- */
 
@@ -78,27 +77,19 @@ static void choose_options(struct redlock_options *options, const struct args *a
 /* ---- Errors and warnings of the library ------------------------------------------------------ */
 
 /* The library names members of its structs; users know options, or settings in a file. */
-static void translate(const struct args *args, const char *text, char *out, size_t size)
+static void name_subject(const struct args *args, struct redlock_error *error)
 {
-	const char *reason;
-	enum rlk_option_id id = rlk_option_of_message(text, &reason);
+	enum rlk_option_id id = rlk_option_by_member(error->option);
 	const char *name = id != RLK_OPTION_COUNT ? rlk_option_table[id].setting : NULL;
 	if (name != NULL && settings_have(args, id)) {
-		snprintf(out, size, "%s: %s: %s", args->settings->file, name, reason);
+		rlk_error_subject(error, "%s: %s", args->settings->file, name);
 	} else if (name != NULL) {
-		snprintf(out, size, "--%s: %s", name, reason);
-	} else if ((reason = rlk_reason_about(text, RLK_SUBJECT_RESOURCE)) != NULL) {
-		snprintf(out, size, "NAME: %s", reason);
+		rlk_error_subject(error, "--%s", name);
+	} else if (error->option != NULL && strcmp(error->option, "resource") == 0) {
+		rlk_error_subject(error, "NAME");
 	} else {
-		snprintf(out, size, "%s", text);
+		rlk_node_list_explain(&args->nodes, error);
 	}
-}
-
-static void report_refusal(const struct args *args, const char *text)
-{
-	char translated[MESSAGE_MAX];
-	translate(args, text, translated, sizeof translated);
-	out_usage(args->verb->name, "%s", translated);
 }
 
 static void warn_about_lock(struct session *session, const char *text)
@@ -126,7 +117,7 @@ static void on_warning(struct redlock_client *client, const struct redlock_warni
 		       void *data)
 {
 	struct session *session = data;
-	char text[MESSAGE_MAX];
+	struct redlock_error unused;
 	(void)client;
 	switch (warning->kind) {
 	case REDLOCK_WARNING_MISMATCH:
@@ -134,11 +125,16 @@ static void on_warning(struct redlock_client *client, const struct redlock_warni
 		warn_about_lock(session, warning->text);
 		break;
 	case REDLOCK_WARNING_TLS_UNUSED:
-	case REDLOCK_WARNING_ENVIRONMENT:
 		/* The verb status opens further clients, for single nodes. */
 		if (session->is_first) {
-			translate(session->args, warning->text, text, sizeof text);
-			out_note(NULL, "warning: %s", text);
+			rlk_error_about(&unused, warning->subject, RLK_TLS_UNUSED RLK_TLS_IGNORED);
+			name_subject(session->args, &unused);
+			out_note(NULL, "warning: %s", unused.text);
+		}
+		break;
+	case REDLOCK_WARNING_ENVIRONMENT:
+		if (session->is_first) {
+			out_note(NULL, "warning: %s", warning->text);
 		}
 		break;
 	case REDLOCK_WARNING_NO_EXPIRY:
@@ -156,14 +152,16 @@ static void on_warning(struct redlock_client *client, const struct redlock_warni
 
 int session_refused(const struct args *args, int status, const struct redlock_error *error)
 {
-	struct redlock_error placed = *error;
-	rlk_node_list_explain(&args->nodes, &placed);
-	const char *text = placed.text[0] != '\0' ? placed.text : redlock_strerror(status);
+	struct redlock_error shown = *error;
+	if (shown.text[0] == '\0') {
+		rlk_error_of_status(&shown, status);
+	}
 	if (status == REDLOCK_EINVAL || status == REDLOCK_EUNSUPPORTED) {
-		report_refusal(args, text);
+		name_subject(args, &shown);
+		out_usage(args->verb->name, "%s", shown.text);
 		return CODE_USAGE;
 	}
-	out_note(NULL, "%s", text);
+	out_note(NULL, "%s", shown.text);
 	return CODE_SYSTEM;
 }
 

@@ -103,13 +103,13 @@ struct redlock_error {
 	 * owner token. */
 	char text[1024];
 	/* The option or argument that is invalid, by its name in C, such as "ttl_ms", "resource" or
-	 * "urls". If several conflict, this is the first. The string is static. It is NULL if the
-	 * error is not about a particular one. */
+	 * "urls". The string is static. It is NULL if the error is not about a single one. */
 	const char *option;
 	/* The position of the invalid URL in the list of nodes, counting from 1, or 0. */
 	unsigned node;
 	/* The offset in text at which the reason starts, after the words that name the option, the
-	 * node or the file, or 0. Use it to name them in your own way. */
+	 * node or the file, or 0. Use it to name them in your own way. If another client's settings
+	 * have caused the failure, their description starts here. */
 	unsigned reason_at;
 };
 

@@ -129,13 +129,13 @@ static int refuse_node(const struct redlock_client *client, unsigned number,
 		       struct redlock_error *error)
 {
 	return rlk_error_of_url(
-		error, REDLOCK_EINVAL, number, "%s",
+		error, REDLOCK_EINVAL, number,
 		client->options.credentials != NULL
-			? "the credentials callback also serves a rediss:// node, whose "
+			? "the credentials callback also serves a rediss:// {node}, whose "
 			  "password could be sent in clear text: write rediss:// here too, "
-			  "or give each node its own password in a file or its URL"
-			: "the password of a rediss:// node would be sent in clear text: "
-			  "write rediss:// here too, or give this node its own password");
+			  "or give each {node} its own password in a file or its URL"
+			: "the password of a rediss:// {node} would be sent in clear text: "
+			  "write rediss:// here too, or give this {node} its own password");
 }
 
 int rlk_clear_text_check(const struct redlock_client *client, const struct rlk_parsed_nodes *given,
@@ -152,12 +152,9 @@ int rlk_clear_text_check(const struct redlock_client *client, const struct rlk_p
 		}
 		is_new = !is_change || !is_kept(client, login);
 		if (is_new && has_unused_option) {
-			return rlk_error(
-				error, REDLOCK_EINVAL,
-				"%s: no node has a rediss:// URL, so the password would be "
-				"sent in clear text: write rediss:// in the URLs, or remove "
-				"the option",
-				client->tls_option);
+			return rlk_tls_unused(client, error,
+					      "the password would be sent in clear text: write "
+					      "rediss:// in the URLs, or remove the option");
 		}
 		if (is_protected_in_lists(client, given, files, i) ||
 		    (is_new && is_change && is_protected_so_far(client, login))) {

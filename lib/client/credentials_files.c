@@ -41,10 +41,10 @@ static int check_urls(const struct rlk_parsed_nodes *given, struct redlock_error
 
 	for (i = 0; i < given->count; i++) {
 		if (given->urls[i].user[0] != '\0' || given->urls[i].password[0] != '\0') {
-			return rlk_error(error, REDLOCK_EINVAL,
-					 "credentials_file: the URL of node %u names a user or a "
-					 "password, too: keep one of them",
-					 given->numbers[i]);
+			return rlk_error_about(error, "credentials_file",
+					       "the URL of {node} %u names a user or a "
+					       "password, too: keep one of them",
+					       given->numbers[i]);
 		}
 	}
 	return 0;
@@ -58,8 +58,8 @@ static int check_file(const char *name, struct redlock_error *error)
 
 	rlk_credentials_file_drop(&file);
 	return problem == NULL ? 0
-			       : rlk_error(error, REDLOCK_EINVAL, "credentials_file: %s: %s",
-					   rlk_path_shown(shown, name), problem);
+			       : rlk_error_about(error, "credentials_file", "%s: %s",
+						 rlk_path_shown(shown, name), problem);
 }
 
 /* The three voters of a Cluster count as one, since they have one URL. */
@@ -108,12 +108,12 @@ static int split(char *out, const char *prefix, const char *names,
 	int status;
 
 	if (count > 1 && count != count_urls(given)) {
-		return rlk_error(error, REDLOCK_EINVAL,
-				 "credentials_file: %zu files for %u nodes: give one for all, or "
-				 "one for each, in the order of the nodes%s",
-				 count, count_urls(given),
-				 count_urls(given) < given->count ? "; a Cluster has one file"
-								  : "");
+		return rlk_error_about(error, "credentials_file",
+				       "%zu files for %u {nodes}: give one for all, or "
+				       "one for each, in the order of the {nodes}%s",
+				       count, count_urls(given),
+				       count_urls(given) < given->count ? "; a Cluster has one file"
+									: "");
 	}
 	status = check_urls(given, error);
 	for (i = 0; status == 0 && i < given->count; i++) {
@@ -233,10 +233,9 @@ int rlk_credentials_files_change(struct redlock_client *client,
 		return assign(client, given, places, names, error);
 	}
 	if (client->credentials_files.one_per_node) {
-		return rlk_error(
-			error, REDLOCK_EINVAL,
-			"credentials_file: each node has its own file, so add the new nodes and "
-			"their files to the settings file, or create a new client");
+		return rlk_error_about(error, "credentials_file",
+				       "each {node} has its own file, so add the new {nodes} and "
+				       "their files to the settings file, or create a new client");
 	}
 	for (i = 0; i < given->count; i++) {
 		files[i] = client->credentials_files.names;

@@ -41,7 +41,7 @@ static int check_duplicate(const struct rlk_parsed_nodes *given, unsigned list, 
 
 	if ((given->lists[list] >> index & 1) != 0) {
 		return rlk_error_of_url(error, REDLOCK_EINVAL, number,
-					"same %s as node %u (%s); it would vote twice",
+					"same %s as {node} %u (%s); it would vote twice",
 					url->group == RLK_URL_SERVER ? "server" : "group",
 					given->numbers[index], same->address);
 	}
@@ -81,7 +81,7 @@ static int check_neighbors(const struct rlk_parsed_nodes *given, unsigned list,
 		if (rlk_url_may_share_group(url, other)) {
 			return rlk_error_of_url(
 				error, REDLOCK_EINVAL, number,
-				"same master name as node %u: list all Sentinels of a "
+				"same master name as {node} %u: list all Sentinels of a "
 				"group in one URL; separate groups need different names, "
 				"or three addresses each",
 				given->numbers[i]);
@@ -89,7 +89,7 @@ static int check_neighbors(const struct rlk_parsed_nodes *given, unsigned list,
 		if (is_member(url, other) || is_member(other, url)) {
 			return rlk_error_of_url(
 				error, REDLOCK_EINVAL, number,
-				"a group and its own member are both listed (see node "
+				"a group and its own member are both listed (see {node} "
 				"%u), so it would vote twice: keep only the group",
 				given->numbers[i]);
 		}
@@ -104,7 +104,7 @@ static int add_node(struct rlk_parsed_nodes *given, unsigned list, const struct 
 	int status = 0;
 
 	if (index == REDLOCK_NODES_MAX) {
-		return rlk_error(error, REDLOCK_EINVAL, "expected 1 to %d node URLs%s",
+		return rlk_error(error, REDLOCK_EINVAL, "expected 1 to %d {node} URLs%s",
 				 REDLOCK_NODES_MAX,
 				 url->voters > 1 ? "; voters=3 counts as three" : "");
 	}
@@ -178,11 +178,11 @@ static int read_lists(struct rlk_parsed_nodes *given, const char *const *urls, s
 			status = add_url(given, list, urls[i], ++number, error);
 		} else if (++list == RLK_LISTS_MAX) {
 			return rlk_error(error, REDLOCK_EINVAL,
-					 "expected two lists of nodes at most: old | new");
+					 "expected two lists of {nodes} at most: old | new");
 		}
 	}
 	if (status == 0 && (given->lists[0] == 0 || given->lists[list] == 0)) {
-		return rlk_error(error, REDLOCK_EINVAL, "expected nodes on both sides of '|'");
+		return rlk_error(error, REDLOCK_EINVAL, "expected {nodes} on both sides of '|'");
 	}
 	return status;
 }

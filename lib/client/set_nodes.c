@@ -12,6 +12,7 @@
 #include "../config/own_urls.h"
 #include "../config/settings.h"
 #include "../core/node/node_change.h"
+#include "../messages/append.h"
 #include "../messages/restart_advice.h"
 #include "../messages/status.h"
 #include "../redis/connect.h"
@@ -55,11 +56,11 @@ static int make_plan(const struct redlock_client *client, const struct rlk_parse
 	case RLK_PLAN_NO_ROOM:
 		return rlk_error(
 			error, REDLOCK_EINVAL,
-			"%u new nodes, and this client has room for %u more: create a new client",
+			"%u new {nodes}, and this client has room for %u more: create a new client",
 			rlk_count(plan->added), plan->room);
 	case RLK_PLAN_UNSAFE:
 		return rlk_error(error, REDLOCK_EINVAL,
-				 "these nodes share no majority with the current ones, so two "
+				 "these {nodes} share no majority with the current ones, so two "
 				 "clients could hold one lock: give both lists first, "
 				 "'old | new'; " RLK_RESTART_ADVICE);
 	default:
@@ -154,7 +155,7 @@ void rlk_set_nodes_advise(const struct redlock_client *client, struct redlock_er
 	const struct rlk_node_change *change = client->core.changes;
 
 	if (error != NULL && change != NULL && needs_lost_nodes(&client->core, change, 0)) {
-		rlk_error(error, error->status, "%s; " RLK_RESTART_ADVICE, error->text);
+		rlk_append(error->text, sizeof error->text, "; " RLK_RESTART_ADVICE);
 	}
 }
 
@@ -221,8 +222,8 @@ static int begin(struct redlock_client *client, const struct rlk_parsed_nodes *g
 	struct rlk_plan plan;
 	int status = make_plan(client, given, &plan, error);
 
-	if (status != 0 && settings != NULL && error != NULL) {
-		rlk_error(error, status, "%s: %s", settings->nodes_from, error->text);
+	if (status != 0 && settings != NULL) {
+		rlk_error_subject(error, "%s", settings->nodes_from);
 	}
 	if (status == 0 && !client->has_key_format) {
 		status = rlk_key_format_check(given->urls, given->count, error);

@@ -5,7 +5,6 @@
  * password is at stake: see clear_text.c. */
 #include "tls_options.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "../config/settings.h"
@@ -35,12 +34,22 @@ bool rlk_tls_is_used(const struct rlk_parsed_nodes *given)
 const char *rlk_tls_first_option(const struct redlock_options *options, bool has_tls_option)
 {
 	if (has_tls_option) {
-		return RLK_SUBJECT_TLS;
+		return "tls";
 	}
 	if (options->tls_ca_file != NULL) {
 		return "tls_ca_file";
 	}
 	return options->tls_cert_file != NULL ? "tls_cert_file" : NULL;
+}
+
+int rlk_tls_unused(const struct redlock_client *client, struct redlock_error *error,
+		   const char *consequence)
+{
+	rlk_error_about(error, client->tls_option, RLK_TLS_UNUSED "%s", consequence);
+	if (strcmp(client->tls_option, "tls") == 0) {
+		rlk_error_subject(error, "{option_tls}"); /* By itself, it reads as the protocol. */
+	}
+	return REDLOCK_EINVAL;
 }
 
 void rlk_tls_warn_if_unused(struct redlock_client *client, const struct redlock_settings *settings)
@@ -51,19 +60,16 @@ void rlk_tls_warn_if_unused(struct redlock_client *client, const struct redlock_
 	if (client->has_tls || option == NULL) {
 		return;
 	}
-	rlk_error(&message, 0,
-		  "%s: no node has a rediss:// URL, so the TLS settings are ignored and "
-		  "connections are not encrypted",
-		  option);
+	rlk_tls_unused(client, &message, RLK_TLS_IGNORED);
 	if (settings != NULL) {
 		rlk_settings_place(settings, &message);
 	}
 	rlk_warn(&client->links, REDLOCK_WARNING_TLS_UNUSED, 0, option, "%s", message.text);
 }
 
-/* @why may quote a path. Replace it if a TLS option has a URL or PEM text in place of a path, since
- * those may contain a password or a private key. */
-static void withhold_secrets(const struct redlock_options *options, char *why, size_t size)
+/* @error may quote a path. Replace it if a TLS option has a URL or PEM text in place of a path,
+ * since those may contain a password or a private key. */
+static void withhold_secrets(const struct redlock_options *options, struct redlock_error *error)
 {
 	enum rlk_option_id id;
 
@@ -74,9 +80,9 @@ static void withhold_secrets(const struct redlock_options *options, char *why, s
 			continue;
 		}
 		if (rlk_path_is_url(path) || strstr(path, "-----BEGIN ") != NULL) {
-			snprintf(why, size, "%s: expected the path of a file, not %s",
-				 rlk_option_table[id].member,
-				 rlk_path_is_url(path) ? "a URL" : "its contents");
+			rlk_error_about(error, rlk_option_table[id].member,
+					"expected the path of a file, not %s",
+					rlk_path_is_url(path) ? "a URL" : "its contents");
 			return;
 		}
 	}
@@ -84,16 +90,15 @@ static void withhold_secrets(const struct redlock_options *options, char *why, s
 
 static int open_files(struct redlock_client *client, struct redlock_error *error)
 {
-	char why[sizeof error->text];
-	int status = rlk_tls_open(&client->links.tls, &client->options, why, sizeof why);
+	int status = rlk_tls_open(&client->links.tls, &client->options, error);
 
 	if (status == REDLOCK_EINVAL) {
-		withhold_secrets(&client->options, why, sizeof why);
+		withhold_secrets(&client->options, error);
 	}
 	/* The paths belong to the program, and are not needed any more. */
 	client->options.tls_ca_file = NULL;
 	client->options.tls_cert_file = client->options.tls_key_file = NULL;
-	return status == 0 ? 0 : rlk_error(error, status, "%s", why);
+	return status;
 }
 
 int rlk_client_open_tls(struct redlock_client *client, const struct rlk_parsed_nodes *given,
@@ -111,6 +116,7 @@ int rlk_tls_check_change(const struct redlock_client *client, const struct rlk_p
 	if (node == given->count || client->has_tls) {
 		return 0;
 	}
-	return rlk_error_of_url(error, REDLOCK_EINVAL, given->numbers[node],
-				"this client was created for nodes without TLS: create a new one");
+	return rlk_error_of_url(
+		error, REDLOCK_EINVAL, given->numbers[node],
+		"this client was created for {nodes} without TLS: create a new one");
 }

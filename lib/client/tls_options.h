@@ -21,4 +21,8 @@ void rlk_tls_warn_if_unused(struct redlock_client *client, const struct redlock_
 int rlk_tls_check_change(const struct redlock_client *client, const struct rlk_parsed_nodes *given,
 			 struct redlock_error *error);
 
+/* Write the error that no node uses client->tls_option, which has this @consequence. */
+int rlk_tls_unused(const struct redlock_client *client, struct redlock_error *error,
+		   const char *consequence);
+
 #endif

@@ -105,13 +105,13 @@ int rlk_key_format_check(const struct rlk_url *urls, unsigned count, struct redl
 
 	if (status == 0 && strcmp(options.key_format, usual) != 0 &&
 	    applies(&machine, urls, count)) {
-		status =
-			rlk_error(error, REDLOCK_EINVAL,
-				  "key_format: not set, so this client would lock other keys than "
-				  "those that use the settings file (%s: line %u: key-format): set "
-				  "the same format, or give no URLs to use that file",
-				  rlk_path_shown(shown, machine.file),
-				  machine.settings.lines[RLK_OPTION_key_format]);
+		status = rlk_error_about(
+			error, "key_format",
+			"not set, so this client would lock other keys than "
+			"those that use the settings file (%s: line %u: key-format): set "
+			"the same format, or give no URLs to use that file",
+			rlk_path_shown(shown, machine.file),
+			machine.settings.lines[RLK_OPTION_key_format]);
 	} else if (status == 0 && rlk_key_format_is_disputed(usual)) {
 		status = rlk_key_format_refuse_variable(error);
 	}

@@ -426,10 +426,10 @@ static int check_keys(const struct rlk_name *name, struct redlock_error *error)
 		const char *suffix = rlk_reserved_suffix(key.bytes, key.len);
 
 		if (suffix != NULL) {
-			return rlk_error(error, REDLOCK_EINVAL,
-					 "resource: its key may not end in \"%s\", as "
-					 "the library's own keys do",
-					 suffix);
+			return rlk_error_about(error, "resource",
+					       "its key may not end in \"%s\", as "
+					       "the library's own keys do",
+					       suffix);
 		}
 	}
 	return 0;
@@ -443,16 +443,15 @@ static int check_resources(const struct redlock_resource *resources, size_t coun
 	for (i = 0; i < count; i++) {
 		if (resources[i].bytes == NULL || resources[i].len == 0 ||
 		    resources[i].len > RLK_RESOURCE_MAX) {
-			return rlk_error(error, REDLOCK_EINVAL,
-					 "resource: expected 1 to %d bytes, got %zu",
-					 RLK_RESOURCE_MAX,
-					 resources[i].bytes != NULL ? resources[i].len : 0);
+			return rlk_error_about(error, "resource", "expected 1 to %d bytes, got %zu",
+					       RLK_RESOURCE_MAX,
+					       resources[i].bytes != NULL ? resources[i].len : 0);
 		}
 		/* With a suffix in the key format, check_keys() does not recognize this one. */
 		if (resources[i].len == strlen(RLK_INCARNATION) &&
 		    memcmp(resources[i].bytes, RLK_INCARNATION, resources[i].len) == 0) {
-			return rlk_error(error, REDLOCK_EINVAL,
-					 "resource: the name \"" RLK_INCARNATION "\" is reserved");
+			return rlk_error_about(error, "resource",
+					       "the name \"" RLK_INCARNATION "\" is reserved");
 		}
 	}
 	return 0;
@@ -470,9 +469,10 @@ static int check(const struct redlock_client *client, const struct redlock_resou
 	/* The core counts so short a lease as expired, so the lock would wait forever. */
 	if (status == 0 && options->max_hold_ms != 0 &&
 	    options->max_hold_ms <= RLK_EARLY_US / 1000) {
-		return rlk_error(options->error, REDLOCK_EINVAL,
-				 "max_hold_ms: too short: a lease must last longer than %d ms",
-				 RLK_EARLY_US / 1000);
+		return rlk_error_spelled(
+			options->error, client->options.spelling, "max_hold_ms",
+			"too short: a lease must last longer than %s",
+			rlk_spell_ms(client->options.spelling, RLK_EARLY_US / 1000, " ms").text);
 	}
 	if (status == 0 && rlk_client_end(client) != 0) {
 		return rlk_error_of_status(options->error, rlk_client_end(client));
@@ -594,10 +594,9 @@ static int compare(const struct redlock_resource *a, const struct redlock_resour
 	return order != 0 ? order : (a->len > b->len) - (a->len < b->len);
 }
 
-/* Sort the resources by name, so that all clients derive the same key from them. Returns NULL, or
- * an error message. */
-static const char *sort(struct redlock_resource *sorted, const struct redlock_resource *given,
-			size_t count)
+/* Sort the resources by name, so that all clients derive the same key from them. */
+static int sort(struct redlock_resource *sorted, const struct redlock_resource *given, size_t count,
+		struct redlock_error *error)
 {
 	size_t i, at;
 
@@ -605,18 +604,18 @@ static const char *sort(struct redlock_resource *sorted, const struct redlock_re
 		struct redlock_resource one = given[i];
 
 		if (one.bytes == NULL) {
-			return "resource: NULL";
+			return rlk_error_about(error, "resource", "NULL");
 		}
 		one.len = rlk_name_len(one.bytes, one.len);
 		for (at = i; at > 0 && compare(&one, &sorted[at - 1]) < 0; at--) {
 			sorted[at] = sorted[at - 1];
 		}
 		if (at > 0 && compare(&one, &sorted[at - 1]) == 0) {
-			return "resources: one of them is listed twice";
+			return rlk_error_about(error, "resources", "one of them is listed twice");
 		}
 		sorted[at] = one;
 	}
-	return NULL;
+	return 0;
 }
 
 int rlk_plain_create(struct redlock_lock **lock, struct redlock_client *client,
@@ -624,13 +623,12 @@ int rlk_plain_create(struct redlock_lock **lock, struct redlock_client *client,
 		     const struct redlock_lock_options *options)
 {
 	struct redlock_resource sorted[REDLOCK_RESOURCES_MAX];
-	const char *bad = count > 1 && options->shared ? "shared: only with one resource"
-						       : sort(sorted, resources, count);
+	int status = count > 1 && options->shared
+			     ? rlk_error_about(options->error, "shared", "only with one {resource}")
+			     : sort(sorted, resources, count, options->error);
 
-	if (bad != NULL) {
-		return rlk_error(options->error, REDLOCK_EINVAL, "%s", bad);
-	}
-	return create_sorted(lock, client, sorted, count, &resources[0], options);
+	return status != 0 ? status
+			   : create_sorted(lock, client, sorted, count, &resources[0], options);
 }
 
 void rlk_plain_register(struct redlock_lock *lock)

@@ -8,18 +8,20 @@
 #include "append.h"
 #include "escape.h"
 
-static int write_reason(struct redlock_error *error, int status, const char *format, va_list args)
+static void write_text(struct redlock_error *error, enum redlock_spelling spelling, int status,
+		       const char *format, va_list args)
 {
 	char text[sizeof error->text];
 
 	if (error != NULL) {
-		vsnprintf(text, sizeof text, format, args);
+		vsnprintf(text, sizeof text,
+			  strchr(format, '{') != NULL ? rlk_spell(spelling, format).text : format,
+			  args);
 		error->status = status;
 		error->option = NULL;
 		error->node = error->reason_at = 0;
 		rlk_escape(error->text, sizeof error->text, text);
 	}
-	return status;
 }
 
 int rlk_error(struct redlock_error *error, int status, const char *format, ...)
@@ -27,21 +29,22 @@ int rlk_error(struct redlock_error *error, int status, const char *format, ...)
 	va_list args;
 
 	va_start(args, format);
-	write_reason(error, status, format, args);
+	write_text(error, rlk_usual_spelling, status, format, args);
 	va_end(args);
 	return status;
 }
 
-int rlk_error_about(struct redlock_error *error, const char *option, const char *format, ...)
+int rlk_error_spelled(struct redlock_error *error, enum redlock_spelling spelling,
+		      const char *option, const char *format, ...)
 {
 	va_list args;
 
 	va_start(args, format);
-	write_reason(error, REDLOCK_EINVAL, format, args);
+	write_text(error, spelling, REDLOCK_EINVAL, format, args);
 	va_end(args);
 	if (error != NULL) {
 		error->option = option;
-		rlk_error_subject(error, "%s", option);
+		rlk_error_subject(error, "%s", rlk_spell_name(spelling, option).text);
 	}
 	return REDLOCK_EINVAL;
 }
@@ -52,12 +55,12 @@ int rlk_error_of_url(struct redlock_error *error, int status, unsigned number, c
 	va_list args;
 
 	va_start(args, format);
-	write_reason(error, status, format, args);
+	write_text(error, rlk_usual_spelling, status, format, args);
 	va_end(args);
 	if (error != NULL) {
 		error->option = "urls";
 		error->node = number;
-		rlk_error_subject(error, "URL of node %u", number);
+		rlk_error_subject(error, "URL of {node} %u", number);
 	}
 	return status;
 }
@@ -71,7 +74,7 @@ void rlk_error_subject(struct redlock_error *error, const char *format, ...)
 		return;
 	}
 	va_start(args, format);
-	write_reason(&subject, 0, format, args);
+	write_text(&subject, rlk_usual_spelling, 0, format, args);
 	va_end(args);
 	rlk_append(subject.text, sizeof subject.text, ": ");
 	subject.reason_at = (unsigned)strlen(subject.text);

@@ -420,7 +420,7 @@ void rlk_node_list_explain(const struct rlk_node_list *list, struct redlock_erro
 	if (at == 0 || rlk_password_parameter(list->urls[at - 1]) == NULL) {
 		rlk_hide_password(url, sizeof url, list->urls[at]);
 	}
-	rlk_error_subject(error, "%s%s%sURL of node %u (%s)",
+	rlk_error_subject(error, "%s%s%sURL of {node} %u (%s)",
 			  list->source != NULL ? list->source : "",
 			  list->source != NULL ? ": " : "", line, error->node, url);
 }

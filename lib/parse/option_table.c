@@ -1,8 +1,6 @@
-/* option_table.c - compiles options.def, and parses, checks and copies any option by its row. */
+/* option_table.c - compiles options.def, and parses and copies any option by its row. */
 #include "option_table.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "duration.h"
@@ -11,12 +9,12 @@
 #define AT(member) offsetof(struct redlock_options, member)
 #define SIZE(member) sizeof((struct redlock_options *)NULL)->member
 
-#define BOUNDS(low, high, text) .min = (low), .max = (high), .bounds = "expected " text,
-#define RANGE(low, high) BOUNDS(low, high, #low " to " #high)
-#define AT_LEAST(low) BOUNDS(low, UINT32_MAX, "at least " #low)
-#define AT_MOST(high) BOUNDS(0, high, "at most " #high)
-#define UP_TO(low, member) BOUNDS(low, 0, #low " ms to " #member).max_offset = AT(member),
-#define CONSTANTS(prefix, last) BOUNDS(0, prefix##last, "a " #prefix " value")
+#define RANGE(low, high) .min = (low), .max = (high),
+#define AT_LEAST(low) RANGE(low, UINT32_MAX)
+#define AT_MOST(high) RANGE(0, high)
+#define UP_TO(low, member)                                                                         \
+	RANGE(low, UINT32_MAX).max_option = &rlk_option_table[RLK_OPTION_##member],
+#define CONSTANTS(prefix, last) RANGE(0, prefix##last).constants = #prefix,
 #define WORDS_2(a, b)                                                                              \
 	.words = {a, b}, .not_a_word = "expected " a " or " b, .quoted_words = "'" a "' or '" b "'",
 #define WORDS_3(a, b, c)                                                                           \
@@ -71,20 +69,22 @@ enum rlk_option_id rlk_option_by_setting(const char *name, size_t length)
 	return id;
 }
 
+enum rlk_option_id rlk_option_by_member(const char *name)
+{
+	enum rlk_option_id id = name != NULL ? 0 : RLK_OPTION_COUNT;
+
+	while (id < RLK_OPTION_COUNT && strcmp(rlk_option_table[id].member, name) != 0) {
+		id++;
+	}
+	return id;
+}
+
 /* ---- Values ---------------------------------------------------------------------------------- */
 
 static bool is_text(const struct rlk_option *option)
 {
 	return option->kind == RLK_KIND_TEXT || option->kind == RLK_KIND_PATH ||
 	       option->kind == RLK_KIND_PATHS;
-}
-
-static uint32_t number_at(const struct redlock_options *options, size_t offset)
-{
-	uint32_t number;
-
-	memcpy(&number, (const char *)options + offset, sizeof number);
-	return number;
 }
 
 const char *rlk_whole_number(const char *text, uint64_t max, uint64_t *number)
@@ -150,31 +150,6 @@ const char *rlk_option_parse(enum rlk_option_id id, struct redlock_options *opti
 		memcpy(to, &(uint32_t){(uint32_t)value}, sizeof(uint32_t));
 	}
 	return problem;
-}
-
-bool rlk_option_check(enum rlk_option_id id, const struct redlock_options *options, char *reason,
-		      size_t size)
-{
-	const struct rlk_option *option = &rlk_option_table[id];
-	const char *unit =
-		option->kind == RLK_KIND_MS || option->kind == RLK_KIND_POSITIVE_MS ? " ms" : "";
-	uint32_t value, max;
-
-	if (option->bounds == NULL) {
-		return true;
-	}
-	value = number_at(options, option->offset);
-	max = option->max_offset != 0 ? number_at(options, option->max_offset) : option->max;
-	if (value >= option->min && value <= max) {
-		return true;
-	}
-	if (option->max_offset != 0) {
-		snprintf(reason, size, "%s (%" PRIu32 "%s), not %" PRIu32 "%s", option->bounds, max,
-			 unit, value, unit);
-	} else {
-		snprintf(reason, size, "%s%s", option->bounds, unit);
-	}
-	return false;
 }
 
 void rlk_option_limit_ttl(struct redlock_options *options)
@@ -258,28 +233,4 @@ void rlk_options_fill(struct redlock_options *options, const struct redlock_opti
 	if (!has_ttl) {
 		rlk_option_limit_ttl(options);
 	}
-}
-
-/* ---- What an error is about ------------------------------------------------------------------ */
-
-const char *rlk_reason_about(const char *message, const char *subject)
-{
-	size_t length = strlen(subject);
-
-	return strncmp(message, subject, length) == 0 && strncmp(message + length, ": ", 2) == 0
-		       ? message + length + 2
-		       : NULL;
-}
-
-enum rlk_option_id rlk_option_of_message(const char *message, const char **reason)
-{
-	enum rlk_option_id id;
-
-	for (id = 0; id < RLK_OPTION_COUNT; id++) {
-		*reason = rlk_reason_about(message, rlk_option_table[id].member);
-		if (*reason != NULL) {
-			break;
-		}
-	}
-	return id;
 }

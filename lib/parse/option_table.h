@@ -28,10 +28,9 @@ struct rlk_option {
 	enum rlk_option_kind kind;
 	size_t offset, size;
 
-	/* The error for a value out of range, or NULL if there are no bounds. */
-	const char *bounds;
-	uint32_t min, max;
-	size_t max_offset; /* The offset of the member that holds the maximum, or 0. */
+	uint32_t min, max;		     /* Both are 0 if there are no bounds. */
+	const struct rlk_option *max_option; /* The option that holds the maximum, or NULL. */
+	const char *constants;		     /* The prefix of an enum's constants, or NULL. */
 
 	const char *words[4];	  /* The names of the values from 0 on, NULL-terminated. */
 	const char *not_a_word;	  /* The error message for any other word. */
@@ -43,6 +42,8 @@ extern const struct redlock_options rlk_option_defaults;
 
 /* Returns the option whose setting has this name, or RLK_OPTION_COUNT. */
 enum rlk_option_id rlk_option_by_setting(const char *name, size_t length);
+/* The same for the name in C, which may be NULL. */
+enum rlk_option_id rlk_option_by_member(const char *name);
 
 /* Parse @text into *@number. Returns NULL, or an error message. */
 const char *rlk_whole_number(const char *text, uint64_t max, uint64_t *number);
@@ -52,10 +53,6 @@ const char *rlk_whole_number(const char *text, uint64_t max, uint64_t *number);
 const char *rlk_option_parse(enum rlk_option_id id, struct redlock_options *options,
 			     const char *text, uint32_t max_ms,
 			     int (*compare)(const char *, const char *));
-
-/* Returns true if the option is within its bounds. Otherwise, writes the bounds to @reason. */
-bool rlk_option_check(enum rlk_option_id id, const struct redlock_options *options, char *reason,
-		      size_t size);
 
 /* Cap ttl_ms at max_ttl_ms. Use this for a TTL that was not set together with max_ttl_ms. */
 void rlk_option_limit_ttl(struct redlock_options *options);
@@ -77,21 +74,5 @@ void rlk_options_unset(struct redlock_options *options);
 bool rlk_option_is_set(enum rlk_option_id id, const struct redlock_options *options);
 /* Copy the options that are "not set" from @from. A TTL that is copied is capped at max_ttl_ms. */
 void rlk_options_fill(struct redlock_options *options, const struct redlock_options *from);
-
-/* ---- What an error is about ------------------------------------------------------------------ */
-
-/* A struct redlock_error has no room for a code, and cannot grow because programs allocate it. So
- * an error about an argument has the form "SUBJECT: reason", where SUBJECT is the member of an
- * option or one of the following constants. Messages are built from these constants, and only the
- * subject is ever compared, so any part of a message may be reworded. */
-#define RLK_SUBJECT_RESOURCE "resource"
-#define RLK_SUBJECT_NO_NODES "no nodes"
-#define RLK_SUBJECT_TLS "option tls" /* The option of the Node.js and Go packages. */
-
-/* Returns the reason in @message if the message is about @subject, and otherwise NULL. */
-const char *rlk_reason_about(const char *message, const char *subject);
-
-/* Returns the option that @message is about, or RLK_OPTION_COUNT. Sets *@reason. */
-enum rlk_option_id rlk_option_of_message(const char *message, const char **reason);
 
 #endif

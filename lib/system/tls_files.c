@@ -15,6 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "../messages/status.h"
 #include "../parse/file.h"
 #include "../redis/tls.h"
 #include "../util/secret.h"
@@ -167,37 +168,31 @@ static const char *refresh(struct rlk_tls *tls, struct rlk_tls_file *file)
 	return NULL;
 }
 
-static int out_of_memory(char *why, size_t size)
-{
-	snprintf(why, size, "%s", no_memory);
-	return REDLOCK_ENOMEM;
-}
-
 /* This stays outside the fork gate: it may wait for a pipe, and calls the program's allocator. */
-static int refresh_all(struct rlk_tls *tls, char *why, size_t size)
+static int refresh_all(struct rlk_tls *tls, struct redlock_error *error)
 {
 	enum rlk_tls_files which;
-	const char *error;
+	const char *wrong;
 
 	for (which = 0; which < RLK_TLS_FILES; which++) {
-		error = refresh(tls, &tls->files[which]);
-		if (error != NULL) {
-			return error == no_memory ? out_of_memory(why, size)
-						  : rlk_tls_refuse(which, error, why, size);
+		wrong = refresh(tls, &tls->files[which]);
+		if (wrong != NULL) {
+			return wrong == no_memory ? rlk_error_of_status(error, REDLOCK_ENOMEM)
+						  : rlk_tls_refuse(which, wrong, error);
 		}
 	}
 	return 0;
 }
 
-static int parse_all(struct rlk_tls *tls, char *why, size_t size)
+static int parse_all(struct rlk_tls *tls, struct redlock_error *error)
 {
 	int status;
 
 	rlk_fork_gate_enter(RLK_GATE_BRIEF);
-	status = rlk_tls_load(&tls->context, tls->files, why, size);
+	status = rlk_tls_load(&tls->context, tls->files, error);
 	rlk_fork_gate_leave(RLK_GATE_BRIEF);
 	tls->unparsed = status == REDLOCK_ENOMEM;
-	return status == REDLOCK_ENOMEM ? out_of_memory(why, size) : status;
+	return status == REDLOCK_ENOMEM ? rlk_error_of_status(error, REDLOCK_ENOMEM) : status;
 }
 
 /* ---- What all connections share -------------------------------------------------------------- */
@@ -222,25 +217,28 @@ static bool store_path(struct rlk_tls *tls, enum rlk_tls_files which, const char
 	return tls->files[which].path != NULL;
 }
 
-static int start_openssl(struct rlk_tls *tls, char *why, size_t size)
+static int start_openssl(struct rlk_tls *tls, struct redlock_error *error)
 {
-	if (!rlk_openssl_load(why, size)) {
-		return REDLOCK_EUNSUPPORTED;
+	char why[sizeof error->text];
+
+	if (!rlk_openssl_load(why, sizeof why)) {
+		return rlk_error(error, REDLOCK_EUNSUPPORTED, "%s", why);
 	}
 	/* OpenSSL would free its tables in exit(), while a client's thread may still be using them.
 	 */
 	OPENSSL_init_ssl(OPENSSL_INIT_NO_ATEXIT, NULL);
 	tls->socket = rlk_tls_socket();
 	ERR_clear_error();
-	return tls->socket == NULL ? out_of_memory(why, size) : 0;
+	return tls->socket == NULL ? rlk_error_of_status(error, REDLOCK_ENOMEM) : 0;
 }
 
-int rlk_tls_open(struct rlk_tls *tls, const struct redlock_options *options, char *why, size_t size)
+int rlk_tls_open(struct rlk_tls *tls, const struct redlock_options *options,
+		 struct redlock_error *error)
 {
 	int status;
 
 	rlk_fork_gate_enter(RLK_GATE_BRIEF);
-	status = start_openssl(tls, why, size);
+	status = start_openssl(tls, error);
 	rlk_fork_gate_leave(RLK_GATE_BRIEF);
 	if (status != 0) {
 		return status;
@@ -249,21 +247,21 @@ int rlk_tls_open(struct rlk_tls *tls, const struct redlock_options *options, cha
 	if (!store_path(tls, RLK_TLS_CA, options->tls_ca_file) ||
 	    !store_path(tls, RLK_TLS_CERT, options->tls_cert_file) ||
 	    !store_path(tls, RLK_TLS_KEY, options->tls_key_file)) {
-		return out_of_memory(why, size);
+		return rlk_error_of_status(error, REDLOCK_ENOMEM);
 	}
-	status = refresh_all(tls, why, size);
-	return status != 0 ? status : parse_all(tls, why, size);
+	status = refresh_all(tls, error);
+	return status != 0 ? status : parse_all(tls, error);
 }
 
-enum rlk_tls_renewal rlk_tls_renew(struct rlk_tls *tls, char *why, size_t size)
+enum rlk_tls_renewal rlk_tls_renew(struct rlk_tls *tls, struct redlock_error *error)
 {
-	if (refresh_all(tls, why, size) != 0) {
+	if (refresh_all(tls, error) != 0) {
 		return RLK_TLS_FAILED;
 	}
 	if (!tls->unparsed) {
 		return RLK_TLS_UNCHANGED;
 	}
-	return parse_all(tls, why, size) == 0 ? RLK_TLS_RELOADED : RLK_TLS_FAILED;
+	return parse_all(tls, error) == 0 ? RLK_TLS_RELOADED : RLK_TLS_FAILED;
 }
 
 void rlk_tls_close(struct rlk_tls *tls)

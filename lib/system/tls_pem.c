@@ -1,6 +1,7 @@
 /* tls_pem.c - create an OpenSSL context from the contents of PEM files, which tls_files.c reads. */
 #include <stdio.h>
 
+#include "../messages/status.h"
 #include "../redis/tls.h"
 #include "openssl.h"
 
@@ -63,18 +64,17 @@ static const char *use_certificates(SSL_CTX *context, enum rlk_tls_files which, 
 		       : "a certificate in it is damaged or incomplete";
 }
 
-int rlk_tls_refuse(enum rlk_tls_files which, const char *wrong, char *why, size_t size)
+int rlk_tls_refuse(enum rlk_tls_files which, const char *wrong, struct redlock_error *error)
 {
 	static const char *const options[] = {[RLK_TLS_CA] = "tls_ca_file",
 					      [RLK_TLS_KEY] = "tls_key_file",
 					      [RLK_TLS_CERT] = "tls_cert_file"};
 
-	snprintf(why, size, "%s: %s", options[which], wrong);
-	return REDLOCK_EINVAL;
+	return rlk_error_about(error, options[which], "%s", wrong);
 }
 
 static int use_file(SSL_CTX *context, enum rlk_tls_files which, const struct rlk_tls_file *file,
-		    char *why, size_t size)
+		    struct redlock_error *error)
 {
 	BIO *pem = BIO_new_mem_buf(file->bytes, (int)file->len);
 	const char *wrong;
@@ -85,12 +85,13 @@ static int use_file(SSL_CTX *context, enum rlk_tls_files which, const struct rlk
 	wrong = which == RLK_TLS_KEY ? use_key(context, pem)
 				     : use_certificates(context, which, pem);
 	BIO_free(pem);
-	return wrong == NULL ? 0 : rlk_tls_refuse(which, wrong, why, size);
+	return wrong == NULL ? 0 : rlk_tls_refuse(which, wrong, error);
 }
 
 /* ---- The context ----------------------------------------------------------------------------- */
 
-static int use_files(SSL_CTX *context, const struct rlk_tls_file *files, char *why, size_t size)
+static int use_files(SSL_CTX *context, const struct rlk_tls_file *files,
+		     struct redlock_error *error)
 {
 	/* If the key is loaded before the certificate, OpenSSL accepts each file separately, and
 	 * the final check reports a mismatch. */
@@ -105,12 +106,12 @@ static int use_files(SSL_CTX *context, const struct rlk_tls_file *files, char *w
 	}
 	for (i = 0; i < RLK_TLS_FILES && status == 0; i++) {
 		if (files[order[i]].path != NULL) {
-			status = use_file(context, order[i], &files[order[i]], why, size);
+			status = use_file(context, order[i], &files[order[i]], error);
 		}
 	}
 	if (status == 0 && files[RLK_TLS_KEY].path != NULL &&
 	    SSL_CTX_check_private_key(context) != 1) {
-		return rlk_tls_refuse(RLK_TLS_KEY, "not the key of tls_cert_file", why, size);
+		return rlk_tls_refuse(RLK_TLS_KEY, "not the key of tls_cert_file", error);
 	}
 	return status;
 }
@@ -122,7 +123,7 @@ static bool require_version(SSL_CTX *context)
 	       SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION) == 1;
 }
 
-int rlk_tls_load(SSL_CTX **context, const struct rlk_tls_file *files, char *why, size_t size)
+int rlk_tls_load(SSL_CTX **context, const struct rlk_tls_file *files, struct redlock_error *error)
 {
 	SSL_CTX *next = SSL_CTX_new(TLS_client_method());
 	int status = REDLOCK_ENOMEM;
@@ -132,7 +133,7 @@ int rlk_tls_load(SSL_CTX **context, const struct rlk_tls_file *files, char *why,
 		SSL_CTX_set_mode(next, SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
 		SSL_CTX_set_read_ahead(next, 1); /* Read a record in one system call, not two. */
 		rlk_tls_verify(next);
-		status = use_files(next, files, why, size);
+		status = use_files(next, files, error);
 	}
 	ERR_clear_error();
 	if (status != 0) {

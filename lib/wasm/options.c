@@ -68,7 +68,6 @@ static const struct member {
 	MEMBER("onWaiting", FUNCTION, lock.on_waiting),
 };
 #define MEMBERS (sizeof members / sizeof *members)
-#define MEMBER_TLS RLK_OPTION_COUNT
 
 /* Returns the name of an option, or "" if @which is past the last one. */
 EXPORT(optionName) const char *rlk_option_name(size_t which)
@@ -184,34 +183,4 @@ EXPORT(setFlag) const char *rlk_option_set_flag(size_t which, int value)
 EXPORT(setFunction) const char *rlk_option_set_function(size_t which)
 {
 	return set_bool(&members[which], FUNCTION, true);
-}
-
-/* ---- Messages, for a package that spells the names in its own way ---------------------------- */
-
-static int find_subject(const char *message, const char **reason)
-{
-	enum rlk_option_id id = rlk_option_of_message(message, reason);
-
-	if (id != RLK_OPTION_COUNT) {
-		return (int)id;
-	}
-	*reason = rlk_reason_about(message, RLK_SUBJECT_TLS);
-	return *reason != NULL ? MEMBER_TLS : -1;
-}
-
-/* Returns the index of the client option that errorText() or warning() is about, or -1. */
-EXPORT(messageOption) int rlk_message_option(const char *message)
-{
-	const char *reason;
-
-	return find_subject(message, &reason);
-}
-
-/* Returns a message about an option without the option's name. */
-EXPORT(messageReason) const char *rlk_message_reason(const char *message)
-{
-	const char *reason;
-
-	find_subject(message, &reason);
-	return reason;
 }

@@ -5,21 +5,25 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "../messages/status.h"
 #include "host.h"
 
-int rlk_tls_open(struct rlk_tls *tls, const struct redlock_options *options, char *why, size_t size)
+int rlk_tls_open(struct rlk_tls *tls, const struct redlock_options *options,
+		 struct redlock_error *error)
 {
+	char why[sizeof error->text];
+
 	(void)tls;
 	return host_tls_open(options->tls_ca_file, options->tls_cert_file, options->tls_key_file,
-			     RLK_TLS_FILE_MAX, why, size)
+			     RLK_TLS_FILE_MAX, why, sizeof why)
 		       ? 0
-		       : REDLOCK_EINVAL;
+		       : rlk_error(error, REDLOCK_EINVAL, "%s", why);
 }
 
-enum rlk_tls_renewal rlk_tls_renew(struct rlk_tls *tls, char *why, size_t size)
+enum rlk_tls_renewal rlk_tls_renew(struct rlk_tls *tls, struct redlock_error *error)
 {
 	(void)tls;
-	return (enum rlk_tls_renewal)host_tls_renew(why, size);
+	return (enum rlk_tls_renewal)host_tls_renew(error->text, sizeof error->text);
 }
 
 void rlk_tls_close(struct rlk_tls *tls)

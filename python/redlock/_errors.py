@@ -17,7 +17,12 @@ class Error(Exception):
 
     The message explains what went wrong, including the reason for each server. `name` is the name
     of the lock, or None. `status` is the error code of the C library; see libredlock(3).
+    `option` is the name of the invalid option or argument, if it is known, and `node` is the
+    position of an invalid URL, counting from 1. Otherwise they are None.
     """
+
+    option: Optional[str] = None
+    node: Optional[int] = None
 
     def __init__(
         self, status: Union[int, str], words: str = "", name: Optional[str] = None
@@ -29,12 +34,19 @@ class Error(Exception):
         self.status, self.name = status, name
 
     def __reduce__(self) -> Tuple[Any, ...]:  # For programs that send it to another process.
-        return _remake, (type(self), self.args, self.status, self.name)
+        about = {"option": self.option, "node": self.node}
+        return _remake, (type(self), self.args, self.status, self.name), about
 
 
 def _remake(kind: Type[Error], args: Tuple[Any, ...], status: int, name: Optional[str]) -> Error:
     error = kind.__new__(kind, *args)
     error.args, error.status, error.name = args, status, name
+    return error
+
+
+def invalid(option: str, reason: str) -> Error:
+    error = Error(EINVAL, f"{option}: {reason}")
+    error.option = option
     return error
 
 

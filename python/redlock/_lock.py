@@ -677,7 +677,8 @@ class Watch(Operation):
             # the callback may be the program's usual way to extend the lease.
             renews = lib.mutex_renews(self.lease.handle)
             write = log.warning if renews or self.watched._options.max_hold_ms else log.info
-            write("lock %s: %s", _errors.quoted(self.watched.name), lib.respelled(self.text))
+            text = self.text.decode(errors="backslashreplace")
+            write("lock %s: %s", _errors.quoted(self.watched.name), text)
         lock, me, latest = self.watched, self.watched._host.me(), self.watched._uses.latest
         before, lock._uses.contended = latest.pop(me, None), True
         # Inside the callback, the lock refers to this lease, or to none if it is gone.

@@ -11,7 +11,7 @@ from typing import Iterable, List, Mapping, NamedTuple, Optional, Sequence, Tupl
 from . import _errors
 from . import _library as lib
 from ._callbacks import Callbacks
-from ._errors import Error
+from ._errors import Error, invalid
 from ._mutex import OpenClient
 from ._options import kind_of, to_c_text
 
@@ -66,7 +66,7 @@ def urls_of(what: str, nodes: Nodes) -> List[bytes]:
             raise wrong(f"{kind_of(url)} in {kind_of(nodes)}", url)
         urls.append(to_c_text(what, url))
     if not urls:  # An empty list must not fall back to this machine's settings.
-        raise Error(_errors.EINVAL, f"{what}: the list is empty")
+        raise invalid(what, "the list is empty")
     return urls
 
 

@@ -11,7 +11,7 @@ import os
 from typing import Any, Iterable, Mapping, Optional, Sequence, Union
 
 from . import _errors
-from ._errors import Error
+from ._errors import Error, invalid
 
 Name = Union[str, bytes]
 Names = Union[str, bytes, Sequence[Name]]
@@ -50,7 +50,7 @@ def to_bytes(what: str, text: Name) -> bytes:
     if isinstance(text, (bytes, bytearray, memoryview)):
         return bytes(text)  # The type matters: bytes(n) would turn a number into n zero bytes.
     if not isinstance(text, str):
-        raise Error(_errors.EINVAL, f"{what}: expected a string or bytes, got {kind_of(text)}")
+        raise invalid(what, f"expected a string or bytes, got {kind_of(text)}")
     try:
         return text.encode()
     except UnicodeEncodeError:
@@ -70,13 +70,13 @@ def wait_ms(seconds: Optional[float], name: str = "wait") -> int:
 def option_ms(name: str, seconds: float) -> int:
     """Checks only that the time fits into the C type. The library checks the rest."""
     if not _is_between(0, seconds, 2**32 // 1000):  # 2**32 - 1 ms means "not set".
-        raise Error(_errors.EINVAL, f"{name}: expected a number of seconds, got {_shown(seconds)}")
+        raise invalid(name, f"expected a number of seconds, got {_shown(seconds)}")
     return math.ceil(seconds * 1000)
 
 
 def option_number(name: str, number: int) -> int:
     if not isinstance(number, (int, numbers.Integral)) or not _is_between(0, number, 2**32 - 1):
-        raise Error(_errors.EINVAL, f"{name}: expected 0 to 4294967295, got {_shown(number)}")
+        raise invalid(name, f"expected 0 to 4294967295, got {_shown(number)}")
     return int(number)
 
 
@@ -87,21 +87,21 @@ def option_flag(name: str, value: object, default: bool = False) -> bool:
         return default
     if _is_bool(value) or (isinstance(value, numbers.Integral) and value in (0, 1)):
         return bool(value)
-    raise Error(_errors.EINVAL, f"{name}: expected True or False, got {_shown(value)}")
+    raise invalid(name, f"expected True or False, got {_shown(value)}")
 
 
 def to_c_text(what: str, text: Name) -> bytes:
     """Encode a C string. A NUL is rejected, because the library would truncate the text there."""
     encoded = to_bytes(what, text)
     if b"\0" in encoded:
-        raise Error(_errors.EINVAL, f"{what}: contains a NUL character")
+        raise invalid(what, "contains a NUL character")
     return encoded
 
 
 def _to_path(name: str, path: object) -> bytes:
     """Return an absolute path, because a later login or a child may read it after chdir()."""
     if not isinstance(path, (str, bytes, os.PathLike)):
-        raise Error(_errors.EINVAL, f"{name}: expected a path, got {kind_of(path)}")
+        raise invalid(name, f"expected a path, got {kind_of(path)}")
     encoded = to_c_text(name, os.fsencode(path))
     with contextlib.suppress(OSError):  # The working directory was deleted.
         return encoded and os.path.join(os.getcwdb(), encoded)
@@ -131,7 +131,7 @@ def set_word(options: object, name: str, word: Optional[str], words: Sequence[st
         return
     if not isinstance(word, str) or word not in words:
         expected = ", ".join(map(repr, words[:-1]))
-        raise Error(_errors.EINVAL, f"{name}: expected {expected} or {words[-1]!r}")
+        raise invalid(name, f"expected {expected} or {words[-1]!r}")
     setattr(options, name, words.index(word))
 
 
@@ -155,7 +155,7 @@ def set_paths(options: object, name: str, paths: Any) -> None:
         paths = [paths]
     lines = [_to_path(name, path) for path in paths]
     if any(b"\n" in line for line in lines):
-        raise Error(_errors.EINVAL, f"{name}: a path contains a line break")
+        raise invalid(name, "a path contains a line break")
     setattr(options, name, b"\n".join(lines))
 
 

@@ -75,6 +75,7 @@ class Failure(Exception):
         super().__init__(f"{reply.code}: {reply.text}")
         self.codes, self.text, self.shown = reply.codes, reply.text, reply.shown
         self.has_work = reply.work == "1"
+        self.option, self.node = reply.option, int(reply.node or 0)
 
 
 @contextlib.contextmanager

@@ -51,6 +51,27 @@ def test_a_ttl_above_the_longest_one_names_both_options(client, family):
     assert_names(caught.value, family, "ttl", "max_ttl")
 
 
+def test_an_error_carries_its_option_and_its_node(program, urls, client, family):
+    with fails("EINVAL") as caught:
+        program.open(urls, key_format="lock")
+    assert (caught.value.option, caught.value.node) == (spelled("key_format", family), 0)
+    with fails("EINVAL") as caught:
+        client.acquire("job", ttl=90500)
+    assert caught.value.option == ("ttl_ms" if family == "c" else spelled("ttl", family))
+    assert {"python": "90.5 s", "go": "1m30.5s"}.get(family, "90500") in caught.value.text
+    with fails("EINVAL") as caught:
+        program.open([urls[0], "redis://localhost:port"])
+    assert caught.value.option == ("servers" if family == "nodejs" else "urls")
+    assert caught.value.node == 2
+
+
+def test_a_path_that_looks_like_an_option_is_quoted_as_it_is(program, urls, tmp_path):
+    path = tmp_path / "my nodes max_ttl_ms, 5 {node}"
+    with fails("EINVAL") as caught:
+        program.open(urls, credentials_file=str(path))
+    assert str(path) in caught.value.text
+
+
 def test_a_lower_max_ttl_lowers_the_default_ttl(connect):
     assert 0 < connect(max_ttl=5000).acquire("job").validity <= 5000
 

@@ -40,7 +40,8 @@ function describe(error) {
   while (chain.at(-1).cause) chain.push(chain.at(-1).cause);
   const codes = chain.filter((each) => each instanceof RedlockError).map((each) => each.code);
   if (error.name === 'AbortError') codes.push('ECANCELED');
-  return { code: codes.join(), text: error.message, shown: show(error), work: +chain.some((each) => each instanceof WorkError) };
+  const work = +chain.some((each) => each instanceof WorkError);
+  return { code: codes.join(), text: error.message, shown: show(error), work, option: error.option ?? '', node: error.server ?? 0 };
 }
 
 function readCredentials(client, path, server) {

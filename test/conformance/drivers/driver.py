@@ -69,7 +69,10 @@ def describe(error):
         codes.append("EINVAL")
     trace = "".join(traceback.format_exception(type(error), error, error.__traceback__))
     work = any(isinstance(each, WorkError) for each in chain)
-    return {"code": ",".join(codes), "text": error, "shown": f"{error!r} {trace}", "work": +work}
+    return {
+        "code": ",".join(codes), "text": error, "shown": f"{error!r} {trace}", "work": +work,
+        "option": getattr(error, "option", None) or "", "node": getattr(error, "node", None) or 0,
+    }
 
 
 async def done(result):

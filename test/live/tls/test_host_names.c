@@ -103,11 +103,10 @@ RIG_TESTS(a_certificate_is_good_for_the_hosts_that_it_names, tls_certs, 0, COUNT
 {
 	const char *const *good = certs[_i].good, *const *bad = certs[_i].bad;
 	struct rlk_tls context = {0};
-	char why[256];
 
 	tls_open(1, certs[_i].cert, NULL);
 	rig.options.allocator = &rlk_libc_allocator;
-	ck_assert_int_eq(rlk_tls_open(&context, &rig.options, why, sizeof why), 0);
+	ck_assert_int_eq(rlk_tls_open(&context, &rig.options, NULL), 0);
 	for (; *good; good++) {
 		ck_assert_msg(is_for(&context, *good), "%s: %s", *good, words);
 	}
@@ -126,7 +125,6 @@ RIG_TEST(a_policy_that_asks_for_tls_1_3_is_not_lowered, tls_certs)
 				     "system_default = tls\n[tls]\nMinProtocol = TLSv1.3\n";
 	struct rlk_tls context = {0};
 	FILE *file = fopen(tls_file("policy.cnf"), "w");
-	char why[256];
 
 	ck_assert_ptr_nonnull(file);
 	ck_assert_int_ge(fputs(policy, file), 0);
@@ -134,7 +132,7 @@ RIG_TEST(a_policy_that_asks_for_tls_1_3_is_not_lowered, tls_certs)
 	tls_open(1, "server", NULL);
 	ck_assert_int_eq(setenv("OPENSSL_CONF", tls_file("policy.cnf"), 1), 0);
 	rig.options.allocator = &rlk_libc_allocator;
-	ck_assert_int_eq(rlk_tls_open(&context, &rig.options, why, sizeof why), 0);
+	ck_assert_int_eq(rlk_tls_open(&context, &rig.options, NULL), 0);
 	ck_assert_int_eq(SSL_CTX_get_min_proto_version(context.context), TLS1_3_VERSION);
 	rlk_tls_close(&context);
 }
@@ -190,7 +188,7 @@ RIG_TEST(a_connection_that_breaks_first_raises_no_signal, tls_certs)
 
 	tls_open(0, "server", NULL);
 	rig.options.allocator = &rlk_libc_allocator;
-	ck_assert_int_eq(rlk_tls_open(&context, &rig.options, why, sizeof why), 0);
+	ck_assert_int_eq(rlk_tls_open(&context, &rig.options, NULL), 0);
 	ck_assert_int_eq(sigprocmask(SIG_BLOCK, NULL, &before), 0);
 	ck_assert(rlk_tls_start(&context, &peer, ac, (struct rlk_tls_hosts){.dialed = "localhost"},
 				why, sizeof why));

@@ -127,24 +127,24 @@ RIG_TEST(a_file_that_could_not_be_read_is_tried_again_and_parsed_once, tls_certs
 {
 	struct rlk_tls tls = {0};
 	struct rlimit limit;
-	char why[128];
+	struct redlock_error why;
 	enum rlk_tls_renewal result;
 
 	tls_open(0, "server", NULL);
 	write_over("now.ca", "ca.crt");
 	rig.options.tls_ca_file = tls_file("now.ca");
 	rig.options.allocator = &rlk_libc_allocator;
-	ck_assert_int_eq(rlk_tls_open(&tls, &rig.options, why, sizeof why), 0);
+	ck_assert_int_eq(rlk_tls_open(&tls, &rig.options, &why), 0);
 	write_over("now.ca", "server.crt");
 	ck_assert_int_eq(getrlimit(RLIMIT_NOFILE, &limit), 0);
 	(void)setrlimit(RLIMIT_NOFILE, &(struct rlimit){0, limit.rlim_max});
-	result = rlk_tls_renew(&tls, why, sizeof why);
+	result = rlk_tls_renew(&tls, &why);
 	(void)setrlimit(RLIMIT_NOFILE, &limit);
 	ck_assert_int_eq(result, RLK_TLS_FAILED);
-	ck_assert_int_eq(rlk_tls_renew(&tls, why, sizeof why), RLK_TLS_RELOADED);
-	ck_assert_int_eq(rlk_tls_renew(&tls, why, sizeof why), RLK_TLS_UNCHANGED);
+	ck_assert_int_eq(rlk_tls_renew(&tls, &why), RLK_TLS_RELOADED);
+	ck_assert_int_eq(rlk_tls_renew(&tls, &why), RLK_TLS_UNCHANGED);
 	write_over("now.ca", "garbage.pem");
-	ck_assert_int_eq(rlk_tls_renew(&tls, why, sizeof why), RLK_TLS_FAILED);
-	ck_assert_int_eq(rlk_tls_renew(&tls, why, sizeof why), RLK_TLS_UNCHANGED);
+	ck_assert_int_eq(rlk_tls_renew(&tls, &why), RLK_TLS_FAILED);
+	ck_assert_int_eq(rlk_tls_renew(&tls, &why), RLK_TLS_UNCHANGED);
 	rlk_tls_close(&tls);
 }

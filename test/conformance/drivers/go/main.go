@@ -57,7 +57,11 @@ func describe(of string, err error) fields {
 			matching = append(matching, code)
 		}
 	}
-	return fields{"of": of, "code": strings.Join(matching, ","), "text": err.Error(), "shown": show(err), "work": errors.Is(err, errWork)}
+	described := fields{"of": of, "code": strings.Join(matching, ","), "text": err.Error(), "shown": show(err), "work": errors.Is(err, errWork)}
+	if ours := new(redlock.Error); errors.As(err, &ours) {
+		described["option"], described["node"] = ours.Option, ours.Server
+	}
+	return described
 }
 
 // request has the values of the arguments that are set: one, or those of a list.
