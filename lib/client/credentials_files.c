@@ -213,7 +213,7 @@ static bool follows_settings(const struct redlock_client *client, const char *na
 
 	for (i = 0; i < client->core.node_count; i++) {
 		file = client->link[i].credentials_file;
-		if (file != NULL && rlk_has_line(names, file, strlen(file))) {
+		if (file != NULL && rlk_has_item(names, "\n", file)) {
 			return true;
 		}
 	}

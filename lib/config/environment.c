@@ -12,6 +12,7 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "../messages/append.h"
 #include "../messages/status.h"
 #include "../parse/option_table.h"
 
@@ -81,10 +82,8 @@ static bool is_in_force(enum rlk_option_id id, const char *value, bool in_ms,
 
 static void append(char *text, const char *separator, const char *more)
 {
-	size_t length = strlen(text);
-
-	snprintf(text + length, RLK_ENVIRONMENT_WARNING_MAX - length, "%s%s",
-		 length > 0 ? separator : "", more);
+	rlk_append(text, RLK_ENVIRONMENT_WARNING_MAX, "%s%s", text[0] != '\0' ? separator : "",
+		   more);
 }
 
 /* Add the variables for one option to the list in @text. They may be named after its setting or

@@ -1,4 +1,4 @@
-/* words.h - finds a word in an array, or a line in a text. */
+/* words.h - finds a word in an array, or an item in a text. */
 #ifndef RLK_WORDS_H
 #define RLK_WORDS_H
 
@@ -19,13 +19,13 @@ static inline int rlk_word_find(const char *const *words, const char *word,
 	return words[i] != NULL ? i : -1;
 }
 
-/* Returns true if the @len bytes at @line equal a whole line of @text. */
-static inline bool rlk_has_line(const char *text, const char *line, size_t len)
+/* Returns true if @item is in @text, a list with one of the @separators after each item. */
+static inline bool rlk_has_item(const char *text, const char *separators, const char *item)
 {
 	while (*text != '\0') {
-		size_t n = strcspn(text, "\n");
+		size_t n = strcspn(text, separators);
 
-		if (n == len && memcmp(text, line, len) == 0) {
+		if (n == strlen(item) && memcmp(text, item, n) == 0) {
 			return true;
 		}
 		text += n + (text[n] != '\0');
