@@ -545,8 +545,9 @@ static void look_at_shard(struct warnings *warnings, const struct inspection *in
 	uint32_t earlier =
 		group_voters(inspection, node->group->first_voter) & ((UINT32_C(1) << index) - 1);
 	for (size_t i = 0; i < index && node->group->master[0] != '\0'; i++) {
-		if ((earlier >> i & 1) &&
-		    strcmp(inspection->nodes[i].group->master, node->group->master) == 0) {
+		const struct redlock_group_status *other = inspection->nodes[i].group;
+		if (other != NULL && (earlier >> i & 1) &&
+		    strcmp(other->master, node->group->master) == 0) {
 			add(warnings, node->status->address,
 			    "has the same master as %s, so one failover stops all locks: move the "
 			    "slot "

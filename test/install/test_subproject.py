@@ -34,8 +34,9 @@ def test_a_parent_project_gets_only_the_library(place, kind):
     # Some versions of Meson pass the parent's standard on, and others need the second option.
     options += ["-Dc_std=c11", "-Dredlock:c_std=c11"]
     subprocess.run(["meson", "setup", "build", *options], check=True)
-    targets = sorted(target["type"] for target in introspect("targets"))
-    assert targets == ["executable", f"{kind} library"]
+    targets = sorted((target["name"], target["type"]) for target in introspect("targets"))
+    assert targets == [("consumer", "executable"), ("redlock", f"{kind} library"),
+                       ("redlock-common", "static library")]
     assert [test["name"] for test in introspect("tests")] == ["consumer"]
     reuse_objects(place / "build")
     subprocess.run(["ninja", "-C", "build", "-j2"], check=True)
