@@ -27,7 +27,8 @@ Errors
                message names it. Choose another name for the lock, or another key_format.
     Lost       The lease expired or was lost before you released or extended it. Stop working,
                because another client may have done the same work.
-    NotHeld    You called release() or extend() without holding the lock. A subclass of Lost.
+    NotHeld    You called release() or extend() without holding the lock, or a call on a shared Lock
+               object could mean several leases. A subclass of Lost.
     Cancelled  Another thread called cancel(), or the client was drained or closed.
 
     A plain Error usually means a bug in the program, such as an invalid option or a thread that
@@ -72,23 +73,19 @@ Logging
     - A thread or task that waits indefinitely on a Lock object whose holder has ended without
       releasing it.
     - leave() in a block that has renewed its lease beyond the ttl that you chose.
-    - Reading `held`, `fence` or a similar property of a Lock object that has several leases, none
-      of which belongs to the caller.
 """
 
 from __future__ import annotations
 
-import sys
 from typing import Any, Optional, Type, TypeVar
 
-from ._callers import Block, ends_its_block
+from ._callers import ends_its_block
 from ._client import BaseClient, Holder
 from ._errors import Cancelled, Error, Held, Lost, Mismatch, NoQuorum, NotHeld, OtherData
 from ._lock import BaseLock
 from ._nodes import Nodes
 from ._options import Name
 from ._threads import now, threads
-from ._uses import Use
 
 __all__ = ["Cancelled", "Client", "Error", "Held", "Holder", "Lock", "Lost", "Mismatch"]
 __all__ += ["NoQuorum", "NotHeld", "OtherData"]
@@ -147,24 +144,24 @@ class Lock(BaseLock):
         now(self._keep())
 
     def __enter__(self: _Self) -> _Self:
-        use = Use(True, Block.entered_from(sys._getframe().f_back))
+        lease = self._new_for_block()
         try:
-            now(self._take(self._wait, use))
-            return self._view_of(use)
+            now(self._take(self._wait, lease))
+            return self._copy(lease)
         except BaseException as exc:
-            self._drop(exc, use)
+            self._drop(exc, lease, None)
             raise
 
     @ends_its_block
     def __exit__(
-        self, kind: Optional[Type[BaseException]], *exception: Any, _block: Optional[Block] = None
+        self, kind: Optional[Type[BaseException]], *exception: Any, _block: Any = None
     ) -> None:
-        use = None
+        lease = None
         try:
-            use = self._to_end(_block)
-            now(self._exit(use, kind, exception[0] if exception else None))
+            lease = self._to_end(_block)
+            now(self._exit(lease, kind, exception[0] if exception else None))
         except BaseException as exc:
-            self._drop(exc, use or self._to_end(_block), self._block_end)
+            self._drop(exc, lease, _block)
             raise
 
 

@@ -3,20 +3,18 @@
 from __future__ import annotations
 
 import contextlib
-import sys
 import weakref
 from typing import Any, Callable, Iterator, List, Optional, Type, TypeVar
 
 from . import Client, Lock, _errors
 from . import _library as lib
-from ._callers import Block, ends_its_block, for_its_caller
+from ._callers import ends_its_block, for_its_caller
 from ._client import BaseClient, Holder
 from ._lock import BaseLock
 from ._mutex import Mutex
 from ._nodes import Nodes
 from ._operations import Completions, Operation
 from ._options import Name
-from ._uses import Use
 
 Self = TypeVar("Self", bound="AwaitedLock")
 Kind = TypeVar("Kind", bound="AwaitedLock")
@@ -86,7 +84,7 @@ class AwaitedLock(BaseLock):
         This is not awaited, so it raises Lost only for a loss that is already known. To end a job
         that other clients must not repeat, use a block with keep=True, which asks the servers.
         """
-        self._leave(self._to_leave())
+        self._leave(self._my_lease())
 
     @for_its_caller
     async def lost(self) -> None:
@@ -104,8 +102,6 @@ class AwaitedLock(BaseLock):
         return lib.error(_errors.EEXPIRED, b"", self.name)
 
     async def _why_not_held(self, mutex: Optional[Mutex]) -> _errors.Error:
-        if self._is_ambiguous():
-            return self._not_held(_errors.EEXPIRED)
         if mutex is not None and mutex.acquired:
             with contextlib.suppress(_errors.Error):  # The client is closed, or was forked.
                 return self._lost(await self._run(mutex, lib.UNTIL_LOST))
@@ -122,24 +118,24 @@ class AwaitedLock(BaseLock):
         return ending
 
     async def __aenter__(self: Self) -> Self:
-        use = Use(True, Block.entered_from(sys._getframe().f_back))
+        lease = self._new_for_block()
         try:
-            await self._take(self._wait, use)
-            return self._view_of(use)
+            await self._take(self._wait, lease)
+            return self._copy(lease)
         except BaseException as exc:
-            self._drop(exc, use)
+            self._drop(exc, lease, None)
             raise
 
     @ends_its_block
     async def __aexit__(
-        self, kind: Optional[Type[BaseException]], *exception: Any, _block: Optional[Block] = None
+        self, kind: Optional[Type[BaseException]], *exception: Any, _block: Any = None
     ) -> None:
-        use = None
+        lease = None
         try:
-            use = self._to_end(_block)
-            await self._exit(use, kind, exception[0] if exception else None)
+            lease = self._to_end(_block)
+            await self._exit(lease, kind, exception[0] if exception else None)
         except BaseException as exc:
-            self._drop(exc, use or self._to_end(_block), self._block_end)
+            self._drop(exc, lease, _block)
             raise
 
 

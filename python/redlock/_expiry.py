@@ -12,7 +12,7 @@ import contextlib
 import sys
 import threading
 import weakref
-from typing import TYPE_CHECKING, Dict, Optional, Union
+from typing import TYPE_CHECKING, Callable, Dict, Optional, Union
 
 from ._errors import quoted
 from ._forks import forget_after_fork, notice_fork
@@ -31,6 +31,11 @@ forget_after_fork(_watched.clear)
 forget_after_fork(_pollers.clear)
 
 
+def _warn(text: str, name: str) -> None:
+    with contextlib.suppress(Exception):  # From a log handler of the program.
+        log.warning("lock %s: " + text, quoted(name))
+
+
 class Expiry:
     """Watches one lease, without keeping its mutex alive."""
 
@@ -38,19 +43,16 @@ class Expiry:
         self.mutex, self.name = weakref.ref(mutex), name
         _watch(self)
 
-    def check(self) -> None:
+    def check(self, warn: Callable[[str, str], None]) -> None:
         mutex = self.mutex()
         if mutex is None:
             _watched.pop(self, False)
         elif not mutex.held and _watched.pop(self, False):
             if mutex.client.handle is not None and not mutex.client.forked:
-                log.warning(
-                    "lock %s: the lease expired or was lost before the work had finished",
-                    quoted(self.name),
-                )
+                warn("the lease expired or was lost before the work had finished", self.name)
 
     def stop(self) -> None:
-        self.check()
+        self.check(_warn)
         _watched.pop(self, False)
 
 
@@ -62,12 +64,12 @@ class Dropped:
         self.name = name
         _watch(self)
 
-    def check(self) -> None:
+    def check(self, warn: Callable[[str, str], None]) -> None:
         if _watched.pop(self, False):
-            log.warning(
-                "lock %s: it was garbage-collected while it was held, so its lease is no longer "
-                "renewed: keep the lock in a variable, and release it",
-                quoted(self.name),
+            warn(
+                "it was garbage-collected while it was held, so its lease is no longer renewed: "
+                "keep the lock in a variable, and release it",
+                self.name,
             )
 
 
@@ -84,18 +86,19 @@ def _is_uwsgi_master() -> bool:
     return worker_id is not None and bool(worker_id() == 0)
 
 
-def _unlist_this_thread() -> None:
-    """Logging adds this thread to threading.enumerate(), as a dummy that cannot be joined."""
-    listed = getattr(threading, "_active", {})
-    if isinstance(listed.get(threading.get_ident()), threading._DummyThread):
-        listed.pop(threading.get_ident(), None)
+def _warn_in_thread(text: str, name: str) -> None:
+    """Logging would add the poller to threading.enumerate(), as a dummy that cannot be joined."""
+    try:
+        threading.Thread(target=_warn, args=(text, name), name="redlock", daemon=False).start()
+    except RuntimeError:  # No thread can be started.
+        _warn(text, name)
 
 
 class _Poller:
     """Not a threading.Thread, because a block may wait for all threads that Python lists."""
 
     def __init__(self) -> None:
-        self.stopped, self.ended = _thread.allocate_lock(), _thread.allocate_lock()
+        self.stopped, self.ended = threading.Lock(), threading.Lock()
         self.stopped.acquire()
         self.ended.acquire()
 
@@ -113,9 +116,7 @@ class _Poller:
         try:
             while not self.stopped.acquire(timeout=INTERVAL_S):
                 for expiry in _watched.copy():
-                    with contextlib.suppress(Exception):  # From a log handler of the program.
-                        expiry.check()
-                _unlist_this_thread()
+                    expiry.check(_warn_in_thread)
                 if not _watched:
                     _pollers.clear()
                     if not (_watched and self.is_chosen()):  # A block may just have begun.

@@ -7,9 +7,11 @@ from __future__ import annotations
 
 import contextlib
 import ctypes
+import functools
 import weakref
-from typing import TYPE_CHECKING, Any, Awaitable, Callable, Dict, Iterable, List, NoReturn, Optional
-from typing import Sequence, Set, TypeVar, cast
+from types import MemberDescriptorType
+from typing import TYPE_CHECKING, Any, Awaitable, Callable, Iterable, List, NoReturn, Optional
+from typing import Set, Tuple, TypeVar, cast
 
 from . import _errors
 from . import _library as lib
@@ -18,18 +20,17 @@ from ._decorator import decorate
 from ._errors import Cancelled, Error, Held, Lost, NoQuorum, NotHeld
 from ._expiry import Expiry
 from ._forks import notice_fork
+from ._leases import Lease, Leases
 from ._mutex import Mutex, OpenClient
 from ._operations import Host, Operation, call, log, logging_warnings
 from ._options import Name, Names, check_callbacks, option_flag, option_ms, option_number
 from ._options import to_bytes, wait_ms
-from ._uses import Use, Uses
-from ._views import Viewable
 
 if TYPE_CHECKING:
-    from ._callers import Who
     from ._client import BaseClient
 
 Function = TypeVar("Function", bound=Callable[..., Any])
+Self = TypeVar("Self", bound="BaseLock")
 
 _DEFAULTS = lib.LockOptions()
 lib.lock_options_init(lib.by(_DEFAULTS), ctypes.sizeof(_DEFAULTS))
@@ -38,11 +39,11 @@ lib.lock_options_init(lib.by(_DEFAULTS), ctypes.sizeof(_DEFAULTS))
 # still has to release what was granted.
 _waiting: Set[Mutex] = set()
 
-# The latest use for each client, name and caller, to notice a caller that waits for itself.
-_holders: weakref.WeakValueDictionary[object, Use] = weakref.WeakValueDictionary()
+# The latest lease for each client, name and caller, to notice a caller that waits for itself.
+_holders: weakref.WeakValueDictionary[object, Lease] = weakref.WeakValueDictionary()
 
 _AMBIGUOUS = (
-    "this lock object has several leases, and none belongs to this thread or task: "
+    "this lock object has several leases, and the call could mean any of them: "
     "use a separate lock object for each lease"
 )
 
@@ -53,6 +54,16 @@ def add_context(error: BaseException, lost: Error) -> None:
         lost.__context__, error.__context__ = error.__context__, lost
 
 
+@functools.lru_cache(maxsize=128)
+def _how_to_copy(kind: Any) -> Tuple[Any, List[Any]]:
+    """Return the class and the slots of a lock's copy. A finalizer must not run for a copy, because
+    it might release the lease."""
+    members = [each for base in kind.__mro__ for each in vars(base).values()]
+    if hasattr(kind, "__del__"):
+        kind = type(kind)(kind.__name__, (kind,), {"__del__": lambda _: None})
+    return kind, [each for each in members if isinstance(each, MemberDescriptorType)]
+
+
 class Unpicklable:
     """An object that cannot be sent to another process, since it has connections."""
 
@@ -61,7 +72,7 @@ class Unpicklable:
         raise TypeError(f"a redlock {kind} cannot be sent to another process: create one there")
 
 
-class BaseLock(Unpicklable, Viewable):
+class BaseLock(Unpicklable):
     """A lock on one name, or on several names that are acquired all together or not at all.
 
     Create one with Client.lock(), which also describes the options. Use it in a `with` statement
@@ -70,37 +81,22 @@ class BaseLock(Unpicklable, Viewable):
     decorator, as in @client.lock("report"), it runs each call in such a block.
 
     Prefer one Lock object per use. However, threads and tasks can share one, unless it has the
-    `token` option. Each acquire() call and each `with` block gets its own lease, and a block always
-    releases that lease, even if it finishes in a different thread or task.
+    `token` option. Each acquire() call and each `with` block gets its own lease. A block always
+    releases that lease, even if it finishes in a different thread or task. `with shared as lock`
+    binds a copy of `shared` that sees only the block's lease, and any that you acquire through it.
 
-    `with shared as lock` binds an object that equals `shared` and has the same attributes, but
-    refers to that block's lease from any thread or task, even after the block. It sees another
-    lease only if you acquire one through it. A helper can extend the block's lease through it, but
-    not release it. It has the class and hash of `shared`, but `lock is shared` is false, and
-    callbacks receive `shared`.
+    A lease belongs to the thread or task that acquired it until it is released, even if it has
+    expired. `held`, release() and the other members refer to the caller's own lease. A caller that
+    has none gets the object's only lease, unless it has itself competed for this object. If a call
+    could mean several leases, it raises NotHeld.
 
-    On `shared` itself, the lease that `held`, extend(), release() and the other members refer to
-    depends on the caller:
+    Only its owner can release the lease of a block early. A call in asyncio.wait_for() or shield()
+    belongs to the task that made it. All jobs on one thread of a pool are one caller, unless each
+    has its own context, as in FastAPI and Django. So if one job acquires and another releases, use
+    a separate object for each lease.
 
-    - A caller that acquired the lock sees its own lease, even if that has expired.
-    - A caller that has competed with others for the lock never sees their lease.
-    - Any other caller, such as a child task, sees the object's only lease, but cannot release it if
-      it belongs to a `with` block. If the object has several leases (readers, permits, or an
-      expired lease that has not been released yet), this caller sees none: methods raise NotHeld or
-      Lost, and `held` is False and logs a warning.
-
-    Each job in a thread pool counts as a separate caller, except in a ThreadPoolExecutor with a
-    single worker, where the thread is the caller. A call that is wrapped in asyncio.wait_for() or
-    shield() belongs to the task that made the call. Under ASGI, Django 4.0 and later runs the
-    synchronous middleware and view of each request on a single worker. Older versions use one
-    thread for all requests, so store a separate Lock on each request there.
-
-    Also use separate objects if one caller needs several permits or read locks, or if one job
-    calls acquire() and another release() in a pool that serves several holders. If the lease
-    expires in between, the late release() cannot always be told from that of the next holder.
-
-    If a subclass overrides __enter__() or __exit__(), the rules for callers also determine which
-    lease a block releases. Its __enter__() should return the result of super().__enter__().
+    If you call __enter__() and __exit__() yourself or override them, the rule for callers also
+    determines which lease a block releases.
 
     Dropping the last reference to this object does not release the lock. It is no longer renewed,
     and remains held until its lease expires. With renew=True, it is renewed until the client is
@@ -108,7 +104,7 @@ class BaseLock(Unpicklable, Viewable):
     one may continue the work.
     """
 
-    _host: Host  # Implements waiting for threads, asyncio or Trio.
+    _host = Host()  # Implements waiting for threads, asyncio or Trio.
     _is_awaited = False
 
     def __init__(
@@ -173,18 +169,30 @@ class BaseLock(Unpicklable, Viewable):
         self._start_unused()
 
     def _start_unused(self) -> None:
-        self._allow_views()
-        self._uses, self._has_warned, self._has_left = Uses(), False, False
-        self._acts_for: Dict[Who, Sequence[Who]] = {}  # See for_its_caller().
+        self._leases = Leases()
+        self._block: Optional[Lease] = None  # Set in the copy that `with ... as` binds.
         # This mutex checks the options. A wrong guess at its scope only costs a second one.
         scope = self._block_scope if self._client._expects_block else lib.SCOPE_NONE
         self._unused: List[Mutex] = [self._new_mutex(self._client._open_client(), scope)]
 
-    def _copy(self) -> BaseLock:
-        """Another lock object with the same names and options."""
-        copy = self._detached()
-        copy._start_unused()
+    def _copy(self: Self, block: Optional[Lease] = None) -> Self:
+        """Return the `as` target of a block, or else a separate lock with the same options. This
+        does not call __init__(), whose arguments a subclass may change."""
+        kind, slots = _how_to_copy(cast(Any, type(self)))
+        copy: Self = object.__new__(kind)
+        vars(copy).update(vars(self), _block=block)
+        for slot in slots:
+            with contextlib.suppress(AttributeError):  # It is not set.
+                slot.__set__(copy, slot.__get__(self))
+        if block is None:
+            copy._start_unused()
         return copy
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, BaseLock) and self._leases is other._leases
+
+    def __hash__(self) -> int:
+        return hash(self._leases)
 
     def __call__(self, *function: Function, **keywords: Any) -> Function:
         """Decorate a function, so that each call runs in a `with` block on a copy of this lock.
@@ -240,112 +248,115 @@ class BaseLock(Unpicklable, Viewable):
     def _get_for_other_process(self) -> Mutex:
         """A mutex for the lease that another process may hold with the same token. Raises NotHeld
         if another thread or task uses this object."""
-        if self._uses.busy or any(use.mutex for use in list(self._uses.open)):
+        if self._leases.busy or any(lease.mutex for lease in list(self._leases.open)):
             raise self._not_held(_errors.EEXPIRED)
-        return self._get_unused(self._uses.resumes_block(self._callers()))
+        return self._get_unused(self._new_or_resumed().in_block)
 
-    def _recycle(self, mutex: Mutex, use: Use) -> None:
-        if not self._unused and not use.is_viewed:
+    def _recycle(self, mutex: Mutex, lease: Lease) -> None:
+        if not self._unused and not lease.is_lent:
             self._unused.append(mutex)
 
     # Finding the caller's lease.
 
-    def _callers(self) -> Sequence[Who]:
-        """Return the current thread or task, followed by the tasks on whose behalf it runs."""
-        me = weakref.ref(self._host.me())
-        return (me, *self._acts_for.get(me, ()))
+    def _caller(self) -> object:
+        me = self._host.me()
+        return self._leases.acts_for.get(me, me)
 
-    def _my_use(self) -> Optional[Use]:
-        uses, view = self._uses, self._views.get(id(self))
-        if view is not None:
-            return uses.seen_through(view, self._callers() if uses.has_marks else ())
-        only = uses.only()
-        if not uses.contended:  # Avoids the cost of identifying the caller.
-            return only
-        return uses.own(self._callers()) or only
+    def _my_lease(self) -> Optional[Lease]:
+        caller = self._caller()
+        leases = self._leases.meant_by(caller, self._block)
+        if len(leases) > 1:
+            raise NotHeld(_errors.EEXPIRED, _AMBIGUOUS, self.name)
+        if leases and (self._block or leases[0].caller() is not caller):
+            leases[0].is_lent = True
+        return leases[0] if leases else None
 
     def _mine(self) -> Optional[Mutex]:
-        use = self._my_use()
-        if use is None and not self._has_warned and self._is_ambiguous():
-            self._has_warned = True
-            log.warning("%s", self._not_held(_errors.EEXPIRED))
-        return None if use is None else use.mutex
+        lease = self._my_lease()
+        return None if lease is None else lease.mutex
 
-    def _to_release(self) -> Optional[Use]:
-        callers = self._callers()
-        own = self._uses.own(callers)
-        use = self._my_use() if id(self) in self._views else own or self._uses.only()
-        if use is None or use is own or use.callers[0] in callers:
-            return use
-        return None if use.in_block and not use.is_orphan() else use
+    def _to_release(self) -> Optional[Lease]:
+        """A helper must not release the lease of a block under the work of that block."""
+        lease, caller = self._my_lease(), self._caller()
+        if lease and lease.in_block and lease.caller() is not caller and not lease.is_orphan():
+            return lease if caller in self._leases.in_callback else None
+        return lease
 
-    def _to_end(self, block: Optional[Block]) -> Optional[Use]:
-        """Return the Use of the block being exited. Programs may also call __exit__() directly."""
-        use = None if block is None else block.use
-        if use in self._uses.open:
-            return use
-        if use is not None:  # The program has stored the exit method, and calls it again.
-            use = self._uses.own(self._callers())
-            return None if use is None or use.is_bound() else use
-        use = self._my_use()
-        if use is not None and use.is_bound() and use.callers[0]() is not self._host.me():
-            return None
-        return use
+    def _to_end(self, block: Block) -> Optional[Lease]:
+        """Return the lease of the block being exited. Programs may also call __exit__() directly,
+        or store that method and call it for several leases."""
+        lease, block.caller = block.lease if block.leases is self._leases else None, None
+        if lease is not None and lease.in_block:
+            own = self._leases.of(self._caller()) if len(self._leases.open) > 1 else ()
+            if any(each.in_block and each.block is None for each in own):
+                raise NotHeld(_errors.EEXPIRED, _AMBIGUOUS, self.name)
+            return lease
+        mine = self._my_lease()
+        if mine is None or mine.caller() is self._caller():
+            return mine
+        return None if lease or (mine.block and mine.awaits_exit()) else mine
 
-    def _is_ambiguous(self) -> bool:
-        return len(self._uses.open) > 1 and self._my_use() is None
+    def _new_or_resumed(self) -> Lease:
+        """Return the Lease for an acquire() or an adoption. Inside a block, it is the block's."""
+        caller = self._caller()
+        blocks = [each for each in self._leases.of(caller) if each.awaits_exit()]
+        if len(blocks) > 1:
+            raise NotHeld(_errors.EEXPIRED, _AMBIGUOUS, self.name)
+        return blocks[0] if blocks else Lease(caller, self._block)
+
+    def _new_for_block(self) -> Lease:
+        lease, block = Lease(self._caller(), self._block), Block.take(self._host.me())
+        lease.in_block = True
+        if block is not None:
+            block.lease, block.leases, lease.block = lease, self._leases, weakref.ref(block)
+        return lease
 
     def _is_token_in_use(self) -> bool:
         """Two leases with one token would release each other."""
-        uses = self._uses
-        return self._own_token and (bool(uses.busy) or any(use.held for use in list(uses.open)))
+        busy, leases = self._leases.busy, self._leases.open
+        return self._own_token and (bool(busy) or any(each.held for each in list(leases)))
 
-    def _begin_use(self, use: Use, callers: Sequence[Who], mutex: Mutex) -> Use:
-        use, view = self._uses.begin(use, callers, mutex), self._views.get(id(self))
-        if view is not None:
-            self._uses.has_marks = True
-            use.marks |= {view.mark}
-        return use
-
-    def _got(self, use: Use, mutex: Mutex) -> None:
-        mutex.acquired, mutex.ending, self._has_left = True, None, False
-        self._uses.got(use, mutex)
-        self._watch_block(use, mutex)
-        for key in self._keys(use.callers):
-            _holders[key] = use
+    def _got(self, lease: Lease, mutex: Mutex) -> None:
+        mutex.acquired, mutex.ending, self._leases.has_left = True, None, False
+        self._leases.got(lease, mutex)
+        for old in self._leases.of(self._caller()):
+            if old is not lease and not old.held and not old.awaits_exit():
+                self._leases.end(old)  # The new lease replaces it.
+        self._watch_block(lease, mutex)
+        for key in self._keys(lease, self._shared):
+            _holders[key] = lease
         # This comes first, because the lease may already have expired.
         if self._on_at_risk is not None:
-            Watch(self, use, mutex, lib.UNTIL_AT_RISK, self._on_at_risk).begin()
+            Watch(self, lease, mutex, lib.UNTIL_AT_RISK, self._on_at_risk).begin()
         if self._on_lost is not None:
-            Watch(self, use, mutex, lib.UNTIL_LOST, self._on_lost).begin()
+            Watch(self, lease, mutex, lib.UNTIL_LOST, self._on_lost).begin()
 
-    def _watch_block(self, use: Use, mutex: Mutex) -> None:
+    def _watch_block(self, lease: Lease, mutex: Mutex) -> None:
         mutex.unwatch()
-        if use.in_block:
+        if lease.in_block:
             mutex.expiry = Expiry(mutex, self._name)
 
-    def _keys(self, callers: Sequence[Who], as_reader: Optional[bool] = None) -> List[object]:
-        client, reads = id(self._client), self._shared if as_reader is None else as_reader
-        return [(client, name, reads, id(who)) for name in self._names for who in callers]
+    def _keys(self, lease: Lease, reads: bool) -> List[object]:
+        return [(id(self._client), name, reads, id(lease.caller)) for name in self._names]
 
-    def _is_in_own_way(self, callers: Sequence[Who]) -> bool:
+    def _is_in_own_way(self, lease: Lease) -> bool:
         """Whether the caller has a lease through another lock object that excludes this one."""
-        keys = self._keys(callers, False) + ([] if self._shared else self._keys(callers, True))
-        uses = [use for use in map(_holders.get, keys) if use and use not in self._uses.open]
-        return self._permits <= 1 and any(use.held for use in uses)
+        keys = self._keys(lease, False) + ([] if self._shared else self._keys(lease, True))
+        others = [each for each in map(_holders.get, keys) if each not in self._leases.open]
+        return self._permits <= 1 and any(each and each.held for each in others)
 
     def _warn_of_deadlock(self, mutex: Mutex) -> None:
         """Call this when the mutex has waited for a while."""
-        use = self._uses.busy.get(mutex)
-        if use is None or not use.may_warn:
+        lease = self._leases.busy.get(mutex)
+        if lease is None or not lease.may_warn:
             return
-        if self._is_in_own_way(use.callers):
-            use.may_warn = False
+        if self._is_in_own_way(lease):
+            lease.may_warn = False
             text = "this thread or task waits for itself: it holds the lock through another object"
             log.warning("%s", Error(_errors.EBUSY, text, self.name))
-        for other in list(self._uses.open):
-            lease = None if other.was_reported else other.mutex
-            if lease and lease.held and other.is_orphan() and lib.mutex_renews(lease.handle):
+        for other in list(self._leases.open):
+            theirs = None if other.was_reported else other.mutex
+            if theirs and theirs.held and other.is_orphan() and lib.mutex_renews(theirs.handle):
                 other.was_reported = True
                 text = "the thread or task that acquired it has ended, but it is still renewed"
                 log.warning("%s", Error(_errors.EBUSY, text + " until release()", self.name))
@@ -361,40 +372,35 @@ class BaseLock(Unpicklable, Viewable):
         waits = (self, mutex) if what == lib.LOCK else (None, None)
         return self._host.run(*waits, lib.mutex_start, mutex.handle, what, wait)
 
-    async def _take(self, wait: Optional[float], use: Use) -> None:
-        callers, limit = self._callers(), wait_ms(wait)
-        mine = self._uses.own(callers[:1]) if self._uses.open else None
-        if mine is not None and mine.held and mine.callers[0] is callers[0]:
-            # A Worker may wait for the lease of an earlier job, which another thread can release.
-            if mine is self._uses.of_job(callers[0]) or (limit == 0 and not use.in_block):
+    async def _take(self, wait: Optional[float], lease: Lease) -> None:
+        caller, limit, leases, waiting = self._caller(), wait_ms(wait), self._leases, _waiting
+        for own in leases.of(caller):
+            # Without a Block, __exit__() could not tell this caller's two blocks apart.
+            if own.held or (own is not lease and own.in_block and own.block is None):
                 raise self._already_held(wait)
         if self._is_token_in_use():
             message = "token: only one thread or task at a time can use this lock object"
             raise Error(_errors.EBUSY, message, self.name)
-        mutex = self._get_unused(use.in_block or self._uses.resumes_block(callers))
-        waiting, new = _waiting, use
-        before = None if mine is None else mine.mutex
+        mutex, is_resumed = self._get_unused(lease.in_block), lease in leases.open
         try:
             waiting.add(mutex)
-            use = self._begin_use(new, callers, mutex)
-            use.may_warn = limit == 2**64 - 1
+            leases.begin(lease, caller, mutex)
+            lease.may_warn = limit == 2**64 - 1
             operation = await self._run(mutex, lib.LOCK, limit)
             if operation.status == 0:
-                self._got(use, mutex)
-                return
+                if any(own.held for own in leases.of(caller)):  # It had two calls under way.
+                    raise self._already_held(None)
+                return self._got(lease, mutex)
         except BaseException:  # For example Ctrl-C, a cancelled task or a timeout.
             mutex.abandon()
-            new.in_block = False  # The block is not entered.
-            self._uses.end(use)
+            lease.in_block &= is_resumed  # A new block is not entered.
+            if lease.mutex is mutex:
+                leases.end(lease)
             raise
         finally:
-            self._uses.busy.pop(mutex, None)
+            leases.busy.pop(mutex, None)
             waiting.discard(mutex)
-        self._uses.end(use)
-        if before is not None and before.client.forked:  # release() must still refuse that lease.
-            new.in_block = False
-            self._uses.got(use, before)
-        self._recycle(mutex, use)
+        self._recycle(mutex, lease)
         raise self._refusal(operation.status, operation.text, is_final=True)
 
     def _refusal(self, status: int, text: bytes, is_final: bool) -> Error:
@@ -421,23 +427,24 @@ class BaseLock(Unpicklable, Viewable):
         blocking = option_flag("blocking", blocking, True)
         wait_ms(timeout, "timeout")  # Raises if it is not a number.
         if blocking and timeout is None:
-            await self._take(self._wait, Use())
+            await self._take(self._wait, self._new_or_resumed())
             return True
         if not blocking:
             timeout = 0
         try:
-            await self._take(None if timeout == -1 else timeout, Use())
+            await self._take(None if timeout == -1 else timeout, self._new_or_resumed())
             return True
         except Held:
             return False
 
     async def _extend(self) -> None:
-        use = self._my_use()
-        mutex = (use and use.mutex) or self._get_for_other_process()
+        lease = self._my_lease()
+        mutex = (lease and lease.mutex) or self._get_for_other_process()
         if self._own_token and not mutex.held:
             if self._is_token_in_use():
                 raise self._not_held(_errors.EEXPIRED)
-            operation = await self._adopt(use, mutex)
+            is_known = lease is not None and lease.mutex is mutex  # But it is no longer valid.
+            operation = await self._adopt(lease if is_known else None, mutex)
         else:
             try:
                 operation = await self._run(mutex, lib.EXTEND)
@@ -449,68 +456,64 @@ class BaseLock(Unpicklable, Viewable):
         if operation.status != 0:
             raise lib.lock_error(operation.status, operation.text, self.name)
 
-    async def _adopt(self, use: Optional[Use], mutex: Mutex) -> Operation:
+    async def _adopt(self, lease: Optional[Lease], mutex: Mutex) -> Operation:
         """Take over the lease of another process. The library considers the program informed once
         the result is collected, but an exception or close() can still occur before this returns."""
-        # The mutex had a lease that is no longer valid.
-        known = use is not None and use.mutex is mutex
+        adopted = lease or self._new_or_resumed()
         try:
-            self._uses.busy[mutex] = use or Use()
+            self._leases.begin(adopted, lease and lease.caller() or self._caller(), mutex)
             mutex.spare()
             operation = await self._run(mutex, lib.EXTEND)
-            self._uses.busy.pop(mutex, None)  # Otherwise the new use would count this as a rival.
             if operation.status in (0, _errors.ECANCELED) and mutex.closing:
                 operation.status = _errors.ECLOSED
             if operation.status == 0:
-                if use is None or not known:
-                    use = self._begin_use(Use(), self._callers(), mutex)
-                self._got(use, mutex)
+                self._got(adopted, mutex)
             return operation
         except BaseException:
             mutex.leave()
-            if not known and use is not None and use.mutex is mutex:
-                self._uses.end(use)
+            if lease is None and adopted.mutex is mutex:
+                self._leases.end(adopted)
             raise
         finally:
-            self._uses.busy.pop(mutex, None)
+            self._leases.busy.pop(mutex, None)
             mutex.spare(False)
-            if not known:
-                self._uses.busy.pop(mutex, None)
 
     async def _release(
-        self, use: Optional[Use], end: int = lib.UNLOCK, ends_block: bool = False
+        self, lease: Optional[Lease], end: int = lib.UNLOCK, ends_block: bool = False
     ) -> None:
-        mutex = None if use is None else use.mutex
-        if use is None or mutex is None:
-            if self._has_left:  # A new mutex would not know that, and would release by token.
+        mutex = None if lease is None else lease.mutex
+        if lease is None or mutex is None:
+            if self._leases.has_left:  # A new mutex would release it by its token.
                 raise self._not_held(_errors.EEXPIRED)
-            use, mutex = Use(), self._get_for_other_process()
+            lease, mutex = Lease(self._caller(), None), self._get_for_other_process()
         elif mutex.client.forked:
-            self._uses.end(use)
+            self._leases.end(lease)
             raise NotHeld(_errors.EFORKED, "the lock belongs to the parent process", self.name)
         elif not mutex.held and self._is_token_in_use():  # A later lease now has the token.
-            return self._leave(use)
+            return self._leave(lease)
+        was_open, through = lease.mutex is mutex, lease.through
         try:
             mutex.unwatch()
-            self._has_left = self._has_left or end == lib.KEEP
-            self._uses.busy[mutex] = use
-            self._uses.end(use)  # Now, since the next lease can begin before the release returns.
+            self._leases.has_left |= end == lib.KEEP
+            self._leases.busy[mutex] = lease
+            self._leases.end(lease)  # The next lease can begin before the release returns.
             operation = await self._run(mutex, end)
         except BaseException:
             mutex.abandon(end)
             raise
         finally:
-            self._uses.busy.pop(mutex, None)
+            self._leases.busy.pop(mutex, None)
         if operation.status == _errors.EBUSY:  # Another thread or task extends the lease.
             if ends_block:
                 mutex.abandon(end)
                 return
-            if use.callers:
-                self._uses.got(use, mutex)
-                self._watch_block(use, mutex)
+            if was_open:
+                lease.through = through
+                self._leases.got(lease, mutex)
+                self._watch_block(lease, mutex)
             raise lib.lock_error(operation.status, operation.text, self.name)
         acquired, mutex.acquired = mutex.acquired, False
-        self._recycle(mutex, use)
+        self._recycle(mutex, lease)
         if operation.status in (_errors.EEXPIRED, _errors.ELOST) and not acquired:
             raise self._not_held(operation.status)
         if operation.status != 0:
@@ -518,45 +521,43 @@ class BaseLock(Unpicklable, Viewable):
 
     async def _keep(self) -> None:
         """Leave the lock, and ask the servers whether it was held to the end."""
-        use = self._to_leave()
-        if use is None or not use.held or self._shared or self._permits:
-            return self._leave(use)  # It raises the reason.
+        lease = self._my_lease()
+        if lease is None or not lease.held or self._shared or self._permits:
+            return self._leave(lease)  # It raises the reason.
         try:
-            use.left = True
-            await self._release(use, lib.KEEP)
+            lease.left = True
+            await self._release(lease, lib.KEEP)
         except NoQuorum:
             pass  # The lease was still valid.
         except Error:
-            use.left = False
+            lease.left = False
             raise
 
     def _not_held(self, status: int) -> NotHeld:
-        if self._is_ambiguous():
-            return NotHeld(status, _AMBIGUOUS, self.name)
-        mine = self._uses.own(self._callers())
-        others = len(self._uses.open) > (mine in self._uses.open) or (mine and mine.has_rivals)
-        here = " by this thread or task" if others or self._uses.busy else ""
+        leases, caller = self._leases, self._caller()
+        others = leases.busy or len(leases.open) > len(leases.of(caller))
+        here = " by this thread or task" if others or leases.has_competed(caller) else ""
         message = f"the lock is not held{here}: it was released before, or never acquired"
         return NotHeld(status, message, self.name)
 
-    async def _exit(self, use: Optional[Use], kind: object, error: object) -> None:
+    async def _exit(self, lease: Optional[Lease], kind: object, error: object) -> None:
         try:
             # Without a lease, do not release by token: another process may have adopted the lock.
-            if use is None:
+            if lease is None:
                 raise self._not_held(_errors.EEXPIRED)
-            mutex, left = use.mutex, use.left and use.in_block
-            use.in_block = False
+            mutex, left = lease.mutex, lease.left and lease.in_block
+            lease.in_block = False
             if mutex is None:
-                self._uses.end(use)
+                self._leases.end(lease)
                 if not left:
                     raise self._not_held(_errors.EEXPIRED)
             elif self._own_token and not mutex.held and not mutex.client.forked:
                 try:
-                    self._leave(use)
+                    self._leave(lease)
                 except Cancelled:  # The client is closed, and has kept the keys for this block.
-                    await self._release(use, self._block_end, ends_block=True)
+                    await self._release(lease, self._block_end, ends_block=True)
             else:
-                await self._release(use, self._block_end, ends_block=True)
+                await self._release(lease, self._block_end, ends_block=True)
         except NoQuorum:
             pass  # The work is done. The client retries the other servers, or the lease expires.
         except Error as exc:
@@ -565,24 +566,25 @@ class BaseLock(Unpicklable, Viewable):
             if isinstance(error, BaseException) and type(exc) is Lost:
                 add_context(error, exc.with_traceback(None))
 
-    def _drop(self, exc: object, use: Optional[Use], end: int = lib.UNLOCK) -> None:
-        """Clean up after an interruption such as Ctrl-C, which may come right after a grant."""
-        if use is not None and not isinstance(exc, Error):
-            mutex, use.in_block = use.mutex, False
+    def _drop(self, exc: BaseException, lease: Optional[Lease], block: Optional[Block]) -> None:
+        """Clean up after an interruption such as Ctrl-C, which may come right after a grant, or
+        during the exit of `block`."""
+        if isinstance(exc, Error):
+            return
+        if lease is None and block is not None:
+            lease = self._to_end(block)
+        if lease is not None:
+            mutex, lease.in_block = lease.mutex, False
+            end = self._block_end if block else lib.UNLOCK
             if mutex is not None:
-                self._has_left = self._has_left or end == lib.KEEP
+                self._leases.has_left |= end == lib.KEEP
                 mutex.abandon(end)
-            self._uses.end(use)
+            self._leases.end(lease)
 
     # Methods that contact no server.
 
-    def _to_leave(self) -> Optional[Use]:
-        if self._is_ambiguous():
-            raise self._not_held(_errors.EEXPIRED)
-        return self._my_use()
-
-    def _leave(self, use: Optional[Use]) -> None:
-        mutex = None if use is None else use.mutex
+    def _leave(self, lease: Optional[Lease]) -> None:
+        mutex = None if lease is None else lease.mutex
         status = _errors.EEXPIRED
         if mutex is not None:
             mutex.client.refuse_callbacks(self._name)
@@ -590,18 +592,18 @@ class BaseLock(Unpicklable, Viewable):
             # After a block, the program may never start another operation.
             with logging_warnings(mutex, is_wanted=mutex.scope != lib.SCOPE_NONE):
                 status = lib.mutex_leave(mutex.handle)
-                self._has_left = self._has_left or status == 0
-        if use and mutex and status in (0, _errors.EEXPIRED, _errors.ELOST):
-            use.left, mutex.acquired = status == 0, False
-            self._uses.end(use)
-            self._recycle(mutex, use)
-        elif use and mutex:
-            self._watch_block(use, mutex)
+                self._leases.has_left |= status == 0
+        if lease and mutex and status in (0, _errors.EEXPIRED, _errors.ELOST):
+            lease.left, mutex.acquired = status == 0, False
+            self._leases.end(lease)
+            self._recycle(mutex, lease)
+        elif lease and mutex:
+            self._watch_block(lease, mutex)
         lib.check(status, None, self.name)
 
     def cancel(self) -> bool:
         """Cancel another thread's acquire() or extend(). Returns False if none is in progress."""
-        mutexes = [*list(self._uses.busy), *(use.mutex for use in list(self._uses.open))]
+        mutexes = [*list(self._leases.busy), *(lease.mutex for lease in list(self._leases.open))]
         return any([lib.mutex_cancel(mutex.handle) == 0 for mutex in mutexes if mutex])
 
     def locked(self) -> bool:
@@ -655,40 +657,37 @@ class Watch(Operation):
     always_has_text = True
 
     def __init__(
-        self, lock: BaseLock, use: Use, mutex: Mutex, until: int, callback: Callable[[Any], object]
+        self, lock: BaseLock, lease: Lease, mutex: Mutex, until: int, callback: Callable[..., Any]
     ) -> None:
         super().__init__()
-        self.use = use
-        self.watched, self.lease, self.until, self.callback = lock, mutex, until, callback
+        self.lease, self.its_mutex = lease, mutex
+        self.watched, self.until, self.callback = lock, until, callback
 
     def begin(self) -> None:
         completions = self.watched._host.completions()
-        completions.begin(self, lib.mutex_start, self.lease.handle, self.until, 0)
+        completions.begin(self, lib.mutex_start, self.its_mutex.handle, self.until, 0)
 
     def end(self) -> None:
         self.over = True
         # Skip the callback if the lock was released, or if the other watch reports the loss.
-        if self.lease.loss(self.status) if self.until == lib.UNTIL_LOST else self.status == 0:
+        if self.its_mutex.loss(self.status) if self.until == lib.UNTIL_LOST else self.status == 0:
             self.watched._host.start(self.notify)
 
     def notify(self) -> None:
         if self.status == 0:
             # on_at_risk receives only the lock, so the reason goes to the log. Without renewal,
             # the callback may be the program's usual way to extend the lease.
-            renews = lib.mutex_renews(self.lease.handle)
+            renews = lib.mutex_renews(self.its_mutex.handle)
             write = log.warning if renews or self.watched._options.max_hold_ms else log.info
             text = self.text.decode(errors="backslashreplace")
             write("lock %s: %s", _errors.quoted(self.watched.name), text)
-        lock, me, latest = self.watched, self.watched._host.me(), self.watched._uses.latest
-        before, lock._uses.contended = latest.pop(me, None), True
-        # Inside the callback, the lock refers to this lease, or to none if it is gone.
-        use = latest[me] = self.use if self.use.mutex is self.lease else Use()
-        use.marks = self.use.marks
-        call(self.callback, lock)
-        if latest.get(me) is use:
-            del latest[me]
-            if before is not None:
-                latest[me] = before
+        lock, me = self.watched, self.watched._host.me()
+        try:  # Inside the callback, the lock refers to this lease, or to none if it is gone.
+            is_current = self.lease.mutex is self.its_mutex
+            lock._leases.in_callback[me] = [self.lease] if is_current else []
+            call(self.callback, lock)
+        finally:
+            lock._leases.in_callback.pop(me, None)
         if self.status == 0:  # The lease can be at risk again, unless the client is closed.
             with contextlib.suppress(Cancelled):
-                Watch(lock, self.use, self.lease, self.until, self.callback).begin()
+                Watch(lock, self.lease, self.its_mutex, self.until, self.callback).begin()

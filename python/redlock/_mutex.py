@@ -34,16 +34,25 @@ from ._expiry import Dropped, Expiry
 from ._forks import forget_after_fork, notice_fork
 
 
+def _is_foreign(thread: threading.Thread) -> bool:
+    """Whether C code has started the thread, as it does that of a client. Python lists such a
+    thread as a daemon that cannot be joined, even after it has ended."""
+    try:
+        if thread.daemon and thread.is_alive():
+            thread.join(0)
+        return False
+    except (AssertionError, RuntimeError):
+        return True
+
+
 def _other_threads() -> List[threading.Thread]:
-    """Threads of the program that could still work under a lock when it exits. Python lists a
-    thread that C code has started, such as that of a client, even after it has ended."""
+    """Threads of the program that could still work under a lock when it exits."""
     ending = threading.main_thread(), threading.current_thread()
     return [
         thread
         for thread in threading.enumerate()
-        if thread not in ending and thread.name != "redlock"
-        and not isinstance(thread, threading._DummyThread)
-    ]  # fmt: skip
+        if thread not in ending and thread.name != "redlock" and not _is_foreign(thread)
+    ]
 
 
 class _LastClose:

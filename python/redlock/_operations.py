@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Any, Callable, Dict, Iterator, List, Optional
 
 from . import _errors
 from . import _library as lib
+from ._callers import this_thread
 from ._forks import forget_after_fork as forget_after_fork  # noqa: F401
 
 if TYPE_CHECKING:
@@ -170,8 +171,8 @@ class Host:
     """
 
     def me(self) -> object:
-        """Return the calling thread or task, or else the host. It supports weak references."""
-        raise NotImplementedError
+        """Return the calling task, or else the thread. It supports weak references."""
+        return this_thread()
 
     async def run(
         self,

@@ -8,7 +8,6 @@ import threading
 import time
 from typing import TYPE_CHECKING, Any, Callable, Coroutine, Dict, Iterable, List, Optional, TypeVar
 
-from ._callers import job_or_thread
 from ._operations import Completions, Host, Operation, forget_after_fork, report_all
 from ._signals import ALL_SIGNALS, current_mask, run_with_mask
 
@@ -121,7 +120,7 @@ class Threads(Host):
         forget_after_fork(self.readers.clear)
 
     def me(self) -> object:
-        return threading.current_thread() if _is_green() else job_or_thread()
+        return threading.current_thread() if _is_green() else super().me()
 
     async def run(
         self,

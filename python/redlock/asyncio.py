@@ -74,9 +74,9 @@ class Loops(Host):
 
     def me(self) -> object:
         try:
-            return asyncio.current_task() or self  # There is no task in a plain callback.
+            return asyncio.current_task() or super().me()  # A plain callback has no task.
         except RuntimeError:  # Outside of a loop.
-            return self
+            return super().me()
 
     async def run(
         self,
@@ -151,14 +151,17 @@ class Lock(AwaitedLock):
         A process that was paused may run one more step before the cancellation arrives, so check
         `held` right before any step that must not happen twice.
         """
-        mutex = self._mine()
-        if mutex is None or not mutex.held:
+        try:
+            mutex = self._mine()
+            if mutex is None or not mutex.held:
+                raise await self._why_not_held(mutex)
+        except BaseException:
             if asyncio.isfuture(work):  # It is already running.
                 work.cancel()
                 await asyncio.gather(work, return_exceptions=True)
             elif hasattr(work, "close"):
                 work.close()
-            raise await self._why_not_held(mutex)
+            raise
         limit = _Limit(self, mutex)
         with limit, limit.ending.notifying(limit.stop):
             return await work

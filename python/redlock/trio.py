@@ -49,7 +49,7 @@ class Runs(Host):
         try:
             return trio.lowlevel.current_task()
         except RuntimeError:  # Outside of trio.run().
-            return self
+            return super().me()
 
     async def run(
         self,

@@ -109,7 +109,7 @@ class Threads(unittest.TestCase):
     def test_it_passes_for_its_lock(self):
         class Plain(redlock.Lock):
             def count(self):
-                self.calls += 1
+                self.calls.append(1)
                 return super().locked()
 
         class Slots:
@@ -120,24 +120,20 @@ class Threads(unittest.TestCase):
 
         for kind in (Plain, Slotted):
             shared = kind(self.client, "subclass")
+            shared.calls = []
             with shared as lock:
-                shared.calls, lock.note = 0, "written"
-                self.assertIsInstance(lock, kind)
-                self.assertIs(lock.__class__, kind)
+                self.assertIs(type(lock), kind)
                 self.assertTrue(in_thread(lock.count))
+                self.assertFalse(hasattr(lock, "note"))
+            shared.note = "written"
             with shared as other:
                 self.assertFalse(lock.count())
-            self.assertEqual((shared.calls, shared.note), (2, "written"))
-            del lock.note
-            self.assertFalse(hasattr(shared, "note"))
+            self.assertEqual((len(shared.calls), other.note), (2, "written"))
             self.assertEqual(len({shared, lock, other}), 1)
             self.assertFalse(lock != shared or lock == kind(self.client, "subclass"))
 
-    def test_the_hooks_of_a_subclass_run_only_for_the_lock_itself(self):
+    def test_the_finalizer_of_a_subclass_runs_only_for_the_lock_itself(self):
         class Hooked(redlock.Lock):
-            def __init_subclass__(cls):
-                calls.append("subclass")
-
             def __del__(self):
                 calls.append("del")
 
@@ -166,18 +162,21 @@ class Threads(unittest.TestCase):
     def test_a_time_limit_at_the_end_of_a_block_ends_its_lease(self):
         for keep in (False, True):
             lock = self.client.lock(f"time limit {keep}", renew=True, keep=keep)
-            with time_limit_at("__exit__"), lock:
+            with time_limit_at("_to_end"), lock:
                 pass
             self.assertFalse(lock.held)
         self.assertTrue(self.client.lock("time limit False").acquire(timeout=30))
         self.assertIsNotNone(self.client.peek("time limit True"))
 
-    def test_a_time_limit_at_the_end_of_a_long_block_ends_its_lease(self):
-        """Before Python 3.11, such a block starts with other instructions."""
-        lock = self.client.lock("long block", renew=True)
-        with time_limit_at("__exit__"):
-            exec("with lock:\n" + "    id(lock)\n" * 200, {"lock": lock})
-        self.assertFalse(lock.held)
+    def test_a_time_limit_before_the_exit_method_leaves_the_lease_to_its_thread(self):
+        lock = self.client.lock("before exit", renew=True)
+        with time_limit_at("__exit__"), lock:
+            pass
+        self.assertRaisesRegex(redlock.Error, "already held", lock.__enter__)
+        lock.release()
+        gc.collect()
+        with lock:
+            self.assertTrue(lock.held)
 
     def test_a_dropped_exit_stack_keeps_its_lease(self):
         with contextlib.ExitStack() as stack:
@@ -211,7 +210,7 @@ class Tasks(unittest.IsolatedAsyncioTestCase):
                     await call
 
     async def test_a_time_limit_at_either_end_of_a_block_ends_its_lease(self):
-        for function in ("__aexit__", "_exit", "_release", "_view_of"):
+        for function in ("_to_end", "_exit", "_release", "_copy"):
             lock = self.client.lock(function, renew=True)
             with time_limit_at(function):
                 async with lock:

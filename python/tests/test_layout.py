@@ -1,5 +1,6 @@
-"""The structs and numbers of the C library, as the Python package has written them down."""
+"""What the package assumes: the structs and numbers of the C library, and no Python internals."""
 
+import ast
 import ctypes
 import os
 import re
@@ -13,6 +14,14 @@ from redlock import _errors, _library
 INCLUDE = ROOT / "include"
 HEADER = "#include <redlock/completions.h>\n"
 CC = shutil.which(os.environ.get("CC", "cc"))
+
+PACKAGE = ROOT / "python/redlock"
+INTERNALS = re.compile(
+    r"dis|opcode|traceback|(f|co|tb|cr|gi|ag)_[a-z]+|__code__|__closure__|__globals__"
+    r"|stack|currentframe|get(frameinfo|outerframes|innerframes)|set(trace|profile)|get_stack"
+)
+# CONTRIBUTING.md explains why these two modules are needed.
+ALLOWED = {("_expiry.py", "_thread"), ("_library.py", "_ssl")}
 
 
 def structs():
@@ -74,3 +83,44 @@ class Layout(unittest.TestCase):
     def test_an_option_that_a_struct_lacks_cannot_be_set(self):
         for options in _library.Options(), _library.LockOptions():
             self.assertRaises(AttributeError, setattr, options, "unknown_ms", 1)
+
+
+def defined_names(tree):
+    for node in ast.walk(tree):
+        if isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)):
+            yield node.name
+        elif isinstance(node, ast.Name) and isinstance(node.ctx, ast.Store):
+            yield node.id
+        elif isinstance(node, ast.Attribute) and isinstance(node.ctx, ast.Store):
+            if getattr(node.value, "id", None) == "self":
+                yield node.attr
+
+
+def used_names(tree):
+    """Attributes, imports from other packages, and strings in the functions that look up either."""
+    for node in ast.walk(tree):
+        if isinstance(node, ast.Attribute):
+            yield node.attr
+        elif isinstance(node, (ast.Import, ast.ImportFrom)) and not getattr(node, "level", 0):
+            for name in getattr(node, "module", ""), *(each.name for each in node.names):
+                yield from name.split(".")
+        elif isinstance(node, ast.Call):
+            function = getattr(node.func, "id", getattr(node.func, "attr", ""))
+            if function in ("getattr", "hasattr", "setattr", "import_module", "get"):
+                for each in node.args:
+                    if isinstance(each, ast.Constant) and isinstance(each.value, str):
+                        yield from each.value.split(".")
+
+
+class Internals(unittest.TestCase):
+    def test_the_package_reads_no_bytecode_frames_or_private_members(self):
+        trees = {file.name: ast.parse(file.read_bytes()) for file in PACKAGE.glob("*.py")}
+        self.assertIn("_lock.py", trees)
+        ours = {name for tree in trees.values() for name in defined_names(tree)}
+        found = {
+            (file, name)
+            for file, tree in trees.items()
+            for name in used_names(tree)
+            if INTERNALS.fullmatch(name) or (re.match(r"_(?!_\w+__$)", name) and name not in ours)
+        }
+        self.assertEqual(found, ALLOWED)

@@ -62,13 +62,13 @@ class Threads(unittest.TestCase):
             other.release()
         return free
 
-    def test_a_function_of_the_program_may_be_named_like_one_of_contextlib(self):
-        def _lookup_special(lock):
+    def test_an_exit_method_belongs_to_the_block_that_is_entered_next(self):
+        def enter(lock):
             exits.append(lock.__exit__)
             lock.__enter__()
 
         lock, exits = self.client.lock("same name", permits=2, ttl=30), []
-        thread = threading.Thread(target=_lookup_special, args=(lock,))
+        thread = threading.Thread(target=enter, args=(lock,))
         thread.start()
         thread.join()
         with lock:
@@ -271,11 +271,12 @@ class Threads(unittest.TestCase):
                 self.assertTrue(self.is_free(lock.name))
 
     def test_one_thread_of_a_pool_begins_two_blocks(self):
+        """Each job has its own context, as in FastAPI."""
         lock, pool = self.client.lock("two jobs", ttl=30, fence=True), self.pool(1)
         first, second = plain_block(lock), plain_block(lock)
-        pool.submit(next, first).result()
-        waits = pool.submit(next, second)
-        until(lambda: lock._uses.busy or waits.done())
+        pool.submit(contextvars.copy_context().run, next, first).result()
+        waits = pool.submit(contextvars.copy_context().run, next, second)
+        until(lambda: lock._leases.busy or waits.done())
         self.assertTrue(lock.held and lock.fence)
         next(first, None)
         waits.result()
@@ -306,18 +307,19 @@ class Threads(unittest.TestCase):
         self.assertEqual(list(leader.map(tick, [1, 0])), [True] * 2)
         leader.submit(lock.release).result()
 
-    def test_a_pool_of_one_thread_releases_the_permits_of_its_jobs(self):
-        lock, pool = self.client.lock("permits of jobs", ttl=60, permits=3), self.pool(1)
-        permits = [pool.submit(lambda: lock.acquire() and lock.permit).result() for _ in range(2)]
-        self.assertIs(pool.submit(lock.acquire, False).result(), False)
-        for permit in permits:
-            self.assertEqual(pool.submit(lambda: lock.permit).result(), permit)
+    def test_the_jobs_on_one_thread_are_one_caller(self):
+        for options in ({}, {"permits": 3}):
+            lock, pool = self.client.lock(f"jobs {options}", ttl=60, **options), self.pool(1)
+            pool.submit(lock.acquire).result()
+            for call in (lock.acquire, lock.__enter__):
+                self.assertIn("already held", str(pool.submit(call).exception()))
+            self.assertIs(pool.submit(lock.acquire, False).result(), False)
             pool.submit(lock.release).result()
-        self.assertFalse(lock.held)
+            self.assertIsNone(self.client.peek(lock.name))
 
     def test_a_copied_context_is_another_caller(self):
         def release():
-            until(lambda: lock._uses.busy)
+            until(lambda: lock._leases.busy)
             lock.release()
 
         def work():
@@ -328,30 +330,112 @@ class Threads(unittest.TestCase):
         lock = self.client.lock("contexts", ttl=30)
         self.assertIs(run(work), True)
 
-    def test_jobs_of_a_pool_acquire_and_release_for_others(self):
-        def work(_):
-            for _ in range(10):
-                pool.submit(lock.acquire).result()
-                pool.submit(lock.release).result()
-
-        lock, pool = self.client.lock("jobs", wait=30, renew=True), self.pool(5)
-        list(self.pool(4).map(work, range(4)))
+    def test_threads_pass_a_lease_on_until_they_compete(self):
+        lock, one, other = self.client.lock("jobs", renew=True), self.pool(1), self.pool(1)
+        for acquirer, releaser in (one, other), (other, one), (one, other):
+            acquirer.submit(lock.acquire).result()
+            releaser.submit(lock.release).result()
+        one.submit(lock.acquire).result()
+        self.assertIs(other.submit(lock.acquire, False).result(), False)
+        self.assertIsInstance(other.submit(lock.release).exception(), redlock.NotHeld)
+        self.assertFalse(other.submit(lock.locked).result())
+        lock.release()  # This thread has not competed.
         self.assertTrue(self.is_free("jobs"))
+
+    def lose(self, lock):
+        """Sooner than by its TTL."""
+        self.client.lock(lock.name, token=lock.token).release()
+        self.assertRaises(redlock.Lost, lock.extend)
+
+    def expect_ambiguous(self, lock, call=run):
+        for name in ("held", "validity", "fence", "token", "permit"):
+            self.assertIn("several leases", str(call(getattr, lock, name)), name)
+        for method in (lock.locked, lock.release, lock.extend, lock.leave):
+            self.assertIsInstance(call(method), redlock.NotHeld)
+        self.assertIn("several leases", str(call(lambda: lock.__exit__(KeyError, None, None))))
 
     def test_several_leases_are_ambiguous_for_others(self):
         lock = self.client.lock("readers", shared=True, ttl=30)
         other = plain_block(lock)
         with lock:
-            self.assertTrue(run(lambda: lock.held))
+            self.assertIs(run(lambda: lock.held), True)
             run(next, other)
-            with self.assertLogs("redlock") as logs:
-                self.assertFalse(run(lambda: lock.held or lock.held))
-            self.assertEqual(len(logs.output), 1)
-            for method in (lock.release, lock.extend, lock.leave):
-                self.assertIn("several leases", str(run(method)))
+            self.expect_ambiguous(lock)
             next(other, None)
             self.assertTrue(lock.held)
         self.assertTrue(self.is_free("readers"))
+
+    def test_a_lost_lease_is_ambiguous_for_others_even_if_its_thread_has_ended(self):
+        lock = self.client.lock("lost orphans", ttl=60)
+        for _ in range(12):
+            run(lambda: lock.acquire() and self.lose(lock))
+            lock.acquire()
+            self.expect_ambiguous(lock)
+            lock.release()
+
+    def test_two_blocks_of_one_thread_are_ambiguous_except_for_their_exits(self):
+        lock, pool = self.client.lock("one thread", ttl=60), self.pool(1)
+        late, following = plain_block(lock), plain_block(lock)
+        pool.submit(next, late).result()
+        self.lose(lock)
+        pool.submit(next, following).result()
+        self.expect_ambiguous(lock, lambda *call: pool.submit(*call).exception())
+        self.assertIn("several leases", str(pool.submit(lock.acquire).exception()))
+        self.assertIsInstance(pool.submit(next, late).exception(), redlock.Lost)
+        self.assertFalse(self.is_free("one thread"))
+        next(following, None)
+        self.assertTrue(self.is_free("one thread"))
+
+    def test_a_permit_stays_with_its_block_when_another_block_exits_on_its_thread(self):
+        for block in (plain_block, stacked_block, wrapped_block):
+            shared = self.client.lock(f"permits {block.__name__}", ttl=60, permits=2)
+            other = block(shared)
+            run(next, other)
+            with shared as lock:
+                next(other, None)
+                lock.extend()
+            self.assertIsNone(self.client.peek(shared.name))
+
+    def test_a_thread_cannot_enter_directly_until_it_has_exited(self):
+        lock = self.client.lock("direct", ttl=60)
+        with self.assertRaises(redlock.Lost), contextlib.ExitStack() as stack:
+            lock.__enter__()
+            stack.push(lock)
+            self.lose(lock)
+            self.assertRaisesRegex(redlock.Error, "already held", lock.__enter__)
+        self.assertTrue(self.is_free("direct"))
+
+    def test_a_stored_exit_method_is_ambiguous_for_a_thread_with_its_own_block(self):
+        lock, pool = self.client.lock("stored for two", ttl=60, permits=2), self.pool(1)
+        begin, end = lock.__enter__, lock.__exit__
+        mine, theirs = begin(), pool.submit(begin).result()
+        self.assertIn("several leases", str(pool.submit(end, None, None, None).exception()))
+        end(None, None, None)
+        self.assertRaises(redlock.NotHeld, end, None, None, None)
+        self.assertIsInstance(run(end, None, None, None), redlock.NotHeld)
+        self.assertEqual((mine.held, theirs.held), (False, True))
+
+    def test_an_exit_method_does_not_end_the_block_of_another_lock(self):
+        with contextlib.ExitStack() as stack:
+            first, second = self.client.lock("pushed"), self.client.lock("not pushed")
+            first.__enter__()
+            stack.push(first)
+            second.__enter__()
+        self.assertEqual((first.held, second.held), (False, True))
+
+    def test_a_callback_sees_only_the_lease_that_it_is_about(self):
+        def on_lost(_):
+            until(lambda: is_taken)
+            seen.append((lock.held, lock.fence))
+
+        lock = self.client.lock("callback", ttl=60, fence=True, on_lost=on_lost)
+        is_taken, seen = [], []
+        lock.acquire()
+        self.lose(lock)
+        self.assertRaises(redlock.Lost, lock.release)
+        is_taken.append(run(lock.acquire))
+        until(lambda: seen)
+        self.assertEqual(seen, [(False, 0)])
 
     def test_a_block_that_acquires_again_ends_the_new_lease(self):
         with self.client.lock("again", ttl=30) as lock:
@@ -426,9 +510,12 @@ class Tasks(unittest.IsolatedAsyncioTestCase):
         self.assertIs(await self.client.lock("handed task").acquire(blocking=False), True)
 
     async def test_a_late_release_does_not_release_the_next_holder(self):
+        async def following():
+            return await lock.acquire(timeout=20)
+
         lock = self.client.lock("late task", ttl=1)
         await lock.acquire()
-        self.assertIs(await asyncio.create_task(lock.acquire(timeout=20)), True)
+        self.assertIs(await asyncio.create_task(following()), True)
         with self.assertRaises(redlock.Lost):
             await lock.release()
         self.assertIs(await self.client.lock("late task").acquire(blocking=False), False)
@@ -444,6 +531,41 @@ class Tasks(unittest.IsolatedAsyncioTestCase):
         for options in ({}, {"shared": True}, {"permits": 2}):
             lock = self.client.lock(f"wait_for {options}", ttl=30, **options)
             await asyncio.gather(*(work(lock) for _ in range(5)))
+
+    async def test_a_task_gets_one_permit_even_if_it_asks_twice_at_once(self):
+        lock = self.client.lock("gathered", ttl=30, permits=2)
+        results = await asyncio.gather(lock.acquire(), lock.acquire(), return_exceptions=True)
+        results.remove(True)
+        self.assertIn("separate lock object", str(results[0]))
+        await lock.release()
+        self.assertTrue(await self.client.drain(timeout=20))
+
+    async def test_while_held_stops_its_work_if_the_lease_is_ambiguous(self):
+        async def reader():
+            await lock.acquire()
+
+        lock = self.client.lock("task readers", ttl=30, shared=True)
+        await asyncio.gather(reader(), reader())
+        work = asyncio.create_task(asyncio.sleep(30))
+        for call in (lock.while_held(work), lock.lost()):
+            with self.assertRaisesRegex(redlock.NotHeld, "several leases"):
+                await call
+        self.assertTrue(work.cancelled())
+
+    async def test_a_subclass_that_waits_before_it_enters_ends_its_own_lease(self):
+        class Slow(redlock.asyncio.Lock):
+            async def __aenter__(self):
+                await asyncio.sleep(0)
+                return await super().__aenter__()
+
+        async def work(seconds):
+            async with shared as lock:
+                await asyncio.sleep(seconds)
+                await lock.extend()
+
+        shared = Slow(self.client, "slow", ttl=30, permits=2)
+        await asyncio.gather(work(0.2), work(0.1))
+        self.assertIsNone(await self.client.peek("slow"))
 
     async def test_a_late_release_under_shield_does_not_release_the_next_holder(self):
         lock = self.client.lock("late shield", ttl=2)

@@ -2,6 +2,7 @@
 
 import asyncio
 import json
+import threading
 
 import pytest
 
@@ -50,3 +51,24 @@ class Dependency(FrameworkTest):
         self.assertTrue(all(fences))
         self.assertEqual(len(set(fences)), 80)
         self.check_free("invoices")
+
+    def test_requests_share_the_permits_of_a_lock_object(self):
+        shared = self.nodes.lock("encoders", wait=60, permits=3)
+        together = threading.Barrier(3)
+
+        def permit():
+            with shared as lock:
+                yield lock
+
+        application = fastapi.FastAPI()
+
+        @application.get("/")
+        def encode(lock=fastapi.Depends(permit)):
+            together.wait(30)
+            return lock.permit
+
+        async def main():
+            return await asyncio.gather(*(get(application, "/") for _ in range(12)))
+
+        self.assertEqual(sorted(asyncio.run(main())), sorted([0, 1, 2] * 4))
+        self.assertIsNone(self.nodes.peek("encoders"))
