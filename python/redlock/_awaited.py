@@ -17,6 +17,7 @@ from ._operations import Completions, Operation
 from ._options import Name
 
 Self = TypeVar("Self", bound="AwaitedLock")
+SameClient = TypeVar("SameClient", bound="AwaitedClient[Any]")
 Kind = TypeVar("Kind", bound="AwaitedLock")
 Method = TypeVar("Method", bound=Callable[..., Any])
 
@@ -63,19 +64,16 @@ class AwaitedLock(BaseLock):
     async def acquire(
         self, blocking: Optional[bool] = True, timeout: Optional[float] = None
     ) -> bool:
-        """As redlock.Lock.acquire()."""
         return await self._acquire(blocking, timeout)
 
     @for_its_caller
     @described_as(Lock.extend)
     async def extend(self) -> None:
-        """As redlock.Lock.extend()."""
         await self._extend()
 
     @for_its_caller
     @described_as(Lock.release)
     async def release(self) -> None:
-        """As redlock.Lock.release()."""
         await self._release(self._to_release())
 
     def leave(self) -> None:
@@ -144,15 +142,18 @@ class AwaitedClient(BaseClient[Kind]):
 
     @described_as(Client.peek)
     async def peek(self, resource: Name) -> Optional[Holder]:
-        """As redlock.Client.peek()."""
         return await self._peek(resource)
 
     @described_as(Client.set_nodes)
     async def set_nodes(self, nodes: Nodes = None, timeout: Optional[float] = None) -> None:
-        """As redlock.Client.set_nodes()."""
         await self._set_nodes(nodes, timeout)
 
     @described_as(Client.drain)
     async def drain(self, timeout: Optional[float] = None) -> bool:
-        """As redlock.Client.drain()."""
         return await self._drain(timeout)
+
+    async def __aenter__(self: SameClient) -> SameClient:
+        return self
+
+    async def __aexit__(self: Any, *exception: Any) -> None:
+        await self.close()

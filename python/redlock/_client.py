@@ -325,7 +325,7 @@ class BaseClient(Unpicklable, Generic[Kind]):
         def begin(*completions: Any) -> int:
             return client.call(lambda c_client: function(c_client, *arguments, *completions))
 
-        return await self._lock_type._host.run(None, None, begin)
+        return await self._lock_type._host.run(Operation(), begin)
 
     async def _drain(self, timeout: Optional[float]) -> bool:
         limit = wait_ms(timeout, "timeout")

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import functools
 import inspect
-from typing import Any, Callable
+from typing import Any
 
 from . import _errors
 from ._hints import WrongCall
+from ._options import is_of
 
 _ASYNC = "an async function needs a client of redlock.asyncio or redlock.trio"
 _PLAIN = "a function that is not async needs a redlock.Client"
@@ -57,15 +58,9 @@ def _refusal(lock: Any, reason: str) -> WrongCall:
     return WrongCall(_errors.EINVAL, f"cannot be used as a decorator here: {reason}", lock.name)
 
 
-def _is(kind: Callable[[Any], bool], function: Any) -> bool:
-    while type(function) is functools.partial:
-        function = function.func
-    return kind(function) or kind(type(function).__call__)
-
-
 def _is_async(function: Any) -> bool:
-    return _is(inspect.iscoroutinefunction, function)
+    return is_of(function, inspect.iscoroutinefunction)
 
 
 def _is_generator(function: Any) -> bool:
-    return _is(inspect.isgeneratorfunction, function) or _is(inspect.isasyncgenfunction, function)
+    return is_of(function, inspect.isgeneratorfunction, inspect.isasyncgenfunction)

@@ -32,6 +32,7 @@ if TYPE_CHECKING:
 Function = TypeVar("Function", bound=Callable[..., Any])
 Self = TypeVar("Self", bound="BaseLock")
 
+_ONE_NAME = str, bytes, bytearray, memoryview
 _DEFAULTS = lib.LockOptions()
 lib.lock_options_init(lib.by(_DEFAULTS), ctypes.sizeof(_DEFAULTS))
 
@@ -129,9 +130,7 @@ class BaseLock(Unpicklable):
         on_waiting: Optional[Callable[[Any, Error], object]] = None,
     ) -> None:
         names: Any = resource
-        if isinstance(resource, (str, bytes, bytearray, memoryview)):
-            names = [resource]
-        elif not isinstance(resource, Iterable):
+        if isinstance(names, _ONE_NAME) or not isinstance(names, Iterable):
             names = [resource]
         self._client, self._names = client, [to_bytes("resource", name) for name in names]
         self._name = b", ".join(self._names).decode(errors="backslashreplace")
@@ -369,8 +368,8 @@ class BaseLock(Unpicklable):
         if what not in (lib.LOCK, lib.UNLOCK, lib.KEEP):
             notice_fork()  # The wait must not use the completions of a parent process.
         mutex.client.refuse_callbacks(self._name)
-        waits = (self, mutex) if what == lib.LOCK else (None, None)
-        return self._host.run(*waits, lib.mutex_start, mutex.handle, what, wait)
+        operation = Operation(self, mutex) if what == lib.LOCK else Operation()
+        return self._host.run(operation, lib.mutex_start, mutex.handle, what, wait)
 
     async def _take(self, wait: Optional[float], lease: Lease) -> None:
         caller, limit, leases, waiting = self._caller(), wait_ms(wait), self._leases, _waiting

@@ -17,7 +17,6 @@ from typing import TYPE_CHECKING, Any, Callable, Dict, Iterator, List, Optional
 from . import _errors
 from . import _library as lib
 from ._callers import this_thread
-from ._forks import forget_after_fork as forget_after_fork  # noqa: F401
 
 if TYPE_CHECKING:
     from ._lock import BaseLock
@@ -33,9 +32,10 @@ _numbers = itertools.count(1)
 
 
 class Operation:
-    """A pending or finished operation. Subclasses wake the waiting thread or task in end()."""
+    """A pending or finished operation."""
 
     always_has_text = False  # If False, `text` is set only on failure.
+    ended: Any = None  # The event to set, unless the waiting thread collects the result itself.
 
     def __init__(self, lock: Optional[BaseLock] = None, mutex: Optional[Mutex] = None) -> None:
         self.lock, self.mutex = lock, mutex  # Set only for an acquire.
@@ -45,6 +45,8 @@ class Operation:
 
     def end(self) -> None:
         self.over = True
+        if self.ended is not None:
+            self.ended.set()
 
     def report(self, may_log: bool = True) -> None:
         """Report why the lock is waiting; call this once a second. The reason goes to on_waiting,
@@ -174,15 +176,15 @@ class Host:
         """Return the calling task, or else the thread. It supports weak references."""
         return this_thread()
 
-    async def run(
-        self,
-        lock: Optional[BaseLock],
-        mutex: Optional[Mutex],
-        function: Callable[..., int],
-        *arguments: Any,
-    ) -> Operation:
-        """Start an operation and wait for it. `lock` and `mutex` are set only for an acquire."""
-        raise NotImplementedError
+    async def run(self, operation: Operation, start: Callable[..., int], *args: Any) -> Operation:
+        """Start an operation, and wait until it is over."""
+        operation.ended = self.event()
+        self.completions().begin(operation, start, *args)
+        try:
+            await operation.ended.wait()
+        finally:
+            operation.over = True
+        return operation
 
     def completions(self) -> Completions:
         """Return the queue for background operations, whose end() calls into the program."""

@@ -8,7 +8,7 @@ import inspect
 import math
 import numbers
 import os
-from typing import Any, Iterable, Mapping, Optional, Sequence, Union
+from typing import Any, Callable, Iterable, Mapping, Optional, Sequence, Union
 
 from . import _errors
 from ._errors import Error, invalid
@@ -167,13 +167,13 @@ def check_callbacks(name: Optional[str] = None, **callbacks: object) -> None:
         if not callable(callback):
             words = f"{option}: expected a function, got {kind_of(callback)}"
             raise Error(_errors.EINVAL, words, name)
-        if _is_async(callback):
+        if is_of(callback, inspect.iscoroutinefunction, inspect.isasyncgenfunction):
             called = getattr(callback, "__name__", type(callback).__name__)
             raise Error(_errors.EINVAL, f"{option}: {called}: a callback cannot be async", name)
 
 
-def _is_async(callback: Any) -> bool:
-    while isinstance(callback, functools.partial):  # Python 3.7 does not look inside.
-        callback = callback.func
-    functions = callback, type(callback).__call__
-    return any(map(inspect.iscoroutinefunction, functions)) or inspect.isasyncgenfunction(callback)
+def is_of(function: Any, *kinds: Callable[[Any], bool]) -> bool:
+    """Whether a callable is of one of these kinds, such as inspect.iscoroutinefunction."""
+    while isinstance(function, functools.partial):  # Python 3.7 does not look inside.
+        function = function.func
+    return any(kind(function) or kind(type(function).__call__) for kind in kinds)

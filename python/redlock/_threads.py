@@ -6,14 +6,11 @@ import select
 import sys
 import threading
 import time
-from typing import TYPE_CHECKING, Any, Callable, Coroutine, Dict, Iterable, List, Optional, TypeVar
+from typing import Any, Callable, Coroutine, Dict, Iterable, List, TypeVar
 
-from ._operations import Completions, Host, Operation, forget_after_fork, report_all
+from ._forks import forget_after_fork
+from ._operations import Completions, Host, Operation, report_all
 from ._signals import ALL_SIGNALS, current_mask, run_with_mask
-
-if TYPE_CHECKING:
-    from ._lock import BaseLock
-    from ._mutex import Mutex
 
 Result = TypeVar("Result")
 
@@ -41,18 +38,6 @@ def _is_green() -> bool:
 def _calls_back(operation: Operation) -> bool:
     """Whether the waiting thread or greenlet must call on_waiting once a second."""
     return operation.lock is not None and operation.lock._on_waiting is not None
-
-
-class _Waiting(Operation):
-    """An operation that one thread or greenlet waits for, while another collects its result."""
-
-    def __init__(self, lock: Optional[BaseLock], mutex: Optional[Mutex]) -> None:
-        super().__init__(lock, mutex)
-        self.ended = threading.Event()
-
-    def end(self) -> None:
-        self.over = True
-        self.ended.set()
 
 
 class _Reader(Completions):
@@ -122,22 +107,15 @@ class Threads(Host):
     def me(self) -> object:
         return threading.current_thread() if _is_green() else super().me()
 
-    async def run(
-        self,
-        lock: Optional[BaseLock],
-        mutex: Optional[Mutex],
-        function: Callable[..., int],
-        *arguments: Any,
-    ) -> Operation:
+    async def run(self, operation: Operation, start: Callable[..., int], *args: Any) -> Operation:
         if _is_green() or not hasattr(select, "poll"):
-            return self.run_green(_Waiting(lock, mutex), function, *arguments)
+            return self.run_green(operation, start, *args)
         try:
             completions = self.unused.pop()
         except IndexError:
             completions = _Polled()
-        operation = Operation(lock, mutex)
         try:
-            completions.begin(operation, function, *arguments)
+            completions.begin(operation, start, *args)
             while not operation.over:
                 # The timeout also lets Python deliver asynchronous exceptions to this thread.
                 if not completions.poll.poll(1000):
@@ -148,11 +126,10 @@ class Threads(Host):
             self.unused.append(completions)
         return operation
 
-    def run_green(
-        self, operation: _Waiting, function: Callable[..., int], *arguments: Any
-    ) -> Operation:
+    def run_green(self, operation: Operation, start: Callable[..., int], *args: Any) -> Operation:
+        operation.ended = threading.Event()
         try:
-            self.completions().begin(operation, function, *arguments)
+            self.completions().begin(operation, start, *args)
             # The reader calls report() for the locks without on_waiting.
             while not operation.ended.wait(1 if _calls_back(operation) else None):
                 operation.report()

@@ -23,26 +23,14 @@ from typing import TYPE_CHECKING, Any, Awaitable, Callable, Optional, Type, Type
 from . import Client as BlockingClient
 from ._awaited import AwaitedClient, AwaitedLock, described_as
 from ._callers import for_its_caller
-from ._lock import BaseLock, add_context
-from ._operations import Completions, Host, Operation, forget_after_fork, report_all
+from ._forks import forget_after_fork
+from ._lock import add_context
+from ._operations import Completions, Host, Operation, report_all
 
 if TYPE_CHECKING:
     from ._mutex import Mutex
 
 Result = TypeVar("Result")
-
-
-class _Awaited(Operation):
-    def __init__(
-        self, lock: Optional[BaseLock], mutex: Optional[Mutex], ended: asyncio.Future[None]
-    ) -> None:
-        super().__init__(lock, mutex)
-        self.ended = ended
-
-    def end(self) -> None:
-        self.over = True
-        if not self.ended.done():
-            self.ended.set_result(None)
 
 
 class _LoopCompletions(Completions):
@@ -52,6 +40,11 @@ class _LoopCompletions(Completions):
         super().__init__()
         self.loop, self.reports = loop, False
         loop.add_reader(self.fd, self.take)
+
+    def begin(self, operation: Operation, function: Callable[..., int], *arguments: Any) -> None:
+        super().begin(operation, function, *arguments)
+        if operation.mutex is not None:
+            self.start_reports()
 
     def start_reports(self) -> None:
         if not self.reports:
@@ -77,24 +70,6 @@ class Loops(Host):
             return asyncio.current_task() or super().me()  # A plain callback has no task.
         except RuntimeError:  # Outside of a loop.
             return super().me()
-
-    async def run(
-        self,
-        lock: Optional[BaseLock],
-        mutex: Optional[Mutex],
-        function: Callable[..., int],
-        *arguments: Any,
-    ) -> Operation:
-        completions = self.completions()
-        operation = _Awaited(lock, mutex, completions.loop.create_future())
-        completions.begin(operation, function, *arguments)
-        if mutex is not None:
-            completions.start_reports()
-        try:
-            await operation.ended
-        finally:
-            operation.over = True
-        return operation
 
     def completions(self) -> _LoopCompletions:
         loop = asyncio.get_running_loop()
@@ -173,7 +148,6 @@ class Client(AwaitedClient[Lock]):
 
     @described_as(BlockingClient.close)
     async def close(self) -> None:
-        """As redlock.Client.close()."""
         # Closing waits a moment for servers that do not answer, so it runs in a thread. The loop's
         # own pool may be busy with calls that only closing will cancel.
         pool = concurrent.futures.ThreadPoolExecutor(1)
@@ -184,9 +158,3 @@ class Client(AwaitedClient[Lock]):
         else:
             pool.shutdown(wait=False)
             await asyncio.shield(asyncio.wrap_future(closing))
-
-    async def __aenter__(self) -> Client:
-        return self
-
-    async def __aexit__(self, *exception: Any) -> None:
-        await self.close()

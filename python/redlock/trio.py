@@ -15,30 +15,17 @@ and does not hold the lock. Waiting does not occupy a thread.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, Callable, Coroutine, Optional, TypeVar
+from typing import Any, Callable, Coroutine, Optional, TypeVar
 
 import trio
 
 from . import Client as BlockingClient
 from ._awaited import AwaitedClient, AwaitedLock, described_as
 from ._callers import for_its_caller
-from ._lock import BaseLock, add_context
-from ._operations import Completions, Host, Operation, report_all
-
-if TYPE_CHECKING:
-    from ._mutex import Mutex
+from ._lock import add_context
+from ._operations import Completions, Host, report_all
 
 Result = TypeVar("Result")
-
-
-class _Awaited(Operation):
-    def __init__(self, lock: Optional[BaseLock], mutex: Optional[Mutex]) -> None:
-        super().__init__(lock, mutex)
-        self.ended = trio.Event()
-
-    def end(self) -> None:
-        self.over = True
-        self.ended.set()
 
 
 class Runs(Host):
@@ -50,21 +37,6 @@ class Runs(Host):
             return trio.lowlevel.current_task()
         except RuntimeError:  # Outside of trio.run().
             return super().me()
-
-    async def run(
-        self,
-        lock: Optional[BaseLock],
-        mutex: Optional[Mutex],
-        function: Callable[..., int],
-        *arguments: Any,
-    ) -> Operation:
-        operation = _Awaited(lock, mutex)
-        self.completions().begin(operation, function, *arguments)
-        try:
-            await operation.ended.wait()
-        finally:
-            operation.over = True
-        return operation
 
     def completions(self) -> Completions:
         """Return the queue of this trio.run(), which two system tasks serve until it returns."""
@@ -132,13 +104,6 @@ class Client(AwaitedClient[Lock]):
 
     @described_as(BlockingClient.close)
     async def close(self) -> None:
-        """As redlock.Client.close()."""
         # Closing waits a moment for servers that do not answer, so it runs in a thread.
         with trio.CancelScope(shield=True):
             await trio.to_thread.run_sync(self._close)
-
-    async def __aenter__(self) -> Client:
-        return self
-
-    async def __aexit__(self, *exception: Any) -> None:
-        await self.close()
