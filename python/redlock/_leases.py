@@ -79,7 +79,7 @@ class Leases:
         self._askers.add(caller)
         self.in_callback.pop(caller, None)
         if not self.is_contended:
-            for other in *list(self.busy.values()), *list(self.open):
+            for other in list(self.busy.values()) + list(self.open):
                 if other.caller() is not caller:
                     self.is_contended = True
         if len(self.open) > self._limit:

@@ -188,7 +188,9 @@ class BaseLock(Unpicklable):
         return copy
 
     def __eq__(self, other: object) -> bool:
-        return isinstance(other, BaseLock) and self._leases is other._leases
+        if not isinstance(other, BaseLock):
+            return NotImplemented
+        return self._leases is other._leases
 
     def __hash__(self) -> int:
         return hash(self._leases)
@@ -284,7 +286,8 @@ class BaseLock(Unpicklable):
     def _to_end(self, block: Block) -> Optional[Lease]:
         """Return the lease of the block being exited. Programs may also call __exit__() directly,
         or store that method and call it for several leases."""
-        lease, block.caller = block.lease if block.leases is self._leases else None, None
+        block.caller = None
+        lease = block.lease if block.leases is self._leases else None
         if lease is not None and lease.in_block:
             own = self._leases.of(self._caller()) if len(self._leases.open) > 1 else ()
             if any(each.in_block and each.block is None for each in own):
@@ -293,6 +296,7 @@ class BaseLock(Unpicklable):
         mine = self._my_lease()
         if mine is None or mine.caller() is self._caller():
             return mine
+        # Another caller's lease is not for a used exit method, or if it has an exit of its own.
         return None if lease or (mine.block and mine.awaits_exit()) else mine
 
     def _new_or_resumed(self) -> Lease:
@@ -317,10 +321,10 @@ class BaseLock(Unpicklable):
 
     def _got(self, lease: Lease, mutex: Mutex) -> None:
         mutex.acquired, mutex.ending, self._leases.has_left = True, None, False
-        self._leases.got(lease, mutex)
         for old in self._leases.of(self._caller()):
             if old is not lease and not old.held and not old.awaits_exit():
-                self._leases.end(old)  # The new lease replaces it.
+                self._leases.end(old)  # This comes first, so that a helper never finds both.
+        self._leases.got(lease, mutex)
         self._watch_block(lease, mutex)
         for key in self._keys(lease, self._shared):
             _holders[key] = lease
