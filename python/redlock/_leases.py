@@ -68,7 +68,7 @@ class Leases:
         return [] if self.has_competed(caller) else leases
 
     def of(self, caller: object) -> List[Lease]:
-        return [each for each in list(self.open) if each.caller() is caller]
+        return [each for each in list(self.open) if each.caller() is caller] if self.open else []
 
     def has_competed(self, caller: object) -> bool:
         return self.is_contended and caller in self._askers

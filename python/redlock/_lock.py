@@ -308,7 +308,8 @@ class BaseLock(Unpicklable):
         return blocks[0] if blocks else Lease(caller, self._block)
 
     def _new_for_block(self) -> Lease:
-        lease, block = Lease(self._caller(), self._block), Block.take(self._host.me())
+        me = self._host.me()
+        lease, block = Lease(self._leases.acts_for.get(me, me), self._block), Block.take(me)
         lease.in_block = True
         if block is not None:
             block.lease, block.leases, lease.block = lease, self._leases, weakref.ref(block)
@@ -319,11 +320,13 @@ class BaseLock(Unpicklable):
         busy, leases = self._leases.busy, self._leases.open
         return self._own_token and (bool(busy) or any(each.held for each in list(leases)))
 
-    def _got(self, lease: Lease, mutex: Mutex) -> None:
-        mutex.acquired, mutex.ending, self._leases.has_left = True, None, False
-        for old in self._leases.of(self._caller()):
-            if old is not lease and not old.held and not old.awaits_exit():
+    def _got(self, lease: Lease, caller: object, mutex: Mutex) -> None:
+        for old in self._leases.of(caller):
+            if old.held and old.mutex is not mutex:  # The caller had two calls under way.
+                raise self._already_held(None)
+            if old is not lease and not old.awaits_exit():
                 self._leases.end(old)  # This comes first, so that a helper never finds both.
+        mutex.acquired, mutex.ending, self._leases.has_left = True, None, False
         self._leases.got(lease, mutex)
         self._watch_block(lease, mutex)
         for key in self._keys(lease, self._shared):
@@ -376,7 +379,7 @@ class BaseLock(Unpicklable):
         return self._host.run(operation, lib.mutex_start, mutex.handle, what, wait)
 
     async def _take(self, wait: Optional[float], lease: Lease) -> None:
-        caller, limit, leases, waiting = self._caller(), wait_ms(wait), self._leases, _waiting
+        caller, limit, leases, waiting = lease.caller(), wait_ms(wait), self._leases, _waiting
         for own in leases.of(caller):
             # Without a Block, __exit__() could not tell this caller's two blocks apart.
             if own.held or (own is not lease and own.in_block and own.block is None):
@@ -391,9 +394,7 @@ class BaseLock(Unpicklable):
             lease.may_warn = limit == 2**64 - 1
             operation = await self._run(mutex, lib.LOCK, limit)
             if operation.status == 0:
-                if any(own.held for own in leases.of(caller)):  # It had two calls under way.
-                    raise self._already_held(None)
-                return self._got(lease, mutex)
+                return self._got(lease, caller, mutex)
         except BaseException:  # For example Ctrl-C, a cancelled task or a timeout.
             mutex.abandon()
             lease.in_block &= is_resumed  # A new block is not entered.
@@ -463,14 +464,15 @@ class BaseLock(Unpicklable):
         """Take over the lease of another process. The library considers the program informed once
         the result is collected, but an exception or close() can still occur before this returns."""
         adopted = lease or self._new_or_resumed()
+        caller = adopted.caller() or self._caller()
         try:
-            self._leases.begin(adopted, lease and lease.caller() or self._caller(), mutex)
+            self._leases.begin(adopted, caller, mutex)
             mutex.spare()
             operation = await self._run(mutex, lib.EXTEND)
             if operation.status in (0, _errors.ECANCELED) and mutex.closing:
                 operation.status = _errors.ECLOSED
             if operation.status == 0:
-                self._got(adopted, mutex)
+                self._got(adopted, caller, mutex)
             return operation
         except BaseException:
             mutex.leave()
