@@ -181,16 +181,6 @@ static int refuse_part_of_list(const struct args *args)
 	return code;
 }
 
-/* Returns the index at which the new list begins, or 0 if there is only one list. */
-static size_t find_new(const struct rlk_node_list *nodes)
-{
-	size_t i = nodes->count;
-	while (i > 0 && !rlk_node_list_is_bar(nodes->urls[i - 1])) {
-		i--;
-	}
-	return i;
-}
-
 /* If each node has its own credentials file, keep only the files of the new list, which begins at
  * @first. The files are in the same order as the nodes in reports. */
 static void choose_credentials(struct args *args, size_t first)
@@ -213,8 +203,11 @@ static int drop_old_list(struct args *args)
 {
 	struct rlk_node_list *nodes = &args->nodes;
 	struct rlk_node_list old = {0}, new = {.source = nodes->source};
-	size_t first = find_new(nodes);
-	for (size_t i = 0; first > 0 && i < nodes->count; i++) {
+	size_t first = rlk_node_list_find_bar(nodes) + 1;
+	if (first > nodes->count) {
+		return 0;
+	}
+	for (size_t i = 0; i < nodes->count; i++) {
 		struct rlk_node_list *to = i < first ? &old : &new;
 		to->lines[to->count] = nodes->lines[i];
 		to->urls[to->count++] = nodes->urls[i];
@@ -227,11 +220,9 @@ static int drop_old_list(struct args *args)
 				"its other servers cannot vote until --max-ttl has passed");
 		}
 	}
-	if (first > 0) {
-		choose_credentials(args, first);
-		rlk_node_list_clear(&old);
-		*nodes = new;
-	}
+	choose_credentials(args, first);
+	rlk_node_list_clear(&old);
+	*nodes = new;
 	return 0;
 }
 

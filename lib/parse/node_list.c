@@ -162,8 +162,7 @@ bool rlk_node_list_ends_in_group(const struct rlk_node_list *list)
 	return list->count > 0 && rlk_group_scheme(list->urls[list->count - 1]) > 0;
 }
 
-/* Returns the index of the '|', or list->count if there is none. */
-static size_t find_bar(const struct rlk_node_list *list)
+size_t rlk_node_list_find_bar(const struct rlk_node_list *list)
 {
 	size_t at = 0;
 	while (at < list->count && !rlk_node_list_is_bar(list->urls[at])) {
@@ -190,7 +189,7 @@ static const char *add_bar(struct reader *reader)
 	if (list->count == 0) {
 		return fail(reader, BOTH_SIDES);
 	}
-	if (find_bar(list) < list->count) {
+	if (rlk_node_list_find_bar(list) < list->count) {
 		return fail(reader, "more than one '|': expected OLD NODES | NEW NODES");
 	}
 	if (list->array == RLK_ARRAY_CLOSED) {
@@ -260,7 +259,7 @@ static const char *check_url(struct reader *reader, const char *url)
 static const char *add_url(struct reader *reader, const char *text, size_t length)
 {
 	struct rlk_node_list *list = reader->list;
-	if (list->count - (find_bar(list) < list->count) == REDLOCK_NODES_MAX) {
+	if (list->count - (rlk_node_list_find_bar(list) < list->count) == REDLOCK_NODES_MAX) {
 		return fail(reader, "too many nodes: 32 at most");
 	}
 	char *url = strndup(text, length);
@@ -407,7 +406,7 @@ int rlk_node_list_check(const struct rlk_node_list *list, struct redlock_error *
 
 void rlk_node_list_explain(const struct rlk_node_list *list, struct redlock_error *error)
 {
-	size_t at = error->node - 1 + (error->node > find_bar(list));
+	size_t at = error->node - 1 + (error->node > rlk_node_list_find_bar(list));
 	char url[RLK_SHOWN_MAX] = "***", line[32] = "";
 
 	if (error->node == 0 || at >= list->count) {

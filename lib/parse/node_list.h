@@ -36,6 +36,8 @@ const char *rlk_node_list_add_urls(struct rlk_node_list *list, const char *line)
 const char *rlk_node_list_end(struct rlk_node_list *list);
 
 bool rlk_node_list_is_bar(const char *url);
+/* Returns the index of the '|', or list->count if there is none. */
+size_t rlk_node_list_find_bar(const struct rlk_node_list *list);
 /* Returns true if the last entry is the URL of a Sentinel group or a Cluster. */
 bool rlk_node_list_ends_in_group(const struct rlk_node_list *list);
 

@@ -89,7 +89,7 @@ static const char *parse_tcp(struct rlk_url *url, const char *text)
 	return parse_db(url, *text == '/' ? text + 1 : text);
 }
 
-static const struct {
+static const struct scheme {
 	const char *text;
 	enum rlk_url_kind kind;
 	enum rlk_url_group group;
@@ -109,6 +109,17 @@ static const struct {
 	{"valkeys+cluster://", RLK_URL_TLS, RLK_URL_CLUSTER},
 };
 
+/* Returns the scheme at the start of @text, or NULL. */
+static const struct scheme *find_scheme(const char *text)
+{
+	for (size_t i = 0; i < sizeof schemes / sizeof schemes[0]; i++) {
+		if (strncasecmp(text, schemes[i].text, strlen(schemes[i].text)) == 0) {
+			return &schemes[i];
+		}
+	}
+	return NULL;
+}
+
 /* Generated passwords often hold '/', '?' or '#', which end that part of a URL. The sign of it is
  * an '@' behind such a character. */
 static bool has_split_password(const struct rlk_url *url, const char *text)
@@ -123,23 +134,19 @@ static bool has_split_password(const struct rlk_url *url, const char *text)
 
 static const char *parse(struct rlk_url *url, const char *text)
 {
-	const size_t count = sizeof schemes / sizeof schemes[0];
+	const struct scheme *scheme = find_scheme(text);
 	const char *bad;
-	size_t i = 0;
 
 	if (text[0] == '"' || text[0] == '\'') {
 		return "scheme: there is a quote in front of it; write the URL without quotes";
 	}
-	while (i < count && strncasecmp(text, schemes[i].text, strlen(schemes[i].text)) != 0) {
-		i++;
-	}
-	if (i == count) {
+	if (scheme == NULL) {
 		return "scheme: expected redis://, rediss://, valkey://, valkeys:// or unix://, "
 		       "or else redis+sentinel:// or redis+cluster://";
 	}
-	url->kind = schemes[i].kind;
-	url->group = schemes[i].group;
-	text += strlen(schemes[i].text);
+	url->kind = scheme->kind;
+	url->group = scheme->group;
+	text += strlen(scheme->text);
 	if (url->group != RLK_URL_SERVER) {
 		return rlk_url_parse_group(url, text);
 	}
@@ -176,33 +183,24 @@ static struct rlk_url_part find_misplaced_userinfo(const char *path)
  * address, which reports and metrics show, lacks the part that may be a password. */
 static void show_path(char *address, size_t size, const char *path)
 {
-	static const char parameter[] = "password=";
 	struct rlk_url_part secret = find_misplaced_userinfo(path);
-	size_t i;
+	char *value;
 
 	snprintf(address, size, "%.*s%s%s", (int)(secret.from - path), path,
 		 secret.len > 0 ? "***" : "", secret.from + secret.len);
-	for (i = 0; address[i] != '\0'; i++) {
-		if (strncasecmp(address + i, parameter, strlen(parameter)) == 0) {
-			i += strlen(parameter);
-			snprintf(address + i, size - i, "***");
-			return;
-		}
+	value = (char *)rlk_password_parameter(address);
+	if (value != NULL) {
+		snprintf(value, size - (size_t)(value - address), "***");
 	}
 }
 
 /* Does a second URL follow, as in the value of REDLOCK_NODES? */
 static bool is_list(const char *text)
 {
-	size_t i;
-
 	text += strcspn(text, ":");
 	while ((text = strpbrk(text, ",;| \n")) != NULL) {
-		text++;
-		for (i = 0; i < sizeof schemes / sizeof schemes[0]; i++) {
-			if (strncasecmp(text, schemes[i].text, strlen(schemes[i].text)) == 0) {
-				return true;
-			}
+		if (find_scheme(++text) != NULL) {
+			return true;
 		}
 	}
 	return false;

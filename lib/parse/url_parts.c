@@ -3,41 +3,28 @@
 
 #include <ctype.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define PORT_DEFAULT 6379
 #define SENTINEL_PORT_DEFAULT 26379
 
-static int hex(char c)
-{
-	if (c >= '0' && c <= '9') {
-		return c - '0';
-	}
-	c = (char)tolower((unsigned char)c);
-	return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
-
 bool rlk_url_decode(struct rlk_url_part in, char *out, size_t size)
 {
 	size_t i, n = 0;
-	int high, low;
 	char c;
 
 	for (i = 0; i < in.len; i++) {
 		c = in.from[i];
 		if (c == '%') {
-			if (i + 2 >= in.len) {
+			if (i + 2 >= in.len || !isxdigit((unsigned char)in.from[i + 1]) ||
+			    !isxdigit((unsigned char)in.from[i + 2])) {
 				return false;
 			}
-			high = hex(in.from[i + 1]);
-			low = hex(in.from[i + 2]);
-			if (high < 0 || low < 0 || (high == 0 && low == 0)) {
-				return false;
-			}
-			c = (char)(high * 16 + low);
+			c = (char)strtoul((char[]){in.from[i + 1], in.from[i + 2], '\0'}, NULL, 16);
 			i += 2;
 		}
-		if (n + 1 >= size) {
+		if (c == '\0' || n + 1 >= size) {
 			return false;
 		}
 		out[n++] = c;
