@@ -45,9 +45,7 @@ static const char *describe_node(const struct inspection_node *node)
 
 static void print_json(const struct inspection *inspection, int code)
 {
-	struct json json;
-	json_begin(&json, stdout);
-	json_string(&json, "event", "admit");
+	struct json json = json_event(stdout, "admit");
 	json_int(&json, "exit", code);
 	json_open(&json, "nodes", '[');
 	for (size_t i = 0; i < inspection->node_count; i++) {

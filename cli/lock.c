@@ -91,9 +91,7 @@ static bool print_lease(const struct acquisition *acquisition, const char *token
 		printf("%s\n", token);
 		return out_flush();
 	}
-	struct json json;
-	json_begin(&json, stdout);
-	json_string(&json, "event", "lock");
+	struct json json = json_event(stdout, "lock");
 	json_string(&json, "name", args->operands[0]);
 	json_string(&json, "token", token);
 	json_uint(&json, "ttl_ms", args->client.ttl_ms);
@@ -112,9 +110,7 @@ static void print_failure(struct acquisition *acquisition, int code, const char 
 		explain_failure(&acquisition->explain, &acquisition->outcome, message);
 	}
 	if (args->manner.json) {
-		struct json json;
-		json_begin(&json, stdout);
-		json_string(&json, "event", "lock");
+		struct json json = json_event(stdout, "lock");
 		json_string(&json, "name", args->operands[0]);
 		outcome_json(&json, &acquisition->outcome, code, message);
 		json_end(&json);
@@ -264,9 +260,7 @@ static int report(const struct args *args, const struct outcome *outcome, const 
 	if (!args->manner.json) {
 		return code;
 	}
-	struct json json;
-	json_begin(&json, stdout);
-	json_string(&json, "event", args->verb->name);
+	struct json json = json_event(stdout, args->verb->name);
 	json_string(&json, "name", name);
 	json_uint(&json, "validity_ms", outcome->validity_ms);
 	outcome_json(&json, outcome, code, code == 0 ? done_json : message);

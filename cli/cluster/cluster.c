@@ -207,7 +207,6 @@ static int bring_up(struct servers *servers, struct args *args)
 static bool print_urls(const struct args *args)
 {
 	const char *comma = "";
-	struct json json;
 	if (!args->manner.json) {
 		fputs("REDLOCK_NODES=", stdout);
 		for (size_t i = 0; i < args->nodes.count; i++) {
@@ -217,8 +216,7 @@ static bool print_urls(const struct args *args)
 		putchar('\n');
 		return out_flush();
 	}
-	json_begin(&json, stdout);
-	json_string(&json, "event", "cluster start");
+	struct json json = json_event(stdout, "cluster start");
 	json_int(&json, "exit", CODE_OK);
 	json_open(&json, "nodes", '[');
 	for (size_t i = 0; i < args->nodes.count; i++) {
@@ -251,7 +249,6 @@ static int start(struct args *args)
 static int stop(struct args *args)
 {
 	static struct servers servers;
-	struct json json;
 	int code = servers_found(&servers, args);
 	if (code == 0 && servers.count > 0) {
 		code = servers_claim(&servers);
@@ -263,8 +260,7 @@ static int stop(struct args *args)
 	servers_unclaim(&servers);
 	out_note("cluster", "stopped %zu servers in %s", stopped, servers.dir);
 	if (args->manner.json) {
-		json_begin(&json, stdout);
-		json_string(&json, "event", "cluster stop");
+		struct json json = json_event(stdout, "cluster stop");
 		json_int(&json, "exit", CODE_OK);
 		json_uint(&json, "stopped", stopped);
 		json_end(&json);
@@ -291,9 +287,7 @@ static int look_at(const struct servers *servers, struct args *args, struct insp
 static void print_table(const struct servers *servers, const struct inspection *inspection)
 {
 	static const char *const head[] = {"NODE", "PID", "STATE", "SERVER", "DIR"};
-	static struct table table;
-	table_init(&table, 5);
-	table_add(&table, head);
+	struct table table = table_begin(head, 5);
 	for (size_t i = 0; i < servers->count; i++) {
 		const struct inspection_node *node = &inspection->nodes[i];
 		char pid[16] = "-";
@@ -307,14 +301,12 @@ static void print_table(const struct servers *servers, const struct inspection *
 				       servers->at[i].dir};
 		table_add(&table, cells);
 	}
-	table_write(&table, stdout);
+	table_print(&table);
 }
 
 static void print_json(const struct servers *servers, const struct inspection *inspection, int code)
 {
-	struct json json;
-	json_begin(&json, stdout);
-	json_string(&json, "event", "cluster status");
+	struct json json = json_event(stdout, "cluster status");
 	json_int(&json, "exit", code);
 	json_string(&json, "dir", servers->dir);
 	json_open(&json, "nodes", '[');

@@ -124,19 +124,17 @@ static void add_client(struct table *table, const struct client_shown *client, s
 void clients_print(const struct clients *clients)
 {
 	static const char *const head[] = {"", "ROLE", "ASKED AT", "CLIENT"};
-	struct table table;
 	size_t position = 0;
 	size_t all = clients->permits + clients->waiting + clients->readers;
 	if (clients->listed == 0) {
 		return;
 	}
-	table_init(&table, 4);
-	table_add(&table, head);
+	struct table table = table_begin(head, 4);
 	for (size_t i = 0; i < clients->listed; i++) {
 		position += clients->at[i].role == REDLOCK_ROLE_WAITING;
 		add_client(&table, &clients->at[i], position);
 	}
-	table_write(&table, stdout);
+	table_print(&table);
 	if (all > CLIENTS_MAX) {
 		printf("  and others; in total: %zu readers, %zu permits held, %zu waiting\n",
 		       clients->readers, clients->permits, clients->waiting);

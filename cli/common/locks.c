@@ -96,24 +96,20 @@ static void add_lock(struct table *table, const struct redlock_lock_info *lock)
 void locks_print(const struct redlock_locks *locks)
 {
 	static const char *const head[] = {"NAME", "KIND", "LEFT", "WAITING", "ASKED AT", "HOLDER"};
-	struct table table;
 	if (locks->count == 0) {
 		return;
 	}
-	table_init(&table, sizeof head / sizeof *head);
-	table_add(&table, head);
+	struct table table = table_begin(head, sizeof head / sizeof *head);
 	for (size_t i = 0; i < locks->count; i++) {
 		add_lock(&table, locks->locks[i]);
 	}
-	table_write(&table, stdout);
+	table_print(&table);
 }
 
 void locks_json(const char *event, const struct redlock_locks *locks, int status, int code,
 		const char *message)
 {
-	struct json json;
-	json_begin(&json, stdout);
-	json_string(&json, "event", event);
+	struct json json = json_event(stdout, event);
 	json_string(&json, "status", redlock_status_name(status));
 	json_int(&json, "exit", code);
 	json_string(&json, "message", message);

@@ -173,7 +173,7 @@ static void report_no_quorum(struct progress *progress, const struct redlock_rep
 	outcome_keep_nodes(&outcome, REDLOCK_ENOQUORUM, report);
 	/* With --once, a log gets this only with -v: every machine waits for restarted servers, and
 	 * cron would send mail from each. */
-	(args->run.once_ms > 0 && !has_terminal(args) ? out_detail : out_note)(
+	out_say(args->run.once_ms > 0 && !has_terminal(args) ? OUT_DETAIL : OUT_NOTE,
 		args->operands[0], "waiting: %s", outcome.words.text);
 }
 

@@ -48,6 +48,14 @@ void json_begin(struct json *json, FILE *file)
 	json_open(json, NULL, '{');
 }
 
+struct json json_event(FILE *file, const char *event)
+{
+	struct json json;
+	json_begin(&json, file);
+	json_string(&json, "event", event);
+	return json;
+}
+
 bool json_end(struct json *json)
 {
 	json_close(json, '{');

@@ -77,39 +77,15 @@ static void say(const char *name, const char *format, va_list values)
 	fprintf(stderr, "redlock: %s%s%s\n", shown, name != NULL ? ": " : "", message);
 }
 
-void out_note(const char *name, const char *format, ...)
+void out_say(enum out_level level, const char *name, const char *format, ...)
 {
-	if (manner.quiet || manner.json) {
-		return;
-	}
-	va_list values;
-	va_start(values, format);
-	say(name, format, values);
-	va_end(values);
-}
-
-void out_error(const char *name, const char *format, ...)
-{
-	if (manner.quiet) {
-		return;
-	}
-	va_list values;
-	va_start(values, format);
-	say(name, format, values);
-	va_end(values);
-}
-
-void out_alarm(const char *name, const char *format, ...)
-{
-	va_list values;
-	va_start(values, format);
-	say(name, format, values);
-	va_end(values);
-}
-
-void out_detail(const char *name, const char *format, ...)
-{
-	if (!out_verbose(1)) {
+	const bool is_printed[] = {
+		[OUT_DETAIL] = out_verbose(1),
+		[OUT_NOTE] = !manner.quiet && !manner.json,
+		[OUT_ERROR] = !manner.quiet,
+		[OUT_ALARM] = true,
+	};
+	if (!is_printed[level]) {
 		return;
 	}
 	va_list values;
@@ -169,9 +145,11 @@ bool out_flush(void)
 
 /* ---- Tables ---------------------------------------------------------------------------------- */
 
-void table_init(struct table *table, size_t columns)
+struct table table_begin(const char *const *head, size_t columns)
 {
-	*table = (struct table){.columns = columns};
+	struct table table = {.columns = columns};
+	table_add(&table, head);
+	return table;
 }
 
 void table_add(struct table *table, const char *const *texts)
@@ -219,7 +197,7 @@ static size_t column_width(const struct table *table, size_t column)
 }
 
 /* The last text of a row is not padded: no line ends with blanks. */
-static void write_row(const struct table *table, size_t row, const size_t *widths, FILE *file)
+static void write_row(const struct table *table, size_t row, const size_t *widths)
 {
 	size_t last = table->columns;
 	while (last > 1 && cell(table, row, last - 1)[0] == '\0') {
@@ -228,25 +206,22 @@ static void write_row(const struct table *table, size_t row, const size_t *width
 	for (size_t i = 0; i < last; i++) {
 		const char *text = cell(table, row, i);
 		size_t pad = i + 1 < last ? widths[i] - width(text) + 2 : 0;
-		fprintf(file, "%s%*s", text, (int)pad, "");
+		printf("%s%*s", text, (int)pad, "");
 	}
-	fputc('\n', file);
+	putchar('\n');
 }
 
-void table_write(struct table *table, FILE *file)
+void table_print(struct table *table)
 {
 	size_t widths[TABLE_COLUMNS_MAX];
 	for (size_t i = 0; i < table->columns; i++) {
 		widths[i] = column_width(table, i);
 	}
 	for (size_t row = 0; row < table->rows; row++) {
-		write_row(table, row, widths, file);
-	}
-	for (size_t row = 0; row < table->rows; row++) {
+		write_row(table, row, widths);
 		for (size_t i = 0; i < table->columns; i++) {
 			free(table->cells[row][i]);
 		}
 	}
 	free((void *)table->cells);
-	table_init(table, table->columns);
 }

@@ -29,16 +29,20 @@ const char *out_name(const char *name);
 /* Call when @node has accepted the login, which proves that its password is complete. */
 void out_logged_in(size_t node);
 
-/* Each of these prints "redlock: NAME: message"; @name may be NULL. */
+/* When a message is printed. */
+enum out_level {
+	OUT_DETAIL, /* Only with -v. */
+	OUT_NOTE,   /* Unless --quiet or --json is given. */
+	OUT_ERROR,  /* Unless --quiet is given: for what no member of the JSON object tells. */
+	OUT_ALARM   /* Always: for what an administrator has to know while a command runs. */
+};
 
-/* Printed unless --quiet or --json is given. */
-void out_note(const char *name, const char *format, ...) OUT_FORMAT(2, 3);
-/* Printed unless --quiet is given: for what no member of the JSON object tells. */
-void out_error(const char *name, const char *format, ...) OUT_FORMAT(2, 3);
-/* Always printed: for what an administrator has to know while a command runs. */
-void out_alarm(const char *name, const char *format, ...) OUT_FORMAT(2, 3);
-/* Printed only with -v. */
-void out_detail(const char *name, const char *format, ...) OUT_FORMAT(2, 3);
+/* Print "redlock: NAME: message"; @name may be NULL. */
+void out_say(enum out_level level, const char *name, const char *format, ...) OUT_FORMAT(3, 4);
+#define out_detail(...) out_say(OUT_DETAIL, __VA_ARGS__)
+#define out_note(...) out_say(OUT_NOTE, __VA_ARGS__)
+#define out_error(...) out_say(OUT_ERROR, __VA_ARGS__)
+#define out_alarm(...) out_say(OUT_ALARM, __VA_ARGS__)
 /* A usage error: always said, with a pointer to the help of @verb (or NULL).
  * Returns CODE_USAGE. */
 int out_usage(const char *verb, const char *format, ...) OUT_FORMAT(2, 3);
@@ -70,12 +74,12 @@ struct table {
 	char *(*cells)[TABLE_COLUMNS_MAX];
 };
 
-/* Start a table with this many columns. The first row is the head. */
-void table_init(struct table *table, size_t columns);
+/* Start a table whose first row is @head. */
+struct table table_begin(const char *const *head, size_t columns);
 /* One row of @table->columns texts, copied. */
 void table_add(struct table *table, const char *const *texts);
-/* Write it, then free the copies. */
-void table_write(struct table *table, FILE *file);
+/* Print it, then free the copies. */
+void table_print(struct table *table);
 
 /* ---- JSON: one object, on one line ----------------------------------------------------------- */
 
@@ -85,6 +89,8 @@ struct json {
 };
 
 void json_begin(struct json *json, FILE *file);
+/* Begin an object with its first member, "event". */
+struct json json_event(FILE *file, const char *event);
 /* Ends the line and flushes; false if the write failed. */
 bool json_end(struct json *json);
 

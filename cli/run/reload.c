@@ -101,8 +101,8 @@ static void on_changed(struct redlock_client *client, int status,
 		return;
 	}
 	/* If the delay was reported, report its end in the same way. */
-	(reload->reported ? out_alarm : out_note)(
-		name_of(reload), "goes on with %zu node%s: %s has changed", report->node_count,
+	out_say(reload->reported ? OUT_ALARM : OUT_NOTE, name_of(reload),
+		"goes on with %zu node%s: %s has changed", report->node_count,
 		report->node_count == 1 ? "" : "s", reload->path);
 	reload->pending = reload->reported = false;
 }

@@ -145,9 +145,7 @@ static void fence_and_slot_json(struct json *json, const struct run *run)
 
 static void print_held_json(const struct run *run)
 {
-	struct json json;
-	json_begin(&json, stdout);
-	json_string(&json, "event", "held");
+	struct json json = json_event(stdout, "held");
 	json_string(&json, "name", out_name(run->name));
 	fence_and_slot_json(&json, run);
 	json_end(&json);
@@ -818,9 +816,7 @@ static void describe(const struct run *run, char *text, size_t size)
 
 static void print_result_json(const struct run *run, int code, const char *message)
 {
-	struct json json;
-	json_begin(&json, stderr);
-	json_string(&json, "event", "run");
+	struct json json = json_event(stderr, "run");
 	json_string(&json, "name", out_name(run->name));
 	json_uint(&json, "ttl_ms", run->args->client.ttl_ms);
 	json_uint(&json, "held_ms", run->held_ms);
@@ -896,8 +892,8 @@ static int report(struct run *run)
 			 run->outcome.words.text);
 	} else if (is_refused(run) && run->outcome.reason != 0 &&
 		   run->explain.obstacle == OBSTACLE_OTHER) {
-		bool is_quiet = run->args->wait.quiet_if_held;
-		(is_quiet ? out_detail : out_note)(run->name, "%s", message);
+		out_say(run->args->wait.quiet_if_held ? OUT_DETAIL : OUT_NOTE, run->name, "%s",
+			message);
 	} else if (is_refused(run)) {
 		explain_failure(&run->explain, &run->outcome, message);
 	} else if (run->stopped_for_lease) {

@@ -66,14 +66,12 @@ static void print_witnesses(const struct redlock_group_status *const *voters, si
 {
 	size_t total = voters[0]->total;
 	const char *head[3 + RLK_VOTERS_MAX] = {"", "WITNESS", "MASTER", "MASTER 2", "MASTER 3"};
-	struct table table;
 	head[2 + count] = "NOTE";
-	table_init(&table, 3 + count);
-	table_add(&table, head);
+	struct table table = table_begin(head, 3 + count);
 	for (size_t row = 0; row < voters[0]->witness_count; row++) {
 		add_witness(&table, voters, count, row);
 	}
-	table_write(&table, stdout);
+	table_print(&table);
 	if (total > voters[0]->witness_count) {
 		printf("  and %zu without a known address\n", total - voters[0]->witness_count);
 	}

@@ -119,25 +119,13 @@ static void print_waiting(const struct inspection *inspection, int64_t in_line)
 	}
 }
 
-static void print_warnings(const struct inspection *inspection, const struct clock_rates *clocks)
-{
-	struct warnings warnings;
-	warnings_find(&warnings, inspection, clocks);
-	for (size_t i = 0; i < warnings.count; i++) {
-		const struct warning *warning = &warnings.at[i];
-		const char *colon = warning->address[0] != '\0' ? ": " : "";
-		printf("warning: %s%s%s\n", warning->address, colon, warning->text);
-	}
-}
-
 static void print_nodes(const struct inspection *inspection, bool named)
 {
 	static const char *const head[] = {NODE_COLUMNS, "NOTE"};
 	static const char *const named_head[] = {NODE_COLUMNS, "OWNER", "LEFT", "NOTE"};
 	bool listed = inspection->majority.list_count > 1;
-	struct table table;
-	table_init(&table, (named ? 9 : 7) + (size_t)listed);
-	table_add(&table, (named ? named_head : head) + !listed);
+	struct table table = table_begin((named ? named_head : head) + !listed,
+					 (named ? 9 : 7) + (size_t)listed);
 	for (size_t i = 0; i < inspection->node_count; i++) {
 		const struct inspection_node *node = &inspection->nodes[i];
 		const struct inspection_node *twin = inspection_twin(inspection, node);
@@ -148,7 +136,7 @@ static void print_nodes(const struct inspection *inspection, bool named)
 				 listed ? majority_list_name(&inspection->majority, i) : NULL);
 		}
 	}
-	table_write(&table, stdout);
+	table_print(&table);
 }
 
 static void print_name(const struct view *view)
@@ -187,22 +175,6 @@ static void print_votes(const struct inspection *inspection)
 }
 
 /* ---- As JSON --------------------------------------------------------------------------------- */
-
-static void warnings_json(struct json *json, const struct inspection *inspection,
-			  const struct clock_rates *clocks)
-{
-	struct warnings warnings;
-	warnings_find(&warnings, inspection, clocks);
-	json_open(json, "warnings", '[');
-	for (size_t i = 0; i < warnings.count; i++) {
-		const char *address = warnings.at[i].address;
-		json_open(json, NULL, '{');
-		json_string(json, "address", address[0] != '\0' ? address : NULL);
-		json_string(json, "message", warnings.at[i].text);
-		json_close(json, '{');
-	}
-	json_close(json, '[');
-}
 
 static void holder_json(struct json *json, const struct holder *holder, const char *name)
 {
@@ -254,9 +226,7 @@ static void print_json(const struct view *view, const struct clock_rates *clocks
 {
 	const struct inspection *inspection = &view->inspection;
 	const char *name = view->name;
-	struct json json;
-	json_begin(&json, stdout);
-	json_string(&json, "event", "status");
+	struct json json = json_event(stdout, "status");
 	json_string(&json, "status",
 		    redlock_status_name(code == CODE_OK	    ? REDLOCK_OK
 					: code == CODE_HELD ? REDLOCK_EHELD
@@ -276,7 +246,9 @@ static void print_json(const struct view *view, const struct clock_rates *clocks
 		node_json(&json, &inspection->nodes[i], name != NULL);
 	}
 	json_close(&json, '[');
-	warnings_json(&json, inspection, clocks);
+	json_open(&json, "warnings", '[');
+	warnings_print(&json, inspection, clocks);
+	json_close(&json, '[');
 	json_end(&json);
 }
 
@@ -410,7 +382,7 @@ static int print_all(const struct args *args, struct session *session, struct vi
 		print_votes(nodes);
 		fflush(stdout); /* Show this much before the clocks are compared. */
 		warnings_measure_clocks(&clocks, args, nodes);
-		print_warnings(nodes, &clocks);
+		warnings_print(NULL, nodes, &clocks);
 	}
 	return code;
 }

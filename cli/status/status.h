@@ -57,21 +57,9 @@ struct clock_rates {
 void warnings_measure_clocks(struct clock_rates *clocks, const struct args *args,
 			     const struct inspection *inspection);
 
-/* Of one node; all that can be wrong with it at once, and a few to spare. */
-#define WARNINGS_MAX ((size_t)8 * REDLOCK_NODES_MAX)
-
-struct warning {
-	const char *address; /* Of the node, in the inspection; "" if it is about all of them. */
-	char text[900];	     /* The problem, and what to do. */
-};
-
-struct warnings {
-	size_t count;
-	struct warning at[WARNINGS_MAX];
-};
-
-/* In the order of the nodes. The inspection must stay as it is meanwhile. */
-void warnings_find(struct warnings *warnings, const struct inspection *inspection,
-		   const struct clock_rates *clocks);
+/* Print the warnings in the order of the nodes: as elements of an array in @json, or as lines if
+ * that is NULL. */
+void warnings_print(struct json *json, const struct inspection *inspection,
+		    const struct clock_rates *clocks);
 
 #endif

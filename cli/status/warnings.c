@@ -16,20 +16,25 @@
 #include <string.h>
 #include <time.h>
 
-static void add(struct warnings *warnings, const char *address, const char *format, ...)
-	OUT_FORMAT(3, 4);
-
-static void add(struct warnings *warnings, const char *address, const char *format, ...)
+/* Print a problem and its remedy: into @json, or as a line if that is NULL. @address is NULL for a
+ * warning about all nodes. */
+OUT_FORMAT(3, 4)
+static void warn(struct json *json, const char *address, const char *format, ...)
 {
+	char text[900];
 	va_list list;
-	if (warnings->count == WARNINGS_MAX) {
+	va_start(list, format);
+	vsnprintf(text, sizeof text, format, list);
+	va_end(list);
+	if (json == NULL) {
+		printf("warning: %s%s%s\n", address != NULL ? address : "",
+		       address != NULL ? ": " : "", text);
 		return;
 	}
-	struct warning *warning = &warnings->at[warnings->count++];
-	warning->address = address;
-	va_start(list, format);
-	vsnprintf(warning->text, sizeof warning->text, format, list);
-	va_end(list);
+	json_open(json, NULL, '{');
+	json_string(json, "address", address);
+	json_string(json, "message", text);
+	json_close(json, '{');
 }
 
 /* ---- Measuring the rate of a node's clock ---------------------------------------------------- */
@@ -168,20 +173,19 @@ void warnings_measure_clocks(struct clock_rates *clocks, const struct args *args
 /* ---- Warnings about the lists ---------------------------------------------------------------- */
 
 /* @which: in front of "nodes", if there are two lists. */
-static void look_at_number(struct warnings *warnings, const struct redlock_list *list,
-			   const char *which)
+static void look_at_number(struct json *json, const struct redlock_list *list, const char *which)
 {
 	size_t count = list->node_count;
 	size_t spare = count - list->quorum;
 	if (count <= 2) {
-		add(warnings, "",
-		    "%s %snode%s: no client gets a lock while %s is down; use three or five nodes",
-		    count == 1 ? "one" : "two", which, count == 1 ? "" : "s",
-		    count == 1 ? "it" : "either");
+		warn(json, NULL,
+		     "%s %snode%s: no client gets a lock while %s is down; use three or five nodes",
+		     count == 1 ? "one" : "two", which, count == 1 ? "" : "s",
+		     count == 1 ? "it" : "either");
 	} else if (count % 2 == 0) {
-		add(warnings, "",
-		    "%zu %snodes tolerate only %zu failure%s, just as %zu do: use an odd number",
-		    count, which, spare, spare == 1 ? "" : "s", count - 1);
+		warn(json, NULL,
+		     "%zu %snodes tolerate only %zu failure%s, just as %zu do: use an odd number",
+		     count, which, spare, spare == 1 ? "" : "s", count - 1);
 	}
 }
 
@@ -197,28 +201,28 @@ static const struct inspection_node *find_only(const struct inspection *inspecti
 	return twin != NULL && (twin < node) == (index == 0) ? twin : node;
 }
 
-static void look_at_numbers(struct warnings *warnings, const struct inspection *inspection)
+static void look_at_numbers(struct json *json, const struct inspection *inspection)
 {
 	struct majority majority = majority_after_guard(&inspection->majority);
 	for (size_t i = 0; i < majority.list_count; i++) {
 		const char *which = majority.list_count == 1 ? "" : i == 0 ? "old " : "new ";
 		const struct inspection_node *only = find_only(inspection, i);
 		if (only == NULL || only->group == NULL) {
-			look_at_number(warnings, &majority.lists[i], which);
+			look_at_number(json, &majority.lists[i], which);
 			continue;
 		}
-		add(warnings, "",
-		    "one %svoter: every failover stops new locks for --max-ttl plus 3 s; to avoid "
-		    "that, use three or five independent masters%s",
-		    which, group_is_cluster(only->group) ? ", or voters=3 with three shards" : "");
+		warn(json, NULL,
+		     "one %svoter: every failover stops new locks for --max-ttl plus 3 s; to avoid "
+		     "that, use three or five independent masters%s",
+		     which, group_is_cluster(only->group) ? ", or voters=3 with three shards" : "");
 	}
 }
 
-static void look_at_others(struct warnings *warnings, const struct inspection *inspection)
+static void look_at_others(struct json *json, const struct inspection *inspection)
 {
 	for (const char *line = inspection->mismatch; *line != '\0';) {
 		size_t length = strcspn(line, "\n");
-		add(warnings, "", "%.*s", (int)length, line);
+		warn(json, NULL, "%.*s", (int)length, line);
 		line += length + (line[length] != '\0');
 	}
 }
@@ -256,7 +260,7 @@ static bool is_far(int64_t ms)
  * runs, it may jump past that time, and the node votes although it may have lost leases. After a
  * power failure all nodes may be behind alike, so a node that is in its guard is compared with
  * this machine, too. */
-static void look_at_clock(struct warnings *warnings, const struct inspection *inspection,
+static void look_at_clock(struct json *json, const struct inspection *inspection,
 			  const struct inspection_node *node)
 {
 	int64_t off_ms =
@@ -270,24 +274,25 @@ static void look_at_clock(struct warnings *warnings, const struct inspection *in
 	if (!is_far(off_ms)) {
 		return;
 	}
-	add(warnings, node->status->address, "its clock is %.0f s %s %s: %s",
-	    (double)(off_ms < 0 ? -off_ms : off_ms) / 1000, off_ms < 0 ? "behind" : "ahead of",
-	    whose,
-	    guarded ? "stop the server, set the clock, then start it; if the clock is set while it "
-		      "runs, the node may vote too early, and two clients may hold one lock"
-		    : "let chrony slew it, with 'maxslewrate 5000'; setting it makes leases expire "
-		      "early or late");
+	warn(json, node->status->address, "its clock is %.0f s %s %s: %s",
+	     (double)(off_ms < 0 ? -off_ms : off_ms) / 1000, off_ms < 0 ? "behind" : "ahead of",
+	     whose,
+	     guarded ? "stop the server, set the clock, then start it; if the clock is set while "
+		       "it "
+		       "runs, the node may vote too early, and two clients may hold one lock"
+		     : "let chrony slew it, with 'maxslewrate 5000'; setting it makes leases "
+		       "expire "
+		       "early or late");
 }
 
-static void look_at_rate(struct warnings *warnings, const struct inspection_node *node,
-			 double faster)
+static void look_at_rate(struct json *json, const struct inspection_node *node, double faster)
 {
 	if (faster != 0) {
-		add(warnings, node->status->address,
-		    "its clock runs %.0f %% %s than this machine's, and leases allow for 1 %%, so "
-		    "two clients may hold one lock: correct clocks more slowly, as with chrony's "
-		    "'maxslewrate 5000'",
-		    faster < 0 ? -faster : faster, faster < 0 ? "slower" : "faster");
+		warn(json, node->status->address,
+		     "its clock runs %.0f %% %s than this machine's, and leases allow for 1 %%, so "
+		     "two clients may hold one lock: correct clocks more slowly, as with chrony's "
+		     "'maxslewrate 5000'",
+		     faster < 0 ? -faster : faster, faster < 0 ? "slower" : "faster");
 	}
 }
 
@@ -327,8 +332,7 @@ static bool names_loss(enum redlock_node_error code)
 	       code == REDLOCK_NODE_ERROR_GUARD_RESTARTED || code == REDLOCK_NODE_ERROR_GUARD_TERM;
 }
 
-static void look_at_guard(struct warnings *warnings, const struct inspection *inspection,
-			  size_t index)
+static void look_at_guard(struct json *json, const struct inspection *inspection, size_t index)
 {
 	const struct inspection_node *node = &inspection->nodes[index];
 	bool in_group = node->group != NULL || inspection_twin(inspection, node) != NULL;
@@ -342,48 +346,48 @@ static void look_at_guard(struct warnings *warnings, const struct inspection *in
 		strftime(when, sizeof when, "%H:%M:%S", &parts);
 	}
 	if (names_loss(node->error_code)) {
-		add(warnings, node->status->address, "does not vote until %s (%.1f s): %s", when,
-		    (double)node->status->guard_ms / 1000, node->status->error);
+		warn(json, node->status->address, "does not vote until %s (%.1f s): %s", when,
+		     (double)node->status->guard_ms / 1000, node->status->error);
 		return;
 	}
-	add(warnings, node->status->address, "does not vote until %s (%.1f s): %s. Wait%s", when,
-	    (double)node->status->guard_ms / 1000,
-	    in_group ? "its master is newly confirmed, and may lack locks that a former master "
-		       "granted"
-		     : "it may have restarted and lost locks",
-	    may_admit(inspection, index)
-		    ? "; or, if no lock was ever acquired with this list of nodes, run "
-		      "'redlock admit' once, with the same options, but never after an outage"
-		    : " until then");
+	warn(json, node->status->address, "does not vote until %s (%.1f s): %s. Wait%s", when,
+	     (double)node->status->guard_ms / 1000,
+	     in_group ? "its master is newly confirmed, and may lack locks that a former master "
+			"granted"
+		      : "it may have restarted and lost locks",
+	     may_admit(inspection, index)
+		     ? "; or, if no lock was ever acquired with this list of nodes, run "
+		       "'redlock admit' once, with the same options, but never after an outage"
+		     : " until then");
 }
 
-static void look_at_refusal(struct warnings *warnings, const struct inspection_node *node)
+static void look_at_refusal(struct json *json, const struct inspection_node *node)
 {
 	char why[600];
 	if (node->status->state == REDLOCK_NODE_UP && node->status->guard_ms == 0 &&
 	    !node->can_vote) {
 		out_node_error(why, sizeof why, node->status->error, node->error_code);
-		add(warnings, node->status->address, "is connected, but grants no lock: %s", why);
+		warn(json, node->status->address, "is connected, but grants no lock: %s", why);
 	}
 }
 
-static void look_at_role(struct warnings *warnings, const struct inspection *inspection,
+static void look_at_role(struct json *json, const struct inspection *inspection,
 			 const struct inspection_node *node)
 {
 	if (strcmp(node->status->role, "replica") == 0) {
-		add(warnings, node->status->address,
-		    "is a replica, which never votes: list a master instead");
+		warn(json, node->status->address,
+		     "is a replica, which never votes: list a master instead");
 	} else if (node->status->role[0] != '\0' && strcmp(node->status->role, "master") != 0) {
-		add(warnings, node->status->address,
-		    "has the role '%s', and only masters vote: list a master that shares no data "
-		    "with other servers instead",
-		    node->status->role);
+		warn(json, node->status->address,
+		     "has the role '%s', and only masters vote: list a master that shares no data "
+		     "with other servers instead",
+		     node->status->role);
 	}
 	if (node->status->same_as > 0 && node->status->same_as <= inspection->node_count &&
 	    inspection_twin(inspection, node) == NULL) {
-		add(warnings, node->status->address,
-		    "is the same server as %s, and has no vote of its own: list each server once",
-		    inspection->nodes[node->status->same_as - 1].status->address);
+		warn(json, node->status->address,
+		     "is the same server as %s, and has no vote of its own: list each server once",
+		     inspection->nodes[node->status->same_as - 1].status->address);
 	}
 }
 
@@ -393,18 +397,18 @@ static bool is_sentinel(const struct inspection_node *node)
 }
 
 /* A cluster node without slots fails the login, but has reported its mode by then. */
-static void look_at_mode(struct warnings *warnings, const struct inspection_node *node)
+static void look_at_mode(struct json *json, const struct inspection_node *node)
 {
 	const char *step = rlk_next_step(node->error_code);
 	if (is_sentinel(node) && step != NULL) {
-		add(warnings, node->status->address, "%s: %s", node->status->error, step);
+		warn(json, node->status->address, "%s: %s", node->status->error, step);
 	}
 	if (strcmp(node->status->mode, "cluster") == 0 && node->group == NULL) {
-		add(warnings, node->status->address,
-		    "runs in cluster mode, where a whole cluster counts as one server: list it "
-		    "once, "
-		    "as redis+cluster://HOST:PORT, which follows failovers, or use "
-		    "masters that share nothing (cluster-enabled no)");
+		warn(json, node->status->address,
+		     "runs in cluster mode, where a whole cluster counts as one server: list it "
+		     "once, "
+		     "as redis+cluster://HOST:PORT, which follows failovers, or use "
+		     "masters that share nothing (cluster-enabled no)");
 	}
 }
 
@@ -420,73 +424,74 @@ static bool has_no_config(const struct inspection_node *node)
 	return (node->status->unseen & REDLOCK_UNSEEN_DISK) && !lacks(node, "+config");
 }
 
-static void look_at_eviction(struct warnings *warnings, const struct inspection_node *node)
+static void look_at_eviction(struct json *json, const struct inspection_node *node)
 {
 	if (rlk_policy_evicts(node->status->eviction)) {
-		add(warnings, node->status->address,
-		    "maxmemory-policy %s may delete locks, so it does not vote for a while after "
-		    "any eviction: %s",
-		    node->status->eviction,
-		    has_no_config(node) ? "choose noeviction in the settings of that service"
-					: "CONFIG SET maxmemory-policy noeviction");
+		warn(json, node->status->address,
+		     "maxmemory-policy %s may delete locks, so it does not vote for a while after "
+		     "any eviction: %s",
+		     node->status->eviction,
+		     has_no_config(node) ? "choose noeviction in the settings of that service"
+					 : "CONFIG SET maxmemory-policy noeviction");
 	}
 }
 
-static void look_at_info(struct warnings *warnings, const struct inspection_node *node)
+static void look_at_info(struct json *json, const struct inspection_node *node)
 {
 	/* Without a run_id, a group cannot vote at all. */
 	bool process = (node->status->unseen & REDLOCK_UNSEEN_PROCESS) && node->group == NULL;
 	bool eviction = node->status->unseen & REDLOCK_UNSEEN_EVICTION;
 	if ((process || eviction) && lacks(node, "+info")) {
-		add(warnings, node->status->address,
-		    "cannot see whether it %s%s%s: grant +info to its ACL user",
-		    process ? "came back from an old copy, or is listed twice" : "",
-		    process && eviction ? ", or " : "", eviction ? "may delete locks" : "");
+		warn(json, node->status->address,
+		     "cannot see whether it %s%s%s: grant +info to its ACL user",
+		     process ? "came back from an old copy, or is listed twice" : "",
+		     process && eviction ? ", or " : "", eviction ? "may delete locks" : "");
 		return;
 	}
 	if (process) {
-		add(warnings, node->status->address,
-		    "its INFO has no run_id, so clients cannot see that it is listed twice, and "
-		    "need master_replid or uptime_in_seconds to see a restart or failover: list it "
-		    "once");
+		warn(json, node->status->address,
+		     "its INFO has no run_id, so clients cannot see that it is listed twice, and "
+		     "need master_replid or uptime_in_seconds to see a restart or failover: list "
+		     "it "
+		     "once");
 	}
 	if (eviction) {
-		add(warnings, node->status->address,
-		    "cannot see whether it may delete locks: make sure that its maxmemory-policy "
-		    "is "
-		    "noeviction");
+		warn(json, node->status->address,
+		     "cannot see whether it may delete locks: make sure that its maxmemory-policy "
+		     "is "
+		     "noeviction");
 	}
 }
 
-static void look_at_disk(struct warnings *warnings, const struct inspection_node *node)
+static void look_at_disk(struct json *json, const struct inspection_node *node)
 {
 	if (node->group != NULL) {
 		return; /* Durability does not shorten the wait of a group. */
 	}
 	if (has_no_config(node)) {
-		add(warnings, node->status->address,
-		    "has no CONFIG command, so clients cannot see whether it writes every change "
-		    "to disk: to be safe, it does not vote for a while after a restart");
+		warn(json, node->status->address,
+		     "has no CONFIG command, so clients cannot see whether it writes every change "
+		     "to disk: to be safe, it does not vote for a while after a restart");
 	} else if (node->status->unseen & REDLOCK_UNSEEN_DISK) {
-		add(warnings, node->status->address,
-		    "cannot see whether it writes every change to disk, so it does not vote for a "
-		    "while after a restart: grant +config|get to its ACL user");
+		warn(json, node->status->address,
+		     "cannot see whether it writes every change to disk, so it does not vote for a "
+		     "while after a restart: grant +config|get to its ACL user");
 	}
 }
 
-static void look_at_rights(struct warnings *warnings, const struct inspection_node *node)
+static void look_at_rights(struct json *json, const struct inspection_node *node)
 {
-	look_at_disk(warnings, node);
+	look_at_disk(json, node);
 	if ((node->status->unseen & REDLOCK_UNSEEN_CLOCK) &&
 	    node->status->state != REDLOCK_NODE_BARRED) {
-		add(warnings, node->status->address,
-		    "cannot see its clock: grant +time and +eval to its ACL user");
+		warn(json, node->status->address,
+		     "cannot see its clock: grant +time and +eval to its ACL user");
 	}
 }
 
 /* ---- Warnings about a group ------------------------------------------------------------------ */
 
-static void look_at_witnesses(struct warnings *warnings, const struct inspection_node *node)
+static void look_at_witnesses(struct json *json, const struct inspection_node *node)
 {
 	const struct redlock_group_status *group = node->group;
 	const char *name = group_witnesses_name(group);
@@ -496,11 +501,12 @@ static void look_at_witnesses(struct warnings *warnings, const struct inspection
 	}
 	for (size_t i = 0; i < group->witness_count; i++) {
 		if (group->witnesses[i].error_code == REDLOCK_NODE_ERROR_OTHER_GROUP) {
-			add(warnings, node->status->address,
-			    "the server at %s belongs to another group, which could grant the same "
-			    "locks: %s",
-			    group->witnesses[i].address,
-			    rlk_next_step(REDLOCK_NODE_ERROR_OTHER_GROUP));
+			warn(json, node->status->address,
+			     "the server at %s belongs to another group, which could grant the "
+			     "same "
+			     "locks: %s",
+			     group->witnesses[i].address,
+			     rlk_next_step(REDLOCK_NODE_ERROR_OTHER_GROUP));
 			break;
 		}
 	}
@@ -509,36 +515,37 @@ static void look_at_witnesses(struct warnings *warnings, const struct inspection
 		char step[RLK_MISSING_STEP_MAX];
 		rlk_next_step_for_missing(step, !group_is_cluster(group), missing, group->down,
 					  group->down_ids);
-		add(warnings, node->status->address,
-		    "%zu of %zu %s %s not answer, and the group cannot vote with fewer than %zu: "
-		    "%s",
-		    missing, group->total, name, missing == 1 ? "does" : "do", group->quorum, step);
+		warn(json, node->status->address,
+		     "%zu of %zu %s %s not answer, and the group cannot vote with fewer than %zu: "
+		     "%s",
+		     missing, group->total, name, missing == 1 ? "does" : "do", group->quorum,
+		     step);
 	}
 	if (answering == group->quorum) {
-		add(warnings, node->status->address,
-		    "tolerates the loss of no %switness: it stops voting if one fails, even if the "
-		    "master is healthy%s",
-		    answering < group->total ? "further " : "",
-		    group->total < 3 ? "; run at least three servers" : "");
+		warn(json, node->status->address,
+		     "tolerates the loss of no %switness: it stops voting if one fails, even if "
+		     "the "
+		     "master is healthy%s",
+		     answering < group->total ? "further " : "",
+		     group->total < 3 ? "; run at least three servers" : "");
 	}
 }
 
-static void look_at_agreement(struct warnings *warnings, const struct inspection_node *node)
+static void look_at_agreement(struct json *json, const struct inspection_node *node)
 {
 	const struct redlock_group_status *group = node->group;
 	if (node->error_code == REDLOCK_NODE_ERROR_UNCONFIRMED && group->agree < group->quorum &&
 	    count_witnesses(group, REDLOCK_NODE_ERROR_NONE) >= group->quorum) {
-		add(warnings, node->status->address,
-		    "enough %s answer, but they do not agree on a master: if no failover is under "
-		    "way, check that they can reach each other, and %s",
-		    group_witnesses_name(group),
-		    group_is_cluster(group) ? "run 'redis-cli --cluster check'"
-					    : "that all monitor the same master");
+		warn(json, node->status->address,
+		     "enough %s answer, but they do not agree on a master: if no failover is under "
+		     "way, check that they can reach each other, and %s",
+		     group_witnesses_name(group),
+		     group_is_cluster(group) ? "run 'redis-cli --cluster check'"
+					     : "that all monitor the same master");
 	}
 }
 
-static void look_at_shard(struct warnings *warnings, const struct inspection *inspection,
-			  size_t index)
+static void look_at_shard(struct json *json, const struct inspection *inspection, size_t index)
 {
 	static const char *const tags[] = {"{redlock}", "{redlock2}", "{redlock3}"};
 	const struct inspection_node *node = &inspection->nodes[index];
@@ -548,65 +555,63 @@ static void look_at_shard(struct warnings *warnings, const struct inspection *in
 		const struct redlock_group_status *other = inspection->nodes[i].group;
 		if (other != NULL && (earlier >> i & 1) &&
 		    strcmp(other->master, node->group->master) == 0) {
-			add(warnings, node->status->address,
-			    "has the same master as %s, so one failover stops all locks: move the "
-			    "slot "
-			    "of %s to a shard that has no voter",
-			    inspection->nodes[i].status->address, tags[count_nodes(earlier)]);
+			warn(json, node->status->address,
+			     "has the same master as %s, so one failover stops all locks: move the "
+			     "slot "
+			     "of %s to a shard that has no voter",
+			     inspection->nodes[i].status->address, tags[count_nodes(earlier)]);
 			return;
 		}
 	}
 }
 
-static void look_at_group(struct warnings *warnings, const struct inspection *inspection,
-			  size_t index)
+static void look_at_group(struct json *json, const struct inspection *inspection, size_t index)
 {
 	const struct inspection_node *node = &inspection->nodes[index];
 	if (node->group->first_voter == index) {
-		look_at_witnesses(warnings, node);
+		look_at_witnesses(json, node);
 	}
-	look_at_agreement(warnings, node);
-	look_at_shard(warnings, inspection, index);
+	look_at_agreement(json, node);
+	look_at_shard(json, inspection, index);
 	if (inspection_is_connected(node) && !(node->status->unseen & REDLOCK_UNSEEN_PROCESS) &&
 	    !node->group->has_replica) {
-		add(warnings, node->status->address,
-		    "its master has no replica that could take over%s: add one",
-		    group_is_cluster(node->group)
-			    ? ", and by default the whole Cluster stops while one shard is down"
-			    : "");
+		warn(json, node->status->address,
+		     "its master has no replica that could take over%s: add one",
+		     group_is_cluster(node->group)
+			     ? ", and by default the whole Cluster stops while one shard is down"
+			     : "");
 	}
 }
 
 /* ---- All warnings ---------------------------------------------------------------------------- */
 
-void warnings_find(struct warnings *warnings, const struct inspection *inspection,
-		   const struct clock_rates *clocks)
+void warnings_print(struct json *json, const struct inspection *inspection,
+		    const struct clock_rates *clocks)
 {
-	warnings->count = 0;
-	look_at_numbers(warnings, inspection);
-	look_at_others(warnings, inspection);
+	look_at_numbers(json, inspection);
+	look_at_others(json, inspection);
 	if (inspection->exposed != NULL) {
-		add(warnings, "",
-		    "%s: every user of this machine can read the password in this file: restrict "
-		    "it with chmod 600",
-		    inspection->exposed);
+		warn(json, NULL,
+		     "%s: every user of this machine can read the password in this file: restrict "
+		     "it with chmod 600",
+		     inspection->exposed);
 	}
 	for (size_t i = 0; i < inspection->node_count; i++) {
 		const struct inspection_node *node = &inspection->nodes[i];
-		look_at_mode(warnings, node);
+		look_at_mode(json, node);
 		if (node->group != NULL) {
-			look_at_group(warnings, inspection, i);
+			look_at_group(json, inspection, i);
 		}
 		if (!inspection_is_connected(node) || is_sentinel(node)) {
 			continue;
 		}
-		look_at_role(warnings, inspection, node);
-		look_at_guard(warnings, inspection, i);
-		look_at_refusal(warnings, node);
-		look_at_eviction(warnings, node);
-		look_at_clock(warnings, inspection, node);
-		look_at_rate(warnings, node, clocks->faster[i]);
-		look_at_info(warnings, node);
-		look_at_rights(warnings, node);
+		look_at_role(json, inspection, node);
+		look_at_guard(json, inspection, i);
+		look_at_refusal(json, node);
+		look_at_eviction(json, node);
+		look_at_clock(json, inspection, node);
+		look_at_rate(json, node, clocks->faster[i]);
+		look_at_info(json, node);
+		look_at_rights(json, node);
 	}
 }
