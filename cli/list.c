@@ -46,9 +46,8 @@ static int print(const struct args *args, int status, const struct redlock_locks
 	return code;
 }
 
-static int report(struct locks_search *search, int status, const struct redlock_locks *all)
+static int report(const struct args *args, int status, const struct redlock_locks *all)
 {
-	const struct args *args = search->args;
 	const struct redlock_lock_info **matching = calloc(all->count + 1, sizeof(void *));
 	struct redlock_locks locks = *all;
 	if (matching == NULL) {
@@ -67,14 +66,7 @@ static int report(struct locks_search *search, int status, const struct redlock_
 	return code;
 }
 
-static int start(struct locks_search *search, struct redlock_client *client,
-		 redlock_scan_cb on_scan, redlock_locks_cb cb)
-{
-	return redlock_find_locks(client, on_scan, cb, search);
-}
-
 int verb_list(struct args *args)
 {
-	struct locks_search search = {.start = start, .report = report};
-	return locks_search(&search, args);
+	return locks_search(args, NULL, report);
 }

@@ -76,10 +76,7 @@ static void acquire(struct acquisition *acquisition)
 	progress_begin(&acquisition->progress, &acquisition->explain);
 	int status = redlock_acquire(acquisition->lock, args_wait_ms(acquisition->args),
 				     outcome_on_done, &acquisition->outcome);
-	if (status != 0) {
-		outcome_set(&acquisition->outcome, status, NULL);
-	}
-	session_run(&acquisition->session, &acquisition->outcome.done);
+	outcome_await(&acquisition->outcome, &acquisition->session, status);
 	progress_end(&acquisition->progress);
 	explain_find_obstacle(&acquisition->explain, &acquisition->outcome);
 }
@@ -176,7 +173,7 @@ int verb_lock(struct args *args)
 	options.quorum_wait_ms = args->wait.quorum_ms;
 	options.on_waiting = progress_on_waiting;
 	options.data = &acquisition.progress;
-	code = session_lock(&acquisition.session, args, &options, &acquisition.lock);
+	code = session_lock(&acquisition.session, &options, &acquisition.lock);
 	if (code == 0) {
 		signals_watch(&acquisition.signals, &acquisition.session.loop, ending_signals,
 			      on_signal, &acquisition);
@@ -191,23 +188,19 @@ int verb_lock(struct args *args)
 
 /* ---- extend and unlock ----------------------------------------------------------------------- */
 
-struct token {
-	char text[REDLOCK_TOKEN_MAX + 2]; /* One more than fits, to see what is too long. */
-	size_t length;
-};
+#define TOKEN_SIZE (REDLOCK_TOKEN_MAX + 2) /* One more than fits, to see what is too long. */
 
 /* "-" reads the token from stdin: every user can see arguments in `ps`. */
-static int read_token(const struct args *args, struct token *token)
+static int read_token(const struct args *args, char token[TOKEN_SIZE])
 {
 	const char *given = args->operands[1];
 	if (strcmp(given, "-") != 0) {
-		snprintf(token->text, sizeof token->text, "%s", given);
-	} else if (fgets(token->text, sizeof token->text, stdin) == NULL) {
+		snprintf(token, TOKEN_SIZE, "%s", given);
+	} else if (fgets(token, TOKEN_SIZE, stdin) == NULL) {
 		return out_usage(args->verb->name, "TOKEN: nothing to read on standard input");
 	}
-	token->length = strcspn(token->text, "\r\n");
-	token->text[token->length] = '\0';
-	if (token->length == 0 || token->length > REDLOCK_TOKEN_MAX) {
+	token[strcspn(token, "\r\n")] = '\0';
+	if (token[0] == '\0' || strlen(token) > REDLOCK_TOKEN_MAX) {
 		return out_usage(args->verb->name,
 				 "TOKEN: expected 1 to %d characters, as "
 				 "printed by 'redlock lock'",
@@ -216,46 +209,26 @@ static int read_token(const struct args *args, struct token *token)
 	return 0;
 }
 
-static int outcome_code(int status)
-{
-	switch (status) {
-	case 0:
-		return CODE_OK;
-	case REDLOCK_ELOST:
-	case REDLOCK_EEXPIRED:
-		return CODE_LOST;
-	default:
-		return CODE_NO_QUORUM;
-	}
-}
-
-static void describe(const struct outcome *outcome, const char *done, char *text, size_t size)
-{
-	if (outcome->status == 0) {
-		snprintf(text, size, "%s", done);
-	} else if (outcome_code(outcome->status) == CODE_LOST) {
-		snprintf(text, size, "not held with this token");
-	} else {
-		outcome_describe(outcome, text, size);
-	}
-}
-
 /* Say how it went; returns the exit code. Scripts may compare @done_json, so it never changes. */
 static int report(const struct args *args, const struct outcome *outcome, const char *done,
 		  const char *done_json)
 {
-	char message[512];
-	const char *name = args->operands[0];
-	int code = outcome_code(outcome->status);
-	describe(outcome, done, message, sizeof message);
+	char failure[512];
+	const char *name = args->operands[0], *message = done_json;
+	int code = CODE_OK;
 	outcome_explain(outcome, name);
-	if (code == CODE_LOST) {
+	if (outcome->status == 0) {
+		out_detail(name, "%s", done);
+	} else if (outcome->status == REDLOCK_ELOST || outcome->status == REDLOCK_EEXPIRED) {
+		code = CODE_LOST;
+		message = "not held with this token";
 		out_note(name, "%s: the lease has expired, or TOKEN belongs to a different lease",
 			 message);
-	} else if (code != 0) {
-		explain_failure(&(struct explain){.args = args}, outcome, message);
 	} else {
-		out_detail(name, "%s", message);
+		code = CODE_NO_QUORUM;
+		outcome_describe(outcome, failure, sizeof failure);
+		message = failure;
+		explain_failure(&(struct explain){.args = args}, outcome, message);
 	}
 	if (!args->manner.json) {
 		return code;
@@ -263,17 +236,17 @@ static int report(const struct args *args, const struct outcome *outcome, const 
 	struct json json = json_event(stdout, args->verb->name);
 	json_string(&json, "name", name);
 	json_uint(&json, "validity_ms", outcome->validity_ms);
-	outcome_json(&json, outcome, code, code == 0 ? done_json : message);
+	outcome_json(&json, outcome, code, message);
 	return json_end(&json) || code != 0 ? code : CODE_OUTPUT;
 }
 
 static int open_lease(struct session *session, struct args *args, struct redlock_lock **lock)
 {
 	struct redlock_lock_options options;
-	struct token token;
+	char token[TOKEN_SIZE];
 	int code = args_find_nodes(args);
 	if (code == 0) {
-		code = read_token(args, &token);
+		code = read_token(args, token);
 	}
 	if (code == 0) {
 		code = session_open(session, args);
@@ -284,21 +257,13 @@ static int open_lease(struct session *session, struct args *args, struct redlock
 	redlock_lock_options_init(&options);
 	options.ttl_ms = args->client.ttl_ms;
 	options.ttl_in_token = !args->given[RLK_OPTION_ttl_ms];
-	options.token = token.text;
-	options.token_len = token.length;
-	code = session_lock(session, args, &options, lock);
+	options.token = token;
+	options.token_len = strlen(token);
+	code = session_lock(session, &options, lock);
 	if (code != 0) {
 		session_close(session);
 	}
 	return code;
-}
-
-static void finish(struct session *session, struct outcome *outcome, int started)
-{
-	if (started != 0) {
-		outcome_set(outcome, started, NULL);
-	}
-	session_run(session, &outcome->done);
 }
 
 /* The lease belongs to the caller, whether or not it was extended. */
@@ -311,7 +276,7 @@ int verb_extend(struct args *args)
 	if (code != 0) {
 		return code;
 	}
-	finish(&session, &outcome, redlock_extend(lock, outcome_on_done, &outcome));
+	outcome_await(&outcome, &session, redlock_extend(lock, outcome_on_done, &outcome));
 	leave_and_exit(&session, lock, report(args, &outcome, "extended", "extended"));
 }
 
@@ -324,7 +289,7 @@ int verb_unlock(struct args *args)
 	if (code != 0) {
 		return code;
 	}
-	finish(&session, &outcome, redlock_release(lock, outcome_on_done, &outcome));
+	outcome_await(&outcome, &session, redlock_release(lock, outcome_on_done, &outcome));
 	redlock_lock_free(lock);
 	session_close(&session);
 	return report(args, &outcome, "released", "given back");

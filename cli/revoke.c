@@ -2,8 +2,6 @@
 #include "common/locks.h"
 #include "tool.h"
 
-#include <string.h>
-
 static void describe_success(const struct redlock_locks *locks, char *text, size_t size)
 {
 	int64_t free_ms = 0;
@@ -48,9 +46,8 @@ static int describe(int status, const struct redlock_locks *locks, char *text, s
 	return CODE_OK;
 }
 
-static int report(struct locks_search *search, int status, const struct redlock_locks *locks)
+static int report(const struct args *args, int status, const struct redlock_locks *locks)
 {
-	const struct args *args = search->args;
 	char message[1100], name[256];
 	int code = describe(status, locks, message, sizeof message);
 	if (args->manner.json) {
@@ -69,15 +66,7 @@ static int report(struct locks_search *search, int status, const struct redlock_
 	return code;
 }
 
-static int start(struct locks_search *search, struct redlock_client *client,
-		 redlock_scan_cb on_scan, redlock_locks_cb cb)
-{
-	const char *name = search->args->operands[0];
-	return redlock_revoke(client, name, strlen(name), on_scan, cb, search);
-}
-
 int verb_revoke(struct args *args)
 {
-	struct locks_search search = {.start = start, .report = report};
-	return locks_search(&search, args);
+	return locks_search(args, args->operands[0], report);
 }

@@ -159,8 +159,6 @@ bool settings_read_nodes(struct rlk_node_list *nodes, struct redlock_error *erro
 
 /* Is the option a text that comes from the settings file, and not from the command line? */
 bool settings_have(const struct args *args, enum rlk_option_id id);
-/* Where the nodes were named, in words. */
-const char *settings_nodes_from(const struct args *args);
 
 /* The file names in the form of redlock_options.credentials_file, to be freed; NULL: no files. */
 char *credentials_names(const struct credentials_files *files);

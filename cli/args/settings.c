@@ -120,8 +120,3 @@ bool settings_have(const struct args *args, enum rlk_option_id id)
 	return args->settings != NULL && !args->given[id] &&
 	       rlk_option_text(id, &args->client) != NULL;
 }
-
-const char *settings_nodes_from(const struct args *args)
-{
-	return args->nodes.source != NULL ? args->nodes.source : "the command line";
-}

@@ -206,12 +206,10 @@ static int bring_up(struct servers *servers, struct args *args)
 
 static bool print_urls(const struct args *args)
 {
-	const char *comma = "";
 	if (!args->manner.json) {
 		fputs("REDLOCK_NODES=", stdout);
 		for (size_t i = 0; i < args->nodes.count; i++) {
-			printf("%s%s", comma, args->nodes.urls[i]);
-			comma = ",";
+			printf("%s%s", i > 0 ? "," : "", args->nodes.urls[i]);
 		}
 		putchar('\n');
 		return out_flush();
@@ -229,7 +227,7 @@ static bool print_urls(const struct args *args)
 static int start(struct args *args)
 {
 	static struct servers servers;
-	int code = servers_named(&servers, args);
+	int code = servers_choose(&servers, args, false);
 	if (code == 0) {
 		code = servers_claim(&servers);
 	}
@@ -249,7 +247,7 @@ static int start(struct args *args)
 static int stop(struct args *args)
 {
 	static struct servers servers;
-	int code = servers_found(&servers, args);
+	int code = servers_choose(&servers, args, true);
 	if (code == 0 && servers.count > 0) {
 		code = servers_claim(&servers);
 	}
@@ -329,7 +327,7 @@ static int status(struct args *args)
 {
 	static struct servers servers;
 	static struct inspection inspection;
-	int code = servers_found(&servers, args);
+	int code = servers_choose(&servers, args, true);
 	if (code == 0 && servers.count == 0) {
 		out_note("cluster", "no servers in %s: start them with 'redlock cluster start'",
 			 servers.dir);

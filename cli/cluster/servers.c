@@ -328,20 +328,14 @@ static int add_found(struct servers *servers)
 	return code;
 }
 
-int servers_named(struct servers *servers, const struct args *args)
-{
-	int code = choose_dir(servers, args);
-	return code != 0 ? code : add_range(servers, args);
-}
-
-int servers_found(struct servers *servers, const struct args *args)
+int servers_choose(struct servers *servers, const struct args *args, bool existing)
 {
 	int code = choose_dir(servers, args);
 	if (code != 0) {
 		return code;
 	}
 	bool given = args->cluster.port != 0 || args->cluster.nodes != 0;
-	return given ? add_range(servers, args) : add_found(servers);
+	return existing && !given ? add_found(servers) : add_range(servers, args);
 }
 
 /* Another user may have prepared a directory of this name in /tmp. */

@@ -52,11 +52,10 @@ struct servers {
 	int lock_fd; /* Held while servers are started or stopped. */
 };
 
-/* The servers that --dir, --port and --nodes speak of. Each says what is wrong
- * and returns 0 or an exit code. _named: ports given or by default; _found:
- * those that have been started in the directory before, unless ports are given. */
-int servers_named(struct servers *servers, const struct args *args);
-int servers_found(struct servers *servers, const struct args *args);
+/* Choose the servers by --dir, --port and --nodes. Without the last two, these are the default
+ * ports or, with @existing, the servers that have been started in the directory before. Reports
+ * what is wrong, and returns 0 or an exit code. */
+int servers_choose(struct servers *servers, const struct args *args, bool existing);
 
 /* Make the directory, private to this user, and lock it. 0 or an exit code. */
 int servers_claim(struct servers *servers);

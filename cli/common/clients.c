@@ -1,15 +1,18 @@
 /* clients.c - the clients that hold a resource, and those that wait for it. */
 #include "inspection.h"
 
+#include "../../lib/messages/append.h"
 #include "../output/output.h"
 
 #include <inttypes.h>
 #include <string.h>
 #include <time.h>
 
-static void copy_client(struct client_shown *client, const struct redlock_client_info *from)
+static const char *const role_names[] = {"holder", "reader", "permit", "waiting"};
+
+struct client_shown client_shown(const struct redlock_client_info *from)
 {
-	*client = (struct client_shown){
+	struct client_shown client = {
 		.role = from->role,
 		.slot = from->slot,
 		.nodes = from->nodes,
@@ -18,11 +21,11 @@ static void copy_client(struct client_shown *client, const struct redlock_client
 		.lease = from->lease,
 		.pid = from->pid,
 	};
-	out_escape_string(client->token, sizeof client->token, from->token);
-	out_escape_string(client->host, sizeof client->host, from->host);
-	out_escape_string(client->user, sizeof client->user, from->user);
-	out_escape_string(client->purpose, sizeof client->purpose, from->purpose);
-	out_escape_string(client->unknown, sizeof client->unknown, from->unknown);
+	out_escape_string(client.host, sizeof client.host, from->host);
+	out_escape_string(client.user, sizeof client.user, from->user);
+	out_escape_string(client.purpose, sizeof client.purpose, from->purpose);
+	out_escape_string(client.unknown, sizeof client.unknown, from->unknown);
+	return client;
 }
 
 static void on_found(struct redlock_client *client, int status, const struct redlock_clients *found,
@@ -31,7 +34,6 @@ static void on_found(struct redlock_client *client, int status, const struct red
 	struct clients *clients = data;
 	(void)client;
 	clients->done = true;
-	clients->status = status;
 	if (status != 0) {
 		return;
 	}
@@ -45,7 +47,7 @@ static void on_found(struct redlock_client *client, int status, const struct red
 			clients->permit_ms = info->remaining_ms;
 		}
 		if (clients->listed < CLIENTS_MAX) {
-			copy_client(&clients->at[clients->listed++], info);
+			clients->at[clients->listed++] = client_shown(info);
 		}
 	}
 }
@@ -53,47 +55,18 @@ static void on_found(struct redlock_client *client, int status, const struct red
 void clients_take(struct clients *clients, struct session *session, const char *name)
 {
 	*clients = (struct clients){.permit_ms = -1};
-	clients->status =
-		redlock_find_clients(session->client, name, strlen(name), on_found, clients);
-	if (clients->status == 0) {
+	if (redlock_find_clients(session->client, name, strlen(name), on_found, clients) == 0) {
 		session_run(session, &clients->done);
 	}
 }
 
-static void name_client(const struct client_shown *client, char *text, size_t size)
+void client_name(const struct client_shown *client, char *text, size_t size)
 {
 	if (client->unknown[0] != '\0') {
 		snprintf(text, size, "client not known: %s", client->unknown);
 	} else {
 		snprintf(text, size, "%s, process %" PRIu32 " of %s on %s", client->purpose,
 			 client->pid, client->user, client->host);
-	}
-}
-
-void clients_name(const struct redlock_client_info *info, char *text, size_t size)
-{
-	struct client_shown client;
-	copy_client(&client, info);
-	name_client(&client, text, size);
-}
-
-/* Numbers follow the word, so that the words are aligned. */
-static void describe_role(const struct client_shown *client, size_t position, char *text,
-			  size_t size)
-{
-	switch (client->role) {
-	case REDLOCK_ROLE_HOLDER:
-		snprintf(text, size, "holder");
-		break;
-	case REDLOCK_ROLE_READER:
-		snprintf(text, size, "reader");
-		break;
-	case REDLOCK_ROLE_PERMIT:
-		snprintf(text, size, "permit %u", client->slot);
-		break;
-	case REDLOCK_ROLE_WAITING:
-		snprintf(text, size, "waiting %zu", position);
-		break;
 	}
 }
 
@@ -114,9 +87,15 @@ static void add_client(struct table *table, const struct client_shown *client, s
 	char role[32];
 	char asked[32];
 	char name[900];
-	describe_role(client, position, role, sizeof role);
+	/* Numbers follow the word, so that the words are aligned. */
+	snprintf(role, sizeof role, "%s", role_names[client->role]);
+	if (client->role == REDLOCK_ROLE_PERMIT) {
+		rlk_append(role, sizeof role, " %u", client->slot);
+	} else if (client->role == REDLOCK_ROLE_WAITING) {
+		rlk_append(role, sizeof role, " %zu", position);
+	}
 	clients_time(client->asked_ms, asked, sizeof asked);
-	name_client(client, name, sizeof name);
+	client_name(client, name, sizeof name);
 	const char *cells[] = {"", role, asked, name};
 	table_add(table, cells);
 }
@@ -141,17 +120,11 @@ void clients_print(const struct clients *clients)
 	}
 }
 
-static const char *role_name(enum redlock_role role)
-{
-	static const char *const names[] = {"holder", "reader", "permit", "waiting"};
-	return names[role];
-}
-
-static void client_json(struct json *json, const char *key, const struct client_shown *client)
+void client_json(struct json *json, const char *key, const struct client_shown *client)
 {
 	bool known = client->unknown[0] == '\0';
 	json_open(json, key, '{');
-	json_string(json, "role", role_name(client->role));
+	json_string(json, "role", role_names[client->role]);
 	if (client->role == REDLOCK_ROLE_PERMIT) {
 		json_uint(json, "slot", client->slot);
 	}
@@ -169,13 +142,6 @@ static void client_json(struct json *json, const char *key, const struct client_
 	json_int(json, "remaining_ms", client->remaining_ms);
 	json_uint(json, "nodes", client->nodes);
 	json_close(json, '{');
-}
-
-void clients_json_of(struct json *json, const char *key, const struct redlock_client_info *info)
-{
-	struct client_shown client;
-	copy_client(&client, info);
-	client_json(json, key, &client);
 }
 
 void clients_json(struct json *json, const struct clients *clients)

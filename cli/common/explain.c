@@ -116,7 +116,8 @@ static void on_clients(struct redlock_client *client, int status,
 	explain->search.done = true;
 	if (status == 0 && clients->count > 0 && clients->clients[0]->role == REDLOCK_ROLE_HOLDER &&
 	    clients->clients[0]->unknown[0] == '\0') {
-		clients_name(clients->clients[0], explain->holder, sizeof explain->holder);
+		struct client_shown holder = client_shown(clients->clients[0]);
+		client_name(&holder, explain->holder, sizeof explain->holder);
 	}
 }
 
@@ -165,22 +166,15 @@ void explain_find_obstacle(struct explain *explain, const struct outcome *outcom
 	}
 }
 
-static const char *text_of(enum obstacle obstacle)
-{
-	switch (obstacle) {
-	case OBSTACLE_CALLER:
-		return "this command was started by the 'redlock run' that has the lock, so it "
-		       "would wait for itself: leave out the inner 'redlock', or give it another "
-		       "NAME";
-	case OBSTACLE_DATA:
-		return "cannot be locked: the servers have a key of that name with other data in "
-		       "it; choose another NAME, or give all clients a --key-format such as "
-		       "'lock:%s'";
-	case OBSTACLE_OTHER:
-		break;
-	}
-	return NULL;
-}
+static const char *const obstacle_texts[] = {
+	[OBSTACLE_CALLER] =
+		"this command was started by the 'redlock run' that has the lock, so it "
+		"would wait for itself: leave out the inner 'redlock', or give it "
+		"another NAME",
+	[OBSTACLE_DATA] = "cannot be locked: the servers have a key of that name with other data "
+			  "in it; choose another NAME, or give all clients a --key-format such as "
+			  "'lock:%s'",
+};
 
 void explain_obstacle(struct explain *explain, enum obstacle obstacle, bool waits)
 {
@@ -191,7 +185,8 @@ void explain_obstacle(struct explain *explain, enum obstacle obstacle, bool wait
 	if (explain->obstacle_reported) {
 		out_note(name, "gave up waiting");
 	} else {
-		out_note(name, "%s%s", waits ? "waiting will not help: " : "", text_of(obstacle));
+		out_note(name, "%s%s", waits ? "waiting will not help: " : "",
+			 obstacle_texts[obstacle]);
 	}
 	explain->obstacle_reported = true;
 }
@@ -201,18 +196,19 @@ void explain_obstacle(struct explain *explain, enum obstacle obstacle, bool wait
 void explain_failure(struct explain *explain, const struct outcome *outcome, const char *message)
 {
 	const struct args *args = explain->args;
+	const struct redlock_error *words = &outcome->words;
 	const char *name = args->operands[0];
 	if (outcome_is_taken(outcome) && explain->obstacle != OBSTACLE_OTHER) {
 		explain_obstacle(explain, explain->obstacle, false);
+	} else if (outcome_is_taken(outcome) && args->wait.quiet_if_held) {
+		out_detail(name, "%s", message);
 	} else if (outcome_is_taken(outcome)) {
-		if (!args->wait.quiet_if_held) {
-			const char *blame = outcome_blame(outcome);
-			const char *holder = blame[0] != '\0' ? blame : explain->holder;
-			out_note(name, "%s%s%s", message, holder[0] != '\0' ? ": " : "", holder);
-		} else {
-			out_detail(name, "%s", message);
-		}
+		/* If another client's settings are to blame, the library's reason names that
+		 * client. */
+		const char *blame = words->reason_at > 0 ? words->text + words->reason_at : "";
+		const char *holder = blame[0] != '\0' ? blame : explain->holder;
+		out_note(name, "%s%s%s", message, holder[0] != '\0' ? ": " : "", holder);
 	} else {
-		out_note(name, "%s", outcome->words.text);
+		out_note(name, "%s", words->text);
 	}
 }

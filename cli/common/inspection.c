@@ -129,6 +129,9 @@ static void on_inspected(struct redlock_client *client, int status,
 		node->error_code = rlk_advice_code(from->error_codes[i], from->nodes[i].announced);
 		node->can_vote = from->can_vote[i];
 		node->early_ms = early_ms_of(client, i, node);
+		if (node->early_ms > inspection->early_ms) {
+			inspection->early_ms = node->early_ms;
+		}
 		add_to_sets(inspection, i);
 		if (node->status->held) {
 			abbreviate(node, from->nodes[i].owner, from->nodes[i].owner_len);
@@ -247,15 +250,6 @@ bool inspection_has_quorum(const struct inspection *inspection)
 	return majority_reached(&inspection->majority, inspection->voters);
 }
 
-uint64_t inspection_early_ms(const struct inspection *inspection)
-{
-	uint64_t most = 0;
-	for (size_t i = 0; i < inspection->node_count; i++) {
-		most = inspection->nodes[i].early_ms > most ? inspection->nodes[i].early_ms : most;
-	}
-	return most;
-}
-
 int32_t inspection_in_line(const struct inspection *inspection)
 {
 	uint32_t known = 0;
@@ -267,10 +261,8 @@ int32_t inspection_in_line(const struct inspection *inspection)
 			known |= UINT32_C(1) << i;
 		}
 	}
-	return majority_reached(&inspection->majority, known) &&
-			       inspection_early_ms(inspection) == 0
-		       ? most
-		       : -1;
+	return majority_reached(&inspection->majority, known) && inspection->early_ms == 0 ? most
+											   : -1;
 }
 
 /* ---- In words -------------------------------------------------------------------------------- */

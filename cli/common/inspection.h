@@ -38,6 +38,7 @@ struct inspection {
 	enum verdict verdict;
 	uint32_t holder_nodes; /* With the key of the holder, or of the most common owner. */
 	int64_t remaining_ms;  /* Of the holder's lease; -1: no holder, or no expiry. */
+	uint64_t early_ms;     /* For how long some votes are still early; 0: none is. */
 	struct inspection_node nodes[REDLOCK_NODES_MAX];
 	/* Sets of nodes, as in majority.h. */
 	uint32_t voters;      /* Grant locks now. */
@@ -78,8 +79,6 @@ bool inspection_is_connected(const struct inspection_node *node);
 int32_t inspection_in_line(const struct inspection *inspection);
 /* Do enough nodes of each list grant locks now? */
 bool inspection_has_quorum(const struct inspection *inspection);
-/* For how long some votes are still early; 0: none is. */
-uint64_t inspection_early_ms(const struct inspection *inspection);
 
 /* The node's state in JSON. Programs compare these values, so they never change. */
 const char *inspection_state(const struct inspection_node *node);
@@ -102,7 +101,6 @@ struct client_shown {
 	int64_t asked_ms;
 	uint32_t lease;
 	uint32_t pid;
-	char token[64];
 	char host[256];
 	char user[128];
 	char purpose[256];
@@ -111,7 +109,6 @@ struct client_shown {
 
 struct clients {
 	bool done;
-	int status;
 	size_t listed;
 	size_t readers, permits, waiting;
 	int64_t permit_ms; /* Until the first permit is free at the latest; -1: none is taken. */
@@ -121,12 +118,14 @@ struct clients {
 /* Ask all nodes, and run the loop until they have answered or will not. */
 void clients_take(struct clients *clients, struct session *session, const char *name);
 
+/* Returns a copy of @from whose texts are escaped. */
+struct client_shown client_shown(const struct redlock_client_info *from);
 /* "report.sh, process 4711 of bob on web1"; or why that is not known. */
-void clients_name(const struct redlock_client_info *info, char *text, size_t size);
+void client_name(const struct client_shown *client, char *text, size_t size);
 /* Format the time of day, and include the date unless it is today. */
 void clients_time(int64_t unix_ms, char *text, size_t size);
 /* One client as the object @key. */
-void clients_json_of(struct json *json, const char *key, const struct redlock_client_info *info);
+void client_json(struct json *json, const char *key, const struct client_shown *client);
 /* One line for each. */
 void clients_print(const struct clients *clients);
 /* The members "clients", "readers" and "permits". */

@@ -12,9 +12,17 @@
 
 /* ---- The search ------------------------------------------------------------------------------ */
 
+struct search {
+	const struct args *args;
+	locks_report_cb report;
+	uint64_t shown_ms;
+	bool done;
+	int code;
+};
+
 static void on_scan(struct redlock_client *client, uint64_t keys, void *data)
 {
-	struct locks_search *search = data;
+	struct search *search = data;
 	char line[80];
 	(void)client;
 	if (clock_ms() >= search->shown_ms + PROGRESS_EVERY_MS) {
@@ -27,7 +35,7 @@ static void on_scan(struct redlock_client *client, uint64_t keys, void *data)
 static void on_found(struct redlock_client *client, int status, const struct redlock_locks *locks,
 		     void *data)
 {
-	struct locks_search *search = data;
+	struct search *search = data;
 	(void)client;
 	out_hide_line();
 	for (size_t i = 0; i < locks->node_count && locks->answers == locks->node_count; i++) {
@@ -38,13 +46,13 @@ static void on_found(struct redlock_client *client, int status, const struct red
 		out_error(NULL, "out of memory");
 		search->code = CODE_SYSTEM;
 	} else {
-		search->code = search->report(search, status, locks);
+		search->code = search->report(search->args, status, locks);
 	}
 }
 
-int locks_search(struct locks_search *search, struct args *args)
+int locks_search(struct args *args, const char *revoked, locks_report_cb report)
 {
-	bool shows_progress = isatty(STDERR_FILENO) && !args->manner.quiet;
+	redlock_scan_cb progress = isatty(STDERR_FILENO) && !args->manner.quiet ? on_scan : NULL;
 	struct session session;
 	int code = args_find_nodes(args);
 	if (code == 0) {
@@ -53,20 +61,21 @@ int locks_search(struct locks_search *search, struct args *args)
 	if (code != 0) {
 		return code;
 	}
-	search->args = args;
-	search->shown_ms = clock_ms();
-	int status =
-		search->start(search, session.client, shows_progress ? on_scan : NULL, on_found);
+	struct search search = {.args = args, .report = report, .shown_ms = clock_ms()};
+	int status = revoked != NULL
+			     ? redlock_revoke(session.client, revoked, strlen(revoked), progress,
+					      on_found, &search)
+			     : redlock_find_locks(session.client, progress, on_found, &search);
 	if (status == 0) {
-		session_run(&session, &search->done);
+		session_run(&session, &search.done);
 	} else if (status == REDLOCK_EINVAL) {
-		search->code = out_usage(args->verb->name, "NAME: empty, or longer than 64 KiB");
+		search.code = out_usage(args->verb->name, "NAME: empty, or longer than 64 KiB");
 	} else {
 		out_error(NULL, "%s", redlock_strerror(status));
-		search->code = CODE_SYSTEM;
+		search.code = CODE_SYSTEM;
 	}
 	session_close(&session);
-	return out_flush() || search->code != CODE_OK ? search->code : CODE_OUTPUT;
+	return out_flush() || search.code != CODE_OK ? search.code : CODE_OUTPUT;
 }
 
 /* ---- The result ------------------------------------------------------------------------------ */
@@ -84,11 +93,12 @@ static const char *kind_of(const struct redlock_lock_info *lock)
 static void add_lock(struct table *table, const struct redlock_lock_info *lock)
 {
 	char name[1024], left[32], waiting[32], asked[32], holder[900];
+	struct client_shown client = client_shown(lock->holder);
 	out_escape(name, sizeof name, lock->resource, lock->resource_len);
 	snprintf(left, sizeof left, "%.1f s", (double)lock->holder->remaining_ms / 1000);
 	snprintf(waiting, sizeof waiting, "%zu", lock->waiting);
 	clients_time(lock->holder->asked_ms, asked, sizeof asked);
-	clients_name(lock->holder, holder, sizeof holder);
+	client_name(&client, holder, sizeof holder);
 	const char *cells[] = {name, kind_of(lock), left, waiting, asked, holder};
 	table_add(table, cells);
 }
@@ -117,12 +127,13 @@ void locks_json(const char *event, const struct redlock_locks *locks, int status
 	json_open(&json, "locks", '[');
 	for (size_t i = 0; i < locks->count; i++) {
 		const struct redlock_lock_info *lock = locks->locks[i];
+		struct client_shown client = client_shown(lock->holder);
 		json_open(&json, NULL, '{');
 		json_string(&json, "name", lock->resource);
 		json_string(&json, "kind", kind_of(lock));
 		json_int(&json, "remaining_ms", lock->holder->remaining_ms);
 		json_uint(&json, "waiting", lock->waiting);
-		clients_json_of(&json, "holder", lock->holder);
+		client_json(&json, "holder", &client);
 		json_close(&json, '{');
 	}
 	json_close(&json, '[');

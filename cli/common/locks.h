@@ -4,20 +4,13 @@
 
 #include "session.h"
 
-struct locks_search {
-	const struct args *args;
-	/* Start the operation with these arguments. Returns its status. */
-	int (*start)(struct locks_search *search, struct redlock_client *client,
-		     redlock_scan_cb on_scan, redlock_locks_cb cb);
-	/* Print the result. Returns the exit code. */
-	int (*report)(struct locks_search *search, int status, const struct redlock_locks *locks);
-	uint64_t shown_ms;
-	bool done;
-	int code;
-};
+/* Prints the result of a search. Returns the exit code. */
+typedef int (*locks_report_cb)(const struct args *args, int status,
+			       const struct redlock_locks *locks);
 
-/* Connect, run the search and show its progress on a terminal. Returns the exit code. */
-int locks_search(struct locks_search *search, struct args *args);
+/* Connect, and find all locks, or revoke the lock @revoked if that is not NULL. Shows the progress
+ * on a terminal. Returns the exit code. */
+int locks_search(struct args *args, const char *revoked, locks_report_cb report);
 
 /* Print a table of the locks. */
 void locks_print(const struct redlock_locks *locks);

@@ -50,11 +50,6 @@ static bool shows_login(enum redlock_vote vote)
 	       vote == REDLOCK_VOTE_MISSING || vote == REDLOCK_VOTE_WITHHELD;
 }
 
-const char *outcome_blame(const struct outcome *outcome)
-{
-	return outcome->words.reason_at > 0 ? outcome->words.text + outcome->words.reason_at : "";
-}
-
 void outcome_keep_nodes(struct outcome *outcome, int status, const struct redlock_report *report)
 {
 	if (report == NULL) {
@@ -95,6 +90,14 @@ void outcome_on_done(struct redlock_lock *lock, int status, const struct redlock
 {
 	(void)lock;
 	outcome_set(data, status, report);
+}
+
+void outcome_await(struct outcome *outcome, struct session *session, int started)
+{
+	if (started != 0) {
+		outcome_set(outcome, started, NULL);
+	}
+	session_run(session, &outcome->done);
 }
 
 static uint32_t voted(const struct outcome *outcome, enum redlock_vote vote)

@@ -3,6 +3,7 @@
 #define CLI_COMMON_OUTCOME_H
 
 #include "majority.h"
+#include "session.h"
 
 #include <redlock/redlock.h>
 
@@ -39,6 +40,8 @@ struct outcome {
 void outcome_on_done(struct redlock_lock *lock, int status, const struct redlock_report *report,
 		     void *data);
 void outcome_set(struct outcome *outcome, int status, const struct redlock_report *report);
+/* Run the loop until the operation has ended. @started is what its function has returned. */
+void outcome_await(struct outcome *outcome, struct session *session, int started);
 /* Copy only the nodes' answers, the validity, and the message for @status. */
 void outcome_keep_nodes(struct outcome *outcome, int status, const struct redlock_report *report);
 
@@ -49,10 +52,6 @@ bool outcome_is_taken(const struct outcome *outcome);
 /* The status and a count of the votes: "held by another owner (3 of 5 nodes)". This is the
  * "message" in JSON, which scripts may compare, so it must not be reworded. */
 void outcome_describe(const struct outcome *outcome, char *text, size_t size);
-
-/* If the lock was refused because of another client's settings, returns the end of the library's
- * message, which names that client. Otherwise, returns "". */
-const char *outcome_blame(const struct outcome *outcome);
 
 /* With -v: one line for each node. */
 void outcome_explain(const struct outcome *outcome, const char *name);

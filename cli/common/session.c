@@ -269,22 +269,6 @@ void session_keep(int code)
 
 /* ---- The lock -------------------------------------------------------------------------------- */
 
-static struct redlock_resource resource(const char *name)
-{
-	return (struct redlock_resource){name, strlen(name)};
-}
-
-/* NAME, and those to be locked with it. Returns how many. */
-static size_t list_names(const struct args *args, struct redlock_resource *list)
-{
-	size_t count = 0;
-	list[count++] = resource(args->operands[0]);
-	for (unsigned i = 0; i < args->run.also_count; i++) {
-		list[count++] = resource(args->run.also[i]);
-	}
-	return count;
-}
-
 static const char *check_name(const struct redlock_resource *list, size_t at)
 {
 	const char *name = list[at].bytes;
@@ -317,12 +301,17 @@ static int report_bad_name(const struct args *args, const struct redlock_resourc
 	return 0;
 }
 
-int session_lock(struct session *session, const struct args *args,
-		 struct redlock_lock_options *options, struct redlock_lock **lock)
+int session_lock(struct session *session, struct redlock_lock_options *options,
+		 struct redlock_lock **lock)
 {
-	struct redlock_resource list[REDLOCK_RESOURCES_MAX];
+	const struct args *args = session->args;
+	struct redlock_resource list[REDLOCK_RESOURCES_MAX] = {0};
 	struct redlock_error error = {0};
-	size_t count = list_names(args, list);
+	size_t count = 1 + args->run.also_count;
+	for (size_t i = 0; i < count; i++) {
+		const char *name = i == 0 ? args->operands[0] : args->run.also[i - 1];
+		list[i] = (struct redlock_resource){name, strlen(name)};
+	}
 	options->error = &error;
 	int status = redlock_lock_new_all(lock, session->client, list, count, options);
 	int code = status == REDLOCK_EINVAL ? report_bad_name(args, list, count) : 0;

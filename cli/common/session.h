@@ -54,10 +54,10 @@ void session_close_within(struct session *session, uint64_t ms);
 /* End the process without releasing anything: the lease outlives it. */
 _Noreturn void session_keep(int code);
 
-/* Make a lock object of @args->operands[0], and of those to be locked with it; says what is wrong.
- * 0 or an exit code. */
-int session_lock(struct session *session, const struct args *args,
-		 struct redlock_lock_options *options, struct redlock_lock **lock);
+/* Create the lock of NAME and the --also names. Reports what is wrong, and returns 0 or an exit
+ * code. */
+int session_lock(struct session *session, struct redlock_lock_options *options,
+		 struct redlock_lock **lock);
 
 /* ---- Signals as events of the loop: signals.c ------------------------------------------------ */
 

@@ -29,12 +29,10 @@ static bool write_whole(const char *path, const char *text, size_t len)
 /* A reader sees either the old text or the new one. */
 static bool replace(const char *path, const char *text, size_t len)
 {
-	size_t size = strlen(path) + 32;
-	char *part = malloc(size);
-	if (part == NULL) {
+	char *part;
+	if (asprintf(&part, "%s.%ld", path, (long)getpid()) < 0) {
 		return false;
 	}
-	snprintf(part, size, "%s.%ld", path, (long)getpid());
 	bool good = write_whole(part, text, len) && rename(part, path) == 0;
 	if (!good) {
 		int error = errno;

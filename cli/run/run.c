@@ -577,7 +577,7 @@ static void obey_min_hold(struct run *run)
  * lease is still held, over or a record when this returns. */
 static void hold_lock(struct run *run)
 {
-	run->acquired_at_ms = clock_ms();
+	uint64_t acquired_at_ms = clock_ms();
 	check_lease(run);
 	session_run(&run->session, &run->over);
 	uv_timer_stop(&run->timer);
@@ -586,7 +586,7 @@ static void hold_lock(struct run *run)
 	} else if (run->stopped_for_lease && !run->at_max_hold && !run->has_reason) {
 		wait_ms(run, REASON_MS);
 	}
-	run->held_ms = clock_ms() - run->acquired_at_ms;
+	run->held_ms = clock_ms() - acquired_at_ms;
 }
 
 /* ---- Acquiring and releasing ----------------------------------------------------------------- */
@@ -632,7 +632,7 @@ static int open_lease(struct run *run)
 	options.on_lost = on_lost;
 	options.on_waiting = on_waiting;
 	options.data = run;
-	return session_lock(&run->session, args, &options, &run->lock);
+	return session_lock(&run->session, &options, &run->lock);
 }
 
 static int watch(struct run *run)
@@ -686,10 +686,7 @@ static bool acquire(struct run *run)
 	progress_begin(&run->progress, &run->explain);
 	once_begin(&run->once, run->args->client.max_ttl_ms, once_trouble_ms(run->args));
 	int status = redlock_acquire(run->lock, args_wait_ms(run->args), on_acquired, run);
-	if (status != 0) {
-		outcome_set(&run->outcome, status, NULL);
-	}
-	session_run(&run->session, &run->outcome.done);
+	outcome_await(&run->outcome, &run->session, status);
 	progress_end(&run->progress);
 	once_end_wait(run);
 	if (run->args->permits == 0) { /* A semaphore has no single owner. */

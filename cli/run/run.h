@@ -184,7 +184,6 @@ struct run {
 	bool woken;	  /* Time to ask min_hold_next() again. */
 	uint64_t told_ms; /* Kill time that the guardian knows. */
 	uint64_t asked_at_ms; /* When the nodes were asked for the lease. */
-	uint64_t acquired_at_ms;
 	uint64_t began_at_ms; /* The command. */
 	uint64_t held_ms;
 	uint64_t fence;

@@ -110,7 +110,7 @@ static void add_twin(struct table *table, const struct inspection_node *node,
 /* Whether clients queue or poll, and how many are in the queue. */
 static void print_waiting(const struct inspection *inspection, int64_t in_line)
 {
-	if (inspection_early_ms(inspection) > 0) {
+	if (inspection->early_ms > 0) {
 		printf("waiting: clients poll until the restart guard is over\n");
 	} else if (in_line < 0) {
 		printf("waiting: clients poll, because too few nodes let them queue\n");
@@ -169,7 +169,7 @@ static void print_votes(const struct inspection *inspection)
 	       majority_format_count(&inspection->majority, inspection->voters).text, needed.text);
 	if (majority_needs_all(&inspection->majority)) {
 		printf(" until the restart guard is over in %" PRIu64 " s, then %s",
-		       inspection_early_ms(inspection) / 1000 + 1, majority.text);
+		       inspection->early_ms / 1000 + 1, majority.text);
 	}
 	printf("\n");
 }
@@ -424,7 +424,8 @@ int verb_status(struct args *args)
 	struct signals signals; /* Its handles are closed with the session. */
 	int code = args_find_nodes(args);
 	if (code == 0) {
-		out_detail(NULL, "the nodes are from %s", settings_nodes_from(args));
+		out_detail(NULL, "the nodes are from %s",
+			   args->nodes.source != NULL ? args->nodes.source : "the command line");
 		code = session_open(&session, args);
 	}
 	if (code != 0) {
