@@ -86,3 +86,5 @@ TEST(another_subject_keeps_the_members_and_another_error_clears_them)
 	rlk_error_of_status(&error, REDLOCK_ENOMEM);
 	ck_assert(error.option == NULL && error.node == 0 && error.reason_at == 0);
 }
+
+SUITE("spelling", NULL, NULL)
