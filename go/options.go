@@ -265,7 +265,7 @@ func (e *engine) set(options *Options, own, others []setting, place string) ([]i
 	all := reflect.ValueOf(options).Elem()
 	for _, setting := range others {
 		if !all.Field(setting.field).IsZero() && !tolerated[setting.name] {
-			return nil, badOption(setting.name, "this option is for " + place)
+			return nil, badOption(setting.name, "this option is for "+place)
 		}
 	}
 	e.module.Xbegin()

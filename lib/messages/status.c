@@ -14,6 +14,7 @@ static void write_text(struct redlock_error *error, enum redlock_spelling spelli
 	char text[sizeof error->text];
 
 	if (error != NULL) {
+		/* NOLINTNEXTLINE(*valist.Uninitialized): clang-tidy 14 misses the va_start(). */
 		vsnprintf(text, sizeof text,
 			  strchr(format, '{') != NULL ? rlk_spell(spelling, format).text : format,
 			  args);
