@@ -19,6 +19,7 @@ class Lease:
     mutex: Optional[Mutex] = None  # Only while there is something to release.
     block: Optional[weakref.ref[Block]] = None  # Unless the program called __enter__() directly.
     in_block = left = False
+    is_delegated = False  # Whether its caller has let another task run acquire().
     may_warn = False  # Whether it waits indefinitely, and no deadlock warning was logged yet.
     was_reported = False  # Whether a waiter has logged that it is an orphan.
     is_lent = False  # Whether a helper thread may be about to use its mutex, which forbids reuse.

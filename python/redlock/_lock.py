@@ -47,6 +47,8 @@ _AMBIGUOUS = (
     "this lock object has several leases, and the call could mean any of them: "
     "use a separate lock object for each lease"
 )
+# The new lease may be meant for another task, which a late release() must not take it from.
+_UNRELEASED = "release the expired lease before acquire() runs in another task, as in wait_for()"
 
 
 def add_context(error: BaseException, lost: Error) -> None:
@@ -380,10 +382,13 @@ class BaseLock(Unpicklable):
 
     async def _take(self, wait: Optional[float], lease: Lease) -> None:
         caller, limit, leases, waiting = lease.caller(), wait_ms(wait), self._leases, _waiting
+        lease.is_delegated = self._host.me() is not caller
         for own in leases.of(caller):
             # Without a Block, __exit__() could not tell this caller's two blocks apart.
             if own.held or (own is not lease and own.in_block and own.block is None):
                 raise self._already_held(wait)
+            if lease.is_delegated and not own.is_delegated:
+                raise Error(_errors.EBUSY, _UNRELEASED, self.name)
         if self._is_token_in_use():
             message = "token: only one thread or task at a time can use this lock object"
             raise Error(_errors.EBUSY, message, self.name)

@@ -516,6 +516,8 @@ class Tasks(unittest.IsolatedAsyncioTestCase):
         lock = self.client.lock("late task", ttl=1)
         await lock.acquire()
         self.assertIs(await asyncio.create_task(following()), True)
+        with self.assertRaisesRegex(redlock.Error, "release the expired lease"):
+            await asyncio.create_task(lock.acquire(timeout=20))
         with self.assertRaises(redlock.Lost):
             await lock.release()
         self.assertIs(await self.client.lock("late task").acquire(blocking=False), False)
