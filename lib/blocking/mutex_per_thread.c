@@ -32,13 +32,13 @@ static struct redlock_mutex *abandoned_mutex(struct rlk_call *call)
 static void run_abandon(struct rlk_call *call)
 {
 	struct redlock_mutex *own = abandoned_mutex(call);
-	struct rlk_lock *core = own->life.state == RLK_MUTEX_FREED ? NULL : rlk_mutex_core(own);
+	struct rlk_lock *lock = own->life.state == RLK_MUTEX_FREED ? NULL : rlk_mutex_core(own);
 
-	if (core != NULL && (core->state == RLK_HELD || core->state == RLK_EXTENDING)) {
-		rlk_lock_of(core)->abandoned = true;
-		core->config.scope = REDLOCK_SCOPE_NONE; /* It has ended with the thread. */
-		rlk_lock_stop_renewing(core);
-		rlk_trace(core->core, "not renewed any more: %s",
+	if (lock != NULL && (lock->state == RLK_HELD || lock->state == RLK_EXTENDING)) {
+		rlk_lock_of(lock)->abandoned = true;
+		lock->config.scope = REDLOCK_SCOPE_NONE; /* It has ended with the thread. */
+		rlk_lock_stop_renewing(lock);
+		rlk_trace(lock->core, "not renewed any more: %s",
 			  redlock_strerror(REDLOCK_EABANDONED));
 	}
 	rlk_call_done(call, 0);
