@@ -40,10 +40,7 @@ static void query(struct rlk_link *link, const struct rlk_name *name, uint32_t r
 		return;
 	}
 	rlk_encode_args(wire, 2, (const char *[]){"PTTL", key->bytes}, (size_t[]){4, key->len});
-	if (!wire->failed) {
-		(void)rlk_io_command(link->io, on_ttl, (void *)(uintptr_t)round, wire->bytes,
-				     wire->len);
-	}
+	(void)rlk_io_send(link->io, on_ttl, (void *)(uintptr_t)round, wire);
 }
 
 bool rlk_key_expiry_look_ahead(struct rlk_link *link, const struct rlk_request *request,

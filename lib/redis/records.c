@@ -273,7 +273,7 @@ bool rlk_records_keep(struct rlk_link *link, uint64_t server_us, redisReply *con
 	}
 	records = make_room(link, reply[1]->len + 1);
 	if (records == NULL) {
-		rlk_link_fail(link, REDLOCK_NODE_ERROR_OTHER, "out of memory");
+		rlk_link_failf(link, REDLOCK_NODE_ERROR_OTHER, "out of memory");
 		return false;
 	}
 	memcpy(records, reply[1]->str, reply[1]->len);

@@ -74,11 +74,9 @@ void rlk_server_error_shard(const struct rlk_link *link, char out[RLK_NODE_ERROR
  * noted in link->lacks. @script: what was run, or RLK_SCRIPTS. */
 void rlk_server_error_of_script(struct rlk_link *link, struct rlk_node_error *out,
 				const redisReply *reply, enum rlk_script_id script);
-/* As rlk_server_error_of_script(), with "@what: " in front. If the library cannot name a missing
- * right or a shard, the code is @code, unless that is REDLOCK_NODE_ERROR_NONE. */
+/* As rlk_server_error_of_script(), with "@what: " in front. */
 void rlk_server_error_about(struct rlk_link *link, struct rlk_node_error *out, const char *what,
-			    enum redlock_node_error code, const redisReply *reply,
-			    enum rlk_script_id script);
+			    const redisReply *reply, enum rlk_script_id script);
 /* As rlk_server_error_of_script(), for the reply to @command, whose owner token is a secret. */
 void rlk_server_error(struct rlk_link *link, struct rlk_node_error *out, const redisReply *reply,
 		      const struct rlk_command *command);
