@@ -56,6 +56,7 @@ void rlk_client_gone(struct redlock_client *client)
 
 /* ---- Closing connections and handles --------------------------------------------------------- */
 
+/* Does nothing before stop(), because the handles are open until then. */
 static void finish_if_closed(struct redlock_client *client)
 {
 	redlock_close_cb cb = client->closing.cb;
@@ -84,11 +85,7 @@ static void on_handle_closed(uv_handle_t *handle)
 
 void rlk_client_io_closed(struct rlk_ios *ios)
 {
-	struct redlock_client *client = RLK_CONTAINER_OF(ios, struct redlock_client, links.ios);
-
-	if (client->closing.stopped) {
-		finish_if_closed(client);
-	}
+	finish_if_closed(RLK_CONTAINER_OF(ios, struct redlock_client, links.ios));
 }
 
 static void stop(struct redlock_client *client)
@@ -159,14 +156,6 @@ void rlk_client_disown(struct redlock_client *client)
 	stop(client);
 }
 
-static void close_disowned(struct redlock_client *client)
-{
-	client->closing.requested = true;
-	if (client->closing.stopped) {
-		finish_if_closed(client);
-	}
-}
-
 /* ---- Starting to close ----------------------------------------------------------------------- */
 
 int redlock_client_close(struct redlock_client *client, redlock_close_cb cb, void *data)
@@ -176,7 +165,8 @@ int redlock_client_close(struct redlock_client *client, redlock_close_cb cb, voi
 	}
 	assert(!client->closing.gone && "this client was already closed");
 	if (rlk_is_forked(&client->process)) {
-		close_disowned(client);
+		client->closing.requested = true;
+		finish_if_closed(client);
 		return REDLOCK_EFORKED;
 	}
 	if (rlk_client_refusal(client) != 0) {

@@ -25,38 +25,37 @@
 
 /* ---- Locks that wait ------------------------------------------------------------------------- */
 
-static bool is_waiting(const struct rlk_lock *core)
+static bool is_waiting(const struct rlk_lock *lock)
 {
-	return rlk_lock_wants(core) && core->acquiring.deadline_us != 0;
+	return rlk_lock_wants(lock) && lock->acquiring.deadline_us != 0;
 }
 
 /* The first attempt is always allowed to finish, because the nodes may have recovered without this
  * client noticing. */
-static bool is_first_attempt(const struct rlk_lock *core)
+static bool is_first_attempt(const struct rlk_lock *lock)
 {
-	return core->state == RLK_ACQUIRING && !core->acquiring.retries;
+	return lock->state == RLK_ACQUIRING && !lock->acquiring.retries;
 }
 
 /* Fail the waits that have exceeded quorum_wait_ms. Returns the time of the next check. */
 static uint64_t end_waits(struct redlock_client *client, uint64_t now_us)
 {
 	uint64_t next_us = RLK_NEVER, since_us, until_us;
-	struct rlk_lock *core;
+	struct rlk_lock *lock;
 
-	for (core = client->core.locks; core != NULL; core = core->next) {
-		uint64_t limit_ms = rlk_lock_of(core)->quorum_wait_ms;
+	for (lock = client->core.locks; lock != NULL; lock = lock->next) {
+		uint64_t limit_ms = rlk_lock_of(lock)->quorum_wait_ms;
 
-		if (limit_ms == 0 || !is_waiting(core)) {
+		if (limit_ms == 0 || !is_waiting(lock)) {
 			continue;
 		}
-		since_us = core->asked_us > client->health.since_us ? core->asked_us
-								    : client->health.since_us;
+		since_us = rlk_max_us(lock->asked_us, client->health.since_us);
 		until_us = rlk_later(since_us, rlk_us(limit_ms - 1));
-		if (until_us <= now_us && is_first_attempt(core)) {
+		if (until_us <= now_us && is_first_attempt(lock)) {
 			until_us = rlk_later(now_us, RECHECK_US);
 		}
 		if (until_us <= now_us) {
-			rlk_lock_end(core, REDLOCK_ENOQUORUM);
+			rlk_lock_end(lock, REDLOCK_ENOQUORUM);
 		} else if (until_us < next_us) {
 			next_us = until_us;
 		}
@@ -134,7 +133,7 @@ bool rlk_health_check(struct redlock_client *client)
 	if (health->state == RLK_TOO_FEW && health->check_us <= now_us) {
 		health->check_us = end_waits(client, now_us);
 	}
-	next_us = health->check_us < next_us ? health->check_us : next_us;
+	next_us = rlk_min_us(health->check_us, next_us);
 	if (next_us != RLK_NEVER && !client->closing.requested) {
 		rlk_timer_set(&client->core.timers, &health->timer, next_us);
 	}

@@ -14,6 +14,7 @@
 #include "../core/kinds/unless_held.h"
 #include "../core/lock.h"
 #include "../parse/resource_name.h"
+#include "client.h"
 
 struct redlock_lock {
 	struct redlock_client *client;
@@ -35,16 +36,16 @@ struct redlock_lock {
 	struct rlk_lock core;		 /* Must be last, because it ends in a flexible array. */
 };
 
-static inline struct redlock_lock *rlk_lock_of(struct rlk_lock *core)
+static inline struct redlock_lock *rlk_lock_of(struct rlk_lock *lock)
 {
-	return RLK_CONTAINER_OF(core, struct redlock_lock, core);
+	return RLK_CONTAINER_OF(lock, struct redlock_lock, core);
 }
 
 /* Returns the buffer with the supplied owner token, or with the generated token that the program
  * has read last. */
 static inline char *rlk_token_buffer(const struct redlock_lock *lock)
 {
-	return (char *)(lock->core.votes + lock->core.core->room);
+	return (char *)(lock->core.votes + lock->client->core.room);
 }
 
 /* Where the data for the callback of @event is stored. */

@@ -96,64 +96,59 @@ static void release(void *world, void *block)
 	rlk_free(world, block);
 }
 
+static struct rlk_link *link_of(struct redlock_client *client, unsigned node)
+{
+	return &client->link[node];
+}
+
 static void prepare_node(void *world, unsigned node)
 {
-	struct redlock_client *client = world;
-	rlk_groups_prepare(&client->link[node]);
+	rlk_groups_prepare(link_of(world, node));
 }
 
 static void connect_node(void *world, unsigned node)
 {
-	struct redlock_client *client = world;
-	rlk_link_connect(&client->link[node]);
+	rlk_link_connect(link_of(world, node));
 }
 
 static void disconnect_node(void *world, unsigned node)
 {
-	struct redlock_client *client = world;
-	rlk_link_disconnect(&client->link[node]);
+	rlk_link_disconnect(link_of(world, node));
 }
 
 static void send_command(void *world, unsigned node, struct rlk_request *request)
 {
-	struct redlock_client *client = world;
-	rlk_link_send(&client->link[node], request);
+	rlk_link_send(link_of(world, node), request);
 }
 
 static void doubt_node(void *world, unsigned node)
 {
-	struct redlock_client *client = world;
-	rlk_liveness_begin(&client->link[node]);
+	rlk_liveness_begin(link_of(world, node));
 }
 
 static void recheck_node(void *world, unsigned node)
 {
-	struct redlock_client *client = world;
-	rlk_recheck_begin(&client->link[node]);
+	rlk_recheck_begin(link_of(world, node));
 }
 
 static void check_node(void *world, unsigned node)
 {
-	struct redlock_client *client = world;
-	rlk_link_check(&client->link[node]);
+	rlk_link_check(link_of(world, node));
 }
 
 static void review_node(void *world, unsigned node)
 {
-	struct redlock_client *client = world;
-	rlk_login_review(&client->link[node]);
+	rlk_login_review(link_of(world, node));
 }
 
 static bool exchange(void *world, unsigned node, const struct rlk_own_notice *notice)
 {
-	struct redlock_client *client = world;
-	return rlk_exchange_send(&client->link[node], notice);
+	return rlk_exchange_send(link_of(world, node), notice);
 }
 
 static void listen_to_node(void *world, unsigned node)
 {
-	struct redlock_client *client = world;
-	rlk_subscriber_open(&client->link[node]);
+	rlk_subscriber_open(link_of(world, node));
 }
 
 static void trace(void *world, const char *line)

@@ -176,23 +176,10 @@ static int obstacle(const struct rlk_census *census, bool closed)
 
 static bool scan_on(struct rlk_census *census);
 
-/* Parse a number and a space at *@at, which moves on behind them. The text ends in a NUL. */
-static bool read_number(const char **at, uint64_t *number)
-{
-	char *end;
-
-	*number = strtoull(*at, &end, 10);
-	if (end == *at || *end != ' ') {
-		return false;
-	}
-	*at = end + 1;
-	return true;
-}
-
 /* Parse a reply of scan_locks.lua. Returns false if it is not one. */
 static bool note_names(struct rlk_census *census, unsigned node, const char *at, const char *end)
 {
-	if (!read_number(&at, &census->cursors[node])) {
+	if (!rlk_wire_next_number(&at, &census->cursors[node])) {
 		return false;
 	}
 	while (end - at > RLK_LEASE_ID_LEN) {
@@ -200,7 +187,7 @@ static bool note_names(struct rlk_census *census, unsigned node, const char *at,
 		uint64_t len;
 
 		at += RLK_LEASE_ID_LEN;
-		if (!read_number(&at, &len) || len > (uint64_t)(end - at)) {
+		if (!rlk_wire_next_number(&at, &len) || len > (uint64_t)(end - at)) {
 			return false;
 		}
 		if (len <= RLK_RESOURCE_MAX &&
@@ -317,13 +304,13 @@ static bool note_tenant(struct rlk_census *census, unsigned node, const char **a
 	struct rlk_tenant *tenant;
 	char kind;
 
-	if (!read_number(at, &number) || number >= batch_end(census) - census->next ||
+	if (!rlk_wire_next_number(at, &number) || number >= batch_end(census) - census->next ||
 	    end - *at < 2) {
 		return false;
 	}
 	kind = **at;
 	*at += 2;
-	if (!read_number(at, &left_ms) || !read_number(at, &waiting) ||
+	if (!rlk_wire_next_number(at, &left_ms) || !rlk_wire_next_number(at, &waiting) ||
 	    end - *at <= RLK_LEASE_ID_LEN) {
 		return false;
 	}

@@ -16,7 +16,7 @@
 
 /* A client that holds the resource or waits for it, as the nodes have reported it so far. */
 struct party {
-	struct rlk_party who;
+	struct rlk_party who; /* Must be the first member. */
 	char digest[DIGEST_LEN + 1];
 	uint32_t node_mask; /* A bit mask of the nodes that report this client. */
 	uint64_t since_us;  /* When the client began to wait, by the clocks of the nodes. */
@@ -24,11 +24,16 @@ struct party {
 	struct party *next;
 };
 
-/* All clients that a search has found so far. */
-struct parties {
-	struct redlock_client *client;
-	struct party *first; /* Unordered until sort() is called. */
-	size_t readers[REDLOCK_NODES_MAX], waiting[REDLOCK_NODES_MAX], answers;
+/* One call of redlock_find_clients(). */
+struct search {
+	redlock_clients_cb cb;
+	void *data;
+	int status;
+	struct party *first; /* All that were found so far, in no order. */
+	int64_t readers[REDLOCK_NODES_MAX], waiting[REDLOCK_NODES_MAX];
+	size_t found, answers;
+	struct rlk_identification all; /* The parties that are on a quorum of the nodes. */
+	const struct redlock_client_info **list; /* The same, in order. */
 };
 
 /* ---- Parsing owner tokens -------------------------------------------------------------------- */
@@ -48,18 +53,18 @@ static enum redlock_role role_of(char kind)
 }
 
 /* Find a party that another node has already reported, or add it. Returns NULL if out of memory. */
-static struct party *find(struct parties *parties, enum redlock_role role, unsigned slot,
+static struct party *find(struct search *search, enum redlock_role role, unsigned slot,
 			  const char *digest, const char *head)
 {
 	struct party *party;
 
-	for (party = parties->first; party != NULL; party = party->next) {
+	for (party = search->first; party != NULL; party = party->next) {
 		if (party->who.info.role == role && party->who.info.slot == slot &&
 		    strcmp(party->digest, digest) == 0 && strcmp(party->who.head, head) == 0) {
 			return party;
 		}
 	}
-	party = rlk_calloc(parties->client, sizeof *party);
+	party = rlk_calloc(search->all.client, sizeof *party);
 	if (party == NULL) {
 		return NULL;
 	}
@@ -69,13 +74,14 @@ static struct party *find(struct parties *parties, enum redlock_role role, unsig
 	snprintf(party->digest, sizeof party->digest, "%s", digest);
 	snprintf(party->who.head, sizeof party->who.head, "%s", head);
 	party->who.info.lease = (uint32_t)strtoul(digest, NULL, 16);
-	party->next = parties->first;
-	parties->first = party;
+	party->next = search->first;
+	search->first = party;
+	search->found++;
 	return party;
 }
 
 /* Parse "kind slot ms digest head" or "n readers waiting". Returns false if out of memory. */
-static bool note_line(struct parties *parties, unsigned node, const char *line)
+static bool note_line(struct search *search, unsigned node, const char *line)
 {
 	char kind, digest[DIGEST_LEN + 1], head[RLK_TOKEN_HEAD_LEN + 1] = "";
 	unsigned slot, readers, waiting;
@@ -83,15 +89,15 @@ static bool note_line(struct parties *parties, unsigned node, const char *line)
 	int64_t ms;
 
 	if (sscanf(line, "n %u %u", &readers, &waiting) == 2) {
-		parties->readers[node] = readers;
-		parties->waiting[node] = waiting;
+		search->readers[node] = readers;
+		search->waiting[node] = waiting;
 		return true;
 	}
 	if (sscanf(line, "%c %u %" SCNd64 " %8[0-9a-f] %16[!-~]", &kind, &slot, &ms, digest, head) <
 	    4) {
 		return true;
 	}
-	party = find(parties, role_of(kind), slot, digest, head);
+	party = find(search, role_of(kind), slot, digest, head);
 	if (party == NULL) {
 		return false;
 	}
@@ -100,20 +106,6 @@ static bool note_line(struct parties *parties, unsigned node, const char *line)
 	party->left_ms[node] = ms;
 	party->since_us = party->who.info.role == REDLOCK_ROLE_WAITING ? (uint64_t)ms : 0;
 	return true;
-}
-
-/* Parse a node's reply to holders.lua. Returns false if out of memory. */
-static bool note_holders(struct parties *parties, unsigned node, const char *text)
-{
-	parties->answers++;
-	while (note_line(parties, node, text)) {
-		text = strchr(text, '\n');
-		if (text == NULL) {
-			return true;
-		}
-		text++;
-	}
-	return false;
 }
 
 /* ---- The result ------------------------------------------------------------------------------ */
@@ -130,76 +122,24 @@ static int64_t quorum_value(const struct redlock_client *client, const int64_t *
 	return (int64_t)rlk_lists_most(&client->core.lists, shifted, UINT32_MAX) - 1;
 }
 
-static size_t quorum_count(const struct redlock_client *client, const size_t *counts)
+static int compare_parties(const void *first, const void *second)
 {
-	int64_t values[REDLOCK_NODES_MAX] = {0};
-	size_t i;
+	const struct party *a = (struct party *)*(struct rlk_party *const *)first;
+	const struct party *b = (struct party *)*(struct rlk_party *const *)second;
 
-	for (i = 0; i < client->core.node_count; i++) {
-		values[i] = (int64_t)counts[i];
-	}
-	return (size_t)quorum_value(client, values);
-}
-
-/* Parties that are not on a quorum of the nodes sort last. */
-static bool comes_before(const struct party *a, const struct party *b,
-			 const struct rlk_lists *lists)
-{
-	if (rlk_lists_any_agrees(lists, a->node_mask) !=
-	    rlk_lists_any_agrees(lists, b->node_mask)) {
-		return rlk_lists_any_agrees(lists, a->node_mask);
-	}
 	if (a->who.info.role != b->who.info.role) {
-		return a->who.info.role < b->who.info.role;
+		return a->who.info.role < b->who.info.role ? -1 : 1;
 	}
 	if (a->who.info.slot != b->who.info.slot) {
-		return a->who.info.slot < b->who.info.slot;
+		return a->who.info.slot < b->who.info.slot ? -1 : 1;
 	}
-	return a->since_us != b->since_us ? a->since_us < b->since_us
-					  : strcmp(a->digest, b->digest) < 0;
-}
-
-/* Returns how many parties are on a quorum of the nodes. */
-static size_t sort(struct parties *parties)
-{
-	const struct rlk_lists *lists = &parties->client->core.lists;
-	struct party *party, *next, **at, *sorted = NULL;
-	size_t count = 0;
-
-	for (party = parties->first; party != NULL; party = next) {
-		next = party->next;
-		at = &sorted;
-		while (*at != NULL && !comes_before(party, *at, lists)) {
-			at = &(*at)->next;
-		}
-		party->next = *at;
-		*at = party;
-		count += rlk_lists_any_agrees(lists, party->node_mask);
+	if (a->since_us != b->since_us) {
+		return a->since_us < b->since_us ? -1 : 1;
 	}
-	parties->first = sorted;
-	return count;
-}
-
-static void free_parties(struct parties *parties)
-{
-	struct party *party;
-
-	while ((party = parties->first) != NULL) {
-		parties->first = party->next;
-		rlk_free(parties->client, party);
-	}
+	return strcmp(a->digest, b->digest);
 }
 
 /* ---- The search ------------------------------------------------------------------------------ */
-
-struct search {
-	redlock_clients_cb cb;
-	void *data;
-	int status;
-	struct parties parties;
-	struct rlk_identification all; /* The parties that are on a quorum of the nodes. */
-	const struct redlock_client_info **list; /* The same, in order. */
-};
 
 static void finish_search(struct rlk_identification *all, int status)
 {
@@ -208,12 +148,13 @@ static void finish_search(struct rlk_identification *all, int status)
 	struct redlock_clients clients = {
 		.node_count = client->shown_count,
 		.quorum = rlk_lists_fewest(&client->core.lists),
-		.answers = search->parties.answers,
+		.answers = search->answers,
 		.count = all->count,
 		.clients = search->list,
-		.readers = quorum_count(client, search->parties.readers),
-		.waiting = quorum_count(client, search->parties.waiting),
+		.readers = (size_t)quorum_value(client, search->readers),
+		.waiting = (size_t)quorum_value(client, search->waiting),
 	};
+	struct party *party;
 
 	for (size_t i = 0; i < all->count; i++) {
 		clients.permits += search->list[i]->role == REDLOCK_ROLE_PERMIT;
@@ -221,7 +162,10 @@ static void finish_search(struct rlk_identification *all, int status)
 	search->cb(client, status, &clients, search->data);
 	rlk_free(client, (void *)search->list);
 	rlk_free(client, (void *)all->parties);
-	free_parties(&search->parties);
+	while ((party = search->first) != NULL) {
+		search->first = party->next;
+		rlk_free(client, party);
+	}
 	rlk_free(client, search);
 }
 
@@ -229,33 +173,43 @@ static void finish_search(struct rlk_identification *all, int status)
 static bool list_parties(struct search *search)
 {
 	struct rlk_identification *all = &search->all;
-	size_t count = sort(&search->parties);
-	struct party *party = search->parties.first;
 
-	search->list = rlk_calloc(all->client, (count + 1) * sizeof(void *));
-	all->parties = rlk_calloc(all->client, (count + 1) * sizeof(void *));
+	search->list = rlk_calloc(all->client, (search->found + 1) * sizeof(void *));
+	all->parties = rlk_calloc(all->client, (search->found + 1) * sizeof(void *));
 	if (search->list == NULL || all->parties == NULL) {
 		return false;
 	}
-	for (; all->count < count && party != NULL; all->count++, party = party->next) {
+	for (struct party *party = search->first; party != NULL; party = party->next) {
 		struct redlock_client_info *info = &party->who.info;
 		bool waits = info->role == REDLOCK_ROLE_WAITING;
 
-		info->remaining_ms = waits ? -1 : quorum_value(all->client, party->left_ms);
-		info->asked_ms = (int64_t)(party->since_us / 1000);
-		search->list[all->count] = info;
-		all->parties[all->count] = &party->who;
+		if (rlk_lists_any_agrees(&all->client->core.lists, party->node_mask)) {
+			info->remaining_ms = waits ? -1 : quorum_value(all->client, party->left_ms);
+			info->asked_ms = (int64_t)(party->since_us / 1000);
+			all->parties[all->count++] = &party->who;
+		}
+	}
+	qsort((void *)all->parties, all->count, sizeof(void *), compare_parties);
+	for (size_t i = 0; i < all->count; i++) {
+		search->list[i] = &all->parties[i]->info;
 	}
 	return true;
 }
 
+/* Parses a node's reply to holders.lua. */
 static void heard(struct rlk_survey *survey, unsigned node, const struct rlk_answer *answer)
 {
 	struct search *search = survey->data;
+	const char *line = answer->kind == RLK_VALUE ? answer->text : NULL;
 
-	if (answer->kind == RLK_VALUE && answer->text != NULL &&
-	    !note_holders(&search->parties, node, answer->text)) {
-		search->status = REDLOCK_ENOMEM;
+	search->answers += line != NULL;
+	while (line != NULL) {
+		if (!note_line(search, node, line)) {
+			search->status = REDLOCK_ENOMEM;
+			return;
+		}
+		line = strchr(line, '\n');
+		line = line != NULL ? line + 1 : NULL;
 	}
 }
 
@@ -293,10 +247,8 @@ int redlock_find_clients(struct redlock_client *client, const void *resource, si
 		return REDLOCK_ENOMEM;
 	}
 	rlk_name_drop(&client->core, name);
-	*search = (struct search){.cb = cb,
-				  .data = data,
-				  .parties.client = client,
-				  .all = {.client = client, .done = finish_search}};
+	*search = (struct search){
+		.cb = cb, .data = data, .all = {.client = client, .done = finish_search}};
 	rlk_client_wake(client);
 	return 0;
 }

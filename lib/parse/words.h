@@ -19,6 +19,11 @@ static inline int rlk_word_find(const char *const *words, const char *word,
 	return words[i] != NULL ? i : -1;
 }
 
+static inline bool rlk_starts_with(const char *text, const char *prefix)
+{
+	return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
 /* Returns true if @item is in @text, a list with one of the @separators after each item. */
 static inline bool rlk_has_item(const char *text, const char *separators, const char *item)
 {

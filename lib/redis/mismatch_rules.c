@@ -6,7 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "../messages/append.h"
 #include "../parse/percent.h"
+#include "../parse/words.h"
 
 #define TEXT_MAX 1024 /* The maximum length of a key format. Addresses are shorter. */
 #define DIGEST_LEN 9
@@ -57,15 +59,10 @@ char *rlk_profile_begin(char *line, uint32_t max_ttl_ms, const char *key_format)
 	return line + rlk_profile_format(line, key_format).len;
 }
 
-static bool starts_with(const char *text, const char *beginning)
-{
-	return strncmp(text, beginning, strlen(beginning)) == 0;
-}
-
 static bool is_loopback(const char *address)
 {
-	return starts_with(address, "127.") || starts_with(address, "localhost:") ||
-	       starts_with(address, "[::1]:");
+	return rlk_starts_with(address, "127.") || rlk_starts_with(address, "localhost:") ||
+	       rlk_starts_with(address, "[::1]:");
 }
 
 static char *add_name(char *end, const char *address, const char *host)
@@ -374,20 +371,18 @@ static void name_unpaired(const struct rlk_profile *profile, unsigned list, cons
 			  char *text, size_t size)
 {
 	char name[RLK_PROFILE_NAME_MAX + 1], *at;
-	size_t len = 0;
 	unsigned i;
 
 	text[0] = '\0';
-	for (i = 0; i < profile->node_count && len < size; i++) {
+	for (i = 0; i < profile->node_count; i++) {
 		if (is_in(profile, i, list) && pairs[i] == NOWHERE) {
 			read_word(profile->nodes[i].name, name, sizeof name);
 			at = strchr(name, '@');
 			if (at != NULL) {
 				*at = '\0';
 			}
-			len += (size_t)snprintf(text + len, size - len, "%s%s%s%s",
-						len > 0 ? " and " : "", name,
-						at != NULL ? " of " : "", at != NULL ? at + 1 : "");
+			rlk_append(text, size, "%s%s%s%s", text[0] != '\0' ? " and " : "", name,
+				   at != NULL ? " of " : "", at != NULL ? at + 1 : "");
 		}
 	}
 }

@@ -138,18 +138,6 @@ const char *rlk_records_profile(struct rlk_links *all)
 
 /* ---- Parsing --------------------------------------------------------------------------------- */
 
-static bool read_number(const char **at, uint64_t *number)
-{
-	char *end;
-
-	*number = strtoull(*at, &end, 10);
-	if (end == *at || *end != ' ') {
-		return false;
-	}
-	*at = end + 1;
-	return true;
-}
-
 /* A notice is "<id>:<kind>:<end in ms>:<TTL in ms>". Ours may be there from before a change of the
  * lists. */
 static void read_notices(const char *own_id, struct rlk_record *record)
@@ -183,12 +171,12 @@ bool rlk_records_next(const struct rlk_links *all, const char **at, struct rlk_r
 		end = text + strcspn(text, "\n");
 		*at = *end != '\0' ? end + 1 : end;
 		*record = (struct rlk_record){0};
-		if (text == end || !read_number(&text, &record->first_seen_us) ||
-		    !read_number(&text, &record->last_seen_us)) {
+		if (text == end || !rlk_wire_next_number(&text, &record->first_seen_us) ||
+		    !rlk_wire_next_number(&text, &record->last_seen_us)) {
 			continue;
 		}
 		record->is_deaf = text[0] != '0' || text[1] == ' ';
-		if (!read_number(&text, &number) || text > end) {
+		if (!rlk_wire_next_number(&text, &number) || text > end) {
 			continue;
 		}
 		for (name = end; name > text && name[-1] != ' '; name--) {

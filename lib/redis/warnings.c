@@ -135,11 +135,6 @@ void rlk_warn(struct rlk_links *all, enum redlock_warning_kind kind, uint64_t ca
 	}
 }
 
-static uint64_t digest_of(const char *text)
-{
-	return rlk_digest(text, strlen(text));
-}
-
 /* ---- Locks ----------------------------------------------------------------------------------- */
 
 void rlk_warn_of_type(struct rlk_link *link, const char *key, size_t key_len, const char *type)
@@ -197,6 +192,7 @@ void rlk_warn_of_lock(struct rlk_links *all, enum redlock_warning_kind kind, con
 
 void rlk_warn_of_tls_files(struct rlk_links *all, const char *why)
 {
-	rlk_warn(all, REDLOCK_WARNING_TLS_RELOAD, digest_of(why) + all->warnings.tls_reloads, "",
+	rlk_warn(all, REDLOCK_WARNING_TLS_RELOAD,
+		 rlk_digest(why, strlen(why)) + all->warnings.tls_reloads, "",
 		 "the TLS files cannot be reloaded, so the previous ones are still used: %s", why);
 }

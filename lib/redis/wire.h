@@ -5,6 +5,7 @@
 #include <hiredis/hiredis.h>
 #include <redlock/redlock.h>
 #include <stdbool.h>
+#include <string.h>
 
 #include "../core/kinds/parts.h"
 #include "../core/node/node.h"
@@ -76,6 +77,12 @@ bool rlk_encode_native(struct rlk_wire *wire, const struct rlk_command *command)
 
 /* ---- Decoding -------------------------------------------------------------------------------- */
 
+static inline bool rlk_reply_is(const redisReply *reply, int type, const char *text)
+{
+	return reply->type == type && (size_t)reply->len == strlen(text) &&
+	       strcmp(reply->str, text) == 0;
+}
+
 /* Lends parts of @reply to @answer. Any reply at all is an answer; what is not understood is an
  * RLK_ERROR. Returns false if no server would answer @op like that. */
 bool rlk_decode(enum rlk_op op, const redisReply *reply, struct rlk_answer *answer);
@@ -84,6 +91,8 @@ bool rlk_decode_native(const struct rlk_command *command, const redisReply *repl
 		       struct rlk_answer *answer);
 /* The number in a string of decimal digits. False, and 0: it is something else, or too large. */
 bool rlk_wire_number(const redisReply *reply, uint64_t *number);
+/* Parses a number and a space in the string at *@at, which moves on behind them. */
+bool rlk_wire_next_number(const char **at, uint64_t *number);
 /* Returns the reply to TIME in microseconds, or 0 for any other reply. */
 uint64_t rlk_wire_time(const redisReply *reply);
 

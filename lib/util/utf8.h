@@ -33,4 +33,13 @@ static inline size_t rlk_utf8_length(const char *text)
 	return 0;
 }
 
+/* Returns how many of the @len bytes at @text fit into @max bytes without splitting a character. */
+static inline size_t rlk_utf8_fit(const char *text, size_t len, size_t max)
+{
+	while (max < len && max > 0 && ((unsigned char)text[max] & 0xc0) == 0x80) {
+		max--;
+	}
+	return max < len ? max : len;
+}
+
 #endif
