@@ -131,18 +131,6 @@ uint64_t rlk_asked_read(const char letters[RLK_ASKED_LEN], uint64_t now_s)
 
 /* ---- Other clients --------------------------------------------------------------------------- */
 
-static bool is_mark(const char *at)
-{
-	size_t i;
-
-	for (i = 0; i < RLK_MARK_LEN; i++) {
-		if (at[i] < 'g' || at[i] > 'v') {
-			return false;
-		}
-	}
-	return true;
-}
-
 /* In each line, the name follows " name=" and ends at the next space. */
 const char *rlk_identity_next(const char **text, const char **mark)
 {
@@ -155,7 +143,7 @@ const char *rlk_identity_next(const char **text, const char **mark)
 		*text = end;
 		if (end - name > (ptrdiff_t)(ID_LEN + RLK_MARK_LEN) &&
 		    memcmp(end - RLK_MARK_LEN - ID_LEN, ID, ID_LEN) == 0 &&
-		    is_mark(end - RLK_MARK_LEN)) {
+		    strspn(end - RLK_MARK_LEN, RLK_TOKEN_LETTERS) == RLK_MARK_LEN) {
 			*mark = end - RLK_MARK_LEN;
 			return name;
 		}

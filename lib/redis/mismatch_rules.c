@@ -118,18 +118,26 @@ static bool read_number(struct rlk_word word, uint32_t *number)
 	return n > 0 && n <= UINT32_MAX && i == word.len;
 }
 
-static bool add_node(struct rlk_profile *profile, struct rlk_word name, uint8_t list)
+static unsigned find_name(const struct rlk_profile *profile, struct rlk_word name)
 {
 	unsigned i = 0;
 
 	while (i < profile->node_count && !rlk_word_is(profile->nodes[i].name, name)) {
 		i++;
 	}
-	if (name.len == 0 || i == RLK_NODES_MAX) {
+	return i < profile->node_count ? i : NOWHERE;
+}
+
+static bool add_node(struct rlk_profile *profile, struct rlk_word name, uint8_t list)
+{
+	unsigned i = find_name(profile, name);
+
+	if (name.len == 0 || (i == NOWHERE && profile->node_count == RLK_NODES_MAX)) {
 		return false;
 	}
-	if (i == profile->node_count) {
-		profile->nodes[profile->node_count++] = (struct rlk_profile_node){.name = name};
+	if (i == NOWHERE) {
+		i = profile->node_count++;
+		profile->nodes[i] = (struct rlk_profile_node){.name = name};
 	}
 	profile->nodes[i].listed |= list;
 	return true;
@@ -205,16 +213,6 @@ void rlk_other_name(char who[RLK_WHO_MAX], struct rlk_word name)
 }
 
 /* ---- Matching the nodes of two clients ------------------------------------------------------- */
-
-static unsigned find_name(const struct rlk_profile *profile, struct rlk_word name)
-{
-	unsigned i = 0;
-
-	while (i < profile->node_count && !rlk_word_is(profile->nodes[i].name, name)) {
-		i++;
-	}
-	return i < profile->node_count ? i : NOWHERE;
-}
 
 /* For each node of one client, its position in the other client's list, or NOWHERE. The position
  * that the other client has recorded on a server takes precedence over equal names. */
