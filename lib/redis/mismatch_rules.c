@@ -6,7 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "../messages/append.h"
 #include "../parse/percent.h"
+#include "../parse/words.h"
 
 #define TEXT_MAX 1024 /* The maximum length of a key format. Addresses are shorter. */
 #define DIGEST_LEN 9
@@ -57,15 +59,10 @@ char *rlk_profile_begin(char *line, uint32_t max_ttl_ms, const char *key_format)
 	return line + rlk_profile_format(line, key_format).len;
 }
 
-static bool starts_with(const char *text, const char *beginning)
-{
-	return strncmp(text, beginning, strlen(beginning)) == 0;
-}
-
 static bool is_loopback(const char *address)
 {
-	return starts_with(address, "127.") || starts_with(address, "localhost:") ||
-	       starts_with(address, "[::1]:");
+	return rlk_starts_with(address, "127.") || rlk_starts_with(address, "localhost:") ||
+	       rlk_starts_with(address, "[::1]:");
 }
 
 static char *add_name(char *end, const char *address, const char *host)
@@ -121,18 +118,26 @@ static bool read_number(struct rlk_word word, uint32_t *number)
 	return n > 0 && n <= UINT32_MAX && i == word.len;
 }
 
-static bool add_node(struct rlk_profile *profile, struct rlk_word name, uint8_t list)
+static unsigned find_name(const struct rlk_profile *profile, struct rlk_word name)
 {
 	unsigned i = 0;
 
 	while (i < profile->node_count && !rlk_word_is(profile->nodes[i].name, name)) {
 		i++;
 	}
-	if (name.len == 0 || i == RLK_NODES_MAX) {
+	return i < profile->node_count ? i : NOWHERE;
+}
+
+static bool add_node(struct rlk_profile *profile, struct rlk_word name, uint8_t list)
+{
+	unsigned i = find_name(profile, name);
+
+	if (name.len == 0 || (i == NOWHERE && profile->node_count == RLK_NODES_MAX)) {
 		return false;
 	}
-	if (i == profile->node_count) {
-		profile->nodes[profile->node_count++] = (struct rlk_profile_node){.name = name};
+	if (i == NOWHERE) {
+		i = profile->node_count++;
+		profile->nodes[i] = (struct rlk_profile_node){.name = name};
 	}
 	profile->nodes[i].listed |= list;
 	return true;
@@ -208,16 +213,6 @@ void rlk_other_name(char who[RLK_WHO_MAX], struct rlk_word name)
 }
 
 /* ---- Matching the nodes of two clients ------------------------------------------------------- */
-
-static unsigned find_name(const struct rlk_profile *profile, struct rlk_word name)
-{
-	unsigned i = 0;
-
-	while (i < profile->node_count && !rlk_word_is(profile->nodes[i].name, name)) {
-		i++;
-	}
-	return i < profile->node_count ? i : NOWHERE;
-}
 
 /* For each node of one client, its position in the other client's list, or NOWHERE. The position
  * that the other client has recorded on a server takes precedence over equal names. */
@@ -374,20 +369,18 @@ static void name_unpaired(const struct rlk_profile *profile, unsigned list, cons
 			  char *text, size_t size)
 {
 	char name[RLK_PROFILE_NAME_MAX + 1], *at;
-	size_t len = 0;
 	unsigned i;
 
 	text[0] = '\0';
-	for (i = 0; i < profile->node_count && len < size; i++) {
+	for (i = 0; i < profile->node_count; i++) {
 		if (is_in(profile, i, list) && pairs[i] == NOWHERE) {
 			read_word(profile->nodes[i].name, name, sizeof name);
 			at = strchr(name, '@');
 			if (at != NULL) {
 				*at = '\0';
 			}
-			len += (size_t)snprintf(text + len, size - len, "%s%s%s%s",
-						len > 0 ? " and " : "", name,
-						at != NULL ? " of " : "", at != NULL ? at + 1 : "");
+			rlk_append(text, size, "%s%s%s%s", text[0] != '\0' ? " and " : "", name,
+				   at != NULL ? " of " : "", at != NULL ? at + 1 : "");
 		}
 	}
 }
