@@ -622,7 +622,7 @@ int rlk_plain_create(struct redlock_lock **lock, struct redlock_client *client,
 		     const struct redlock_resource *resources, size_t count,
 		     const struct redlock_lock_options *options)
 {
-	struct redlock_resource sorted[REDLOCK_RESOURCES_MAX];
+	struct redlock_resource sorted[REDLOCK_RESOURCES_MAX] = {0};
 	int status = count > 1 && options->shared
 			     ? rlk_error_about(options->error, "shared", "only with one {resource}")
 			     : sort(sorted, resources, count, options->error);
