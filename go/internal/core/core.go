@@ -75949,6 +75949,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 	v5 = t0 - i32(736)
 	m.___stack_pointer = v5
 	mem := m.memory
+	memory_zero(mem, uint32(v5+i32(80)), uint32(i32(128)))
 	{
 		{
 			{
