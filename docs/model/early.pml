@@ -4,8 +4,9 @@
  * process, and guard, from the first login. A young node does not vote. After that, its vote is
  * early until the guard expires. A round is won by a majority of ordinary votes, or by all nodes.
  *
- * The clients of this model ask every node that is not young. lib/core/guard/early_votes.c asks fewer,
- * and older clients ask no guarded node. Both are covered, since a command may never be executed.
+ * The clients of this model ask every node that is not young. lib/core/guard/early_votes.c asks
+ * fewer, and older clients ask no guarded node. Both are covered, since a command may never be
+ * executed.
  *
  * Attempt 0 has a short TTL, and renews once, with repair. Attempt 1 has the longest TTL. A command
  * is executed at any time while its round is open. At the start, any number of nodes are unused.

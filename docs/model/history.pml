@@ -3,8 +3,9 @@
  * The node grants a lease of TTL ticks, and may forget that it did: it restarts, empty or from a
  * snapshot; it is flushed; it goes back to older data and has its incarnation deleted; or a replica
  * takes over. Its statistics may be reset. The login that sets born, the start of the incarnation,
- * records the node's history (history.lua), and lib/core/guard/history.c turns that into an age. Older
- * clients record nothing, clients of both kinds log in in any order, and the record may expire.
+ * records the node's history (history.lua), and lib/core/guard/history.c turns that into an age.
+ * Older clients record nothing, clients of both kinds log in in any order, and the record may
+ * expire.
  *
  * Checked: whenever a client trusts the node, the node has forgotten no unexpired lease.
  *

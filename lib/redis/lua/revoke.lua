@@ -1,5 +1,5 @@
--- Revoke a lease: replace its value by a mark in each key that has it. See lib/core/survey/revoke.c. The
--- record of a finished job is deleted instead.
+-- Revoke a lease: replace its value by a mark in each key that has it. See
+-- lib/core/survey/revoke.c. The record of a finished job is deleted instead.
 --
 -- KEYS     the locks
 -- ARGV     1 the mark, 2 its least TTL in ms, 3 the longest that a lease can last, in ms

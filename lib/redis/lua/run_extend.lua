@@ -1,5 +1,5 @@
--- Extend the locks of a job, whose token has several forms (lib/core/keys/token_run.h), and mark the job
--- as done if the caller's token says so. A job that is done never becomes running again.
+-- Extend the locks of a job, whose token has several forms (lib/core/keys/token_run.h), and mark
+-- the job as done if the caller's token says so. A job that is done never becomes running again.
 --
 -- KEYS     the locks
 -- ARGV     1 owner token, 2 TTL in ms
