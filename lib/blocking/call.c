@@ -74,23 +74,6 @@ static bool withdraw(struct redlock_blocking *client, struct rlk_call *call)
 	return true;
 }
 
-/* Queue @call and wait for it to complete. The caller must use rlk_guard_lock(), because the
- * client's thread gets a pointer into its stack. This takes a reference, which the caller must
- * drop, because another thread may close the client meanwhile. */
-static void wait_for(struct redlock_blocking *client, struct rlk_call *call)
-{
-	pthread_cond_t over;
-
-	client->users++;
-	pthread_cond_init(&over, NULL);
-	call->over = &over;
-	rlk_calls_put(client, call);
-	while (!call->done) {
-		pthread_cond_wait(&over, &client->guard);
-	}
-	pthread_cond_destroy(&over);
-}
-
 const char *rlk_call_strerror(int status)
 {
 	return status == REDLOCK_EBUSY ? "not allowed in a callback, which must not block"
@@ -99,6 +82,7 @@ const char *rlk_call_strerror(int status)
 
 int rlk_call(struct redlock_blocking *client, struct rlk_call *call, void (*run)(struct rlk_call *))
 {
+	uv_sem_t over;
 	bool waits;
 	int cancel_state;
 
@@ -111,17 +95,25 @@ int rlk_call(struct redlock_blocking *client, struct rlk_call *call, void (*run)
 	call->run = run;
 	call->on_done = NULL;
 	call->client = client;
-	call->done = false;
+	call->over = &over;
 	call->status = REDLOCK_ECLOSED;
+	if (uv_sem_init(&over, 0) != 0) {
+		return REDLOCK_ENOMEM;
+	}
+	/* This thread must not be canceled while the client's thread points into its stack. */
 	cancel_state = rlk_guard_lock(&client->guard);
 	waits = !client->over;
 	if (waits) {
-		wait_for(client, call);
+		client->users++; /* Another thread may close the client meanwhile. */
+		rlk_calls_put(client, call);
 	}
-	rlk_guard_unlock(&client->guard, cancel_state);
+	pthread_mutex_unlock(&client->guard);
 	if (waits) {
+		uv_sem_wait(&over); /* Unlike a condition variable, it wakes without the guard. */
 		rlk_blocking_drop(client);
 	}
+	uv_sem_destroy(&over);
+	pthread_setcancelstate(cancel_state, NULL);
 	return call->status;
 }
 
@@ -190,18 +182,12 @@ bool rlk_call_undo(struct redlock_blocking *client, void (*undo)(void *data), vo
 
 void rlk_call_done(struct rlk_call *call, int status)
 {
-	struct redlock_blocking *client = call->client;
-
-	if (call->on_done != NULL) {
-		call->status = status;
-		call->on_done(call);
-		return;
-	}
-	pthread_mutex_lock(&client->guard);
 	call->status = status;
-	call->done = true;
-	pthread_cond_signal(call->over); /* @call may be freed after the unlock. */
-	pthread_mutex_unlock(&client->guard);
+	if (call->on_done != NULL) {
+		call->on_done(call);
+	} else {
+		uv_sem_post(call->over); /* @call may be freed from here on. */
+	}
 }
 
 void rlk_calls_run_all(struct rlk_call *calls)

@@ -16,8 +16,7 @@ struct rlk_call {
 	struct redlock_blocking *client;
 	struct rlk_call *next, **at; /* In the list; and what refers to it there. */
 	uint64_t batch;		     /* The batch of calls that it belongs to. */
-	pthread_cond_t *over;	     /* The thread that waits. */
-	bool done;
+	uv_sem_t *over;		     /* The thread that waits. */
 	bool can_wait; /* For the next call: the client's thread is not woken for it alone. */
 	int status;
 	/* If no thread waits: hears of the end, and owns the call from then on. */

@@ -1,7 +1,8 @@
 /* completions.c - a queue of results, for a program that waits for many operations at once.
  *
  * The file descriptor is readable as long as the queue is not empty. It is written to when the
- * first entry is added, and read when the last one is taken. */
+ * first entry is added, and read when the last one is taken. The write happens outside the guard,
+ * because the thread that it wakes would otherwise go back to sleep on the guard. */
 #include "completions.h"
 
 #include <pthread.h>
@@ -34,6 +35,7 @@ struct lent_warnings {
 
 struct redlock_completions {
 	pthread_mutex_t guard;
+	pthread_mutex_t writing; /* Locked under the guard, and unlocked after the write. */
 	struct rlk_completion *first, **last;
 	int fds[2];	/* The read and write ends, which are the same with eventfd(). */
 	unsigned users; /* References from the program and from operations in progress. */
@@ -63,13 +65,33 @@ static void close_fds(const int fds[2])
 }
 
 /* The write always fits, because the descriptor never holds more than one. */
-static void set_readable(const struct redlock_completions *completions, bool readable)
+static bool set_readable(const struct redlock_completions *completions, bool readable)
 {
 	uint64_t one = 1;
 	ssize_t done = readable ? write(completions->fds[1], &one, sizeof one)
 				: read(completions->fds[0], &one, sizeof one);
 
-	(void)done;
+	return done > 0;
+}
+
+/* Unlock completions->guard, and make the descriptor readable. */
+static void unlock_and_wake(struct redlock_completions *completions, int cancel_state)
+{
+	pthread_mutex_lock(&completions->writing);
+	pthread_mutex_unlock(&completions->guard);
+	set_readable(completions, true);
+	rlk_guard_unlock(&completions->writing, cancel_state);
+}
+
+/* The caller must hold completions->guard. If it has not waited for the descriptor, it may have
+ * taken the last entry before the write. */
+static void set_unreadable(struct redlock_completions *completions)
+{
+	if (!set_readable(completions, false)) {
+		pthread_mutex_lock(&completions->writing);
+		set_readable(completions, false);
+		pthread_mutex_unlock(&completions->writing);
+	}
 }
 
 /* ---- Warnings -------------------------------------------------------------------------------- */
@@ -158,6 +180,7 @@ static void drop(struct redlock_completions *completions)
 	free_lent(completions->lent);
 	close_fds(completions->fds);
 	pthread_mutex_destroy(&completions->guard);
+	pthread_mutex_destroy(&completions->writing);
 	rlk_process_forget(&completions->process);
 	free(completions);
 }
@@ -211,13 +234,14 @@ void rlk_completion_done(struct rlk_completion *entry, const struct rlk_call *ca
 		free(client->warnings);
 		client->warnings = NULL;
 	}
-	if (completions->first == NULL) {
-		set_readable(completions, true);
-	}
 	entry->next = NULL;
 	*completions->last = entry;
 	completions->last = &entry->next;
-	rlk_guard_unlock(&completions->guard, cancel_state);
+	if (completions->first == entry) {
+		unlock_and_wake(completions, cancel_state);
+	} else {
+		rlk_guard_unlock(&completions->guard, cancel_state);
+	}
 	drop(completions);
 }
 
@@ -261,6 +285,18 @@ int rlk_completion_start(struct rlk_completion *entry, struct redlock_completion
 
 /* ---- The public functions -------------------------------------------------------------------- */
 
+static int init_mutexes(struct redlock_completions *completions)
+{
+	if (pthread_mutex_init(&completions->guard, NULL) != 0) {
+		return -1;
+	}
+	if (pthread_mutex_init(&completions->writing, NULL) != 0) {
+		pthread_mutex_destroy(&completions->guard);
+		return -1;
+	}
+	return 0;
+}
+
 int redlock_completions_new(struct redlock_completions **out)
 {
 	struct redlock_completions *completions;
@@ -274,7 +310,7 @@ int redlock_completions_new(struct redlock_completions **out)
 		free(completions);
 		return REDLOCK_ENOMEM;
 	}
-	if (pthread_mutex_init(&completions->guard, NULL) != 0) {
+	if (init_mutexes(completions) != 0) {
 		close_fds(completions->fds);
 		free(completions);
 		return REDLOCK_ENOMEM;
@@ -302,7 +338,7 @@ static struct rlk_completion *take(struct redlock_completions *completions, cons
 	}
 	if (entry != NULL && completions->first == NULL) {
 		completions->last = &completions->first;
-		set_readable(completions, false);
+		set_unreadable(completions);
 	}
 	rlk_guard_unlock(&completions->guard, cancel_state);
 	return entry;

@@ -219,22 +219,16 @@ static struct redlock_blocking *client_to_close;
 static _Thread_local bool slow;
 static _Atomic bool woken, closed;
 
-int pthread_cond_wait(pthread_cond_t *cond, pthread_mutex_t *mutex)
+void uv_sem_wait(uv_sem_t *semaphore)
 {
-	int (*real)(pthread_cond_t *, pthread_mutex_t *);
-	int result;
+	void (*real)(uv_sem_t *);
 
-	*(void **)&real = dlsym(RTLD_NEXT, "pthread_cond_wait");
-	result = real(cond, mutex);
-	if (slow) {
-		pthread_mutex_unlock(mutex);
-		woken = true;
-		while (!closed) {
-			nap_ms(1);
-		}
-		pthread_mutex_lock(mutex);
+	*(void **)&real = dlsym(RTLD_NEXT, "uv_sem_wait");
+	real(semaphore);
+	woken = woken || slow;
+	while (slow && !closed) {
+		nap_ms(1);
 	}
-	return result;
 }
 
 static void *ask_slowly(void *data)
