@@ -30,13 +30,6 @@ static bool is_waiting(const struct rlk_lock *lock)
 	return rlk_lock_wants(lock) && lock->acquiring.deadline_us != 0;
 }
 
-/* The first attempt is always allowed to finish, because the nodes may have recovered without this
- * client noticing. */
-static bool is_first_attempt(const struct rlk_lock *lock)
-{
-	return lock->state == RLK_ACQUIRING && !lock->acquiring.retries;
-}
-
 /* Fail the waits that have exceeded quorum_wait_ms. Returns the time of the next check. */
 static uint64_t end_waits(struct redlock_client *client, uint64_t now_us)
 {
@@ -51,7 +44,9 @@ static uint64_t end_waits(struct redlock_client *client, uint64_t now_us)
 		}
 		since_us = rlk_max_us(lock->asked_us, client->health.since_us);
 		until_us = rlk_later(since_us, rlk_us(limit_ms - 1));
-		if (until_us <= now_us && is_first_attempt(lock)) {
+		/* The first attempt is always allowed to finish, because the nodes may have
+		 * recovered without this client noticing. */
+		if (until_us <= now_us && rlk_lock_is_first_attempt(lock)) {
 			until_us = rlk_later(now_us, RECHECK_US);
 		}
 		if (until_us <= now_us) {

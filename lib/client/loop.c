@@ -125,7 +125,8 @@ void rlk_client_set_timer(struct redlock_client *client, bool at_once)
 	if (next_us == client->loop_state.timer_us) {
 		return;
 	}
-	if (next_us == 0) {
+	left_us = next_us == 0 ? 0 : rlk_until(next_us, rlk_clock_us());
+	if (left_us <= RLK_NEXT_TURN_US) { /* A timer would take a millisecond. */
 		stay_awake(client);
 		return;
 	}
@@ -135,7 +136,6 @@ void rlk_client_set_timer(struct redlock_client *client, bool at_once)
 		uv_timer_stop(&client->loop_state.timer);
 		return;
 	}
-	left_us = rlk_until(next_us, rlk_clock_us());
 	uv_update_time(client->loop); /* The timer counts from the loop's cached time. */
 	uv_timer_start(&client->loop_state.timer, on_timer, left_us / 1000 + (left_us % 1000 != 0),
 		       0);

@@ -7,7 +7,7 @@
 #include "../core/ports.h"
 #include "identity.h"
 
-#define RLK_TOKENS_AHEAD 64
+#define RLK_TOKENS_AHEAD 256
 /* The number of random bytes in an owner token. They follow its head, as two letters each. */
 #define RLK_TOKEN_RANDOM ((RLK_TOKEN_LEN - RLK_TOKEN_HEAD_LEN) / 2)
 

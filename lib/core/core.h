@@ -52,7 +52,7 @@ struct rlk_core {
 	uint64_t names_seed;
 	uint64_t moved_us;	/* The latest moved_us of its nodes. */
 	uint64_t ready_us;	/* When a quorum was first connected; or RLK_NEVER. */
-	uint32_t rounds;	/* Number of the last round of any lock. */
+	uint32_t rounds;	/* Number of the last round of any lock or survey. */
 	uint32_t tickets;	/* Number of the last ticket. */
 	uint32_t gathered[256]; /* Tickets for several resources, by the hash of each: gather.c. */
 	char caller[13];	/* The name of this client's channel: 12 hex digits. */

@@ -252,7 +252,8 @@ void rlk_lock_hold_back(struct rlk_lock *lock, bool held_back)
 	if (held_back && lock->state == RLK_WAITING) {
 		rlk_lock_run(lock, rlk_step(RLK_BACK_OFF, 0));
 	} else if (goes_on && lock->state == RLK_PAUSING) {
-		rlk_timer_set(&lock->core->timers, &lock->alarm, rlk_later(rlk_now(lock->core), 1));
+		rlk_timer_set(&lock->core->timers, &lock->alarm,
+			      rlk_later(rlk_now(lock->core), RLK_NEXT_TURN_US));
 	}
 }
 

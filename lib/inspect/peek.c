@@ -3,7 +3,8 @@
  *
  * A semaphore has no key of its own, but one for each permit. So a name whose key seems free is
  * looked up as a semaphore too, with the script that redlock_find_clients() uses, and it counts as
- * held if any permit is. That adds no round trip, because a free key is read a second time anyway.
+ * held if any permit is. For a free name, that adds no round trip, because its key is read a second
+ * time anyway.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -130,7 +131,7 @@ static void judge_permits(struct rlk_survey *survey, struct rlk_ruling *ruling)
 		.known = !rlk_holder_may_hold(survey, 0),
 		.holder.remaining_ms = -1,
 	};
-	for (unsigned slot = 0; slot < REDLOCK_PERMITS_MAX; slot++) {
+	for (unsigned slot = 0; slot < REDLOCK_PERMITS_MAX && peek->slots != 0; slot++) {
 		if ((peek->slots >> slot & 1) == 0) {
 			continue;
 		}
@@ -178,7 +179,7 @@ static void find_permits(const struct rlk_query *query, const struct rlk_survey 
 {
 	struct peek *peek = query->data;
 	const struct rlk_survey permits = {
-		.look = RLK_LOOK_HOLDERS,
+		.look = RLK_LOOK_PERMITS,
 		.tail_len = rlk_key_tail_len(first->core->world),
 		.heard = on_permits,
 		.done = on_permits_done,

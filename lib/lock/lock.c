@@ -363,7 +363,7 @@ int rlk_plain_timeout_status(struct redlock_lock *lock)
 	}
 	status = core->state == RLK_QUEUED ? rlk_wait_why(lock, &report)
 					   : rlk_votes_why_waiting(core);
-	if (status == REDLOCK_EHELD && core->state == RLK_QUEUED) {
+	if (status == REDLOCK_EHELD) {
 		return REDLOCK_ETIMEDOUT;
 	}
 	return status == REDLOCK_ENOQUORUM ? status : 0;

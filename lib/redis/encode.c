@@ -100,6 +100,7 @@ static enum rlk_script_id script_for_reader(enum rlk_op op)
 static enum rlk_script_id script_for_look(const struct rlk_command *command)
 {
 	switch (command->look) {
+	case RLK_LOOK_PERMITS:
 	case RLK_LOOK_HOLDERS:
 		return RLK_SCRIPT_HOLDERS;
 	case RLK_LOOK_SCAN:
@@ -184,7 +185,7 @@ static const char *rlk_wire_helper(const struct rlk_command *command, enum rlk_s
 
 /* The decimal digits of @n, without NUL; returns how many. Each command has a dozen numbers in it,
  * and printf() would be most of the work of a cycle. */
-static size_t decimal(char digits[20], uint64_t n)
+static size_t decimal(char *digits, uint64_t n)
 {
 	char backwards[20];
 	size_t len = 0, i;
@@ -275,6 +276,16 @@ static char *bytes(char *at, const char *from, size_t len)
 	return at + len;
 }
 
+/* Returns where to write a command of at most @most bytes, or NULL if there is no memory. */
+static char *begin_bytes(struct rlk_wire *wire, size_t most)
+{
+	wire->len = 0;
+	wire->for_all = false;
+	wire->made_for.round = 0; /* For no round, until the caller sets one. */
+	wire->failed = !reserve_bytes(wire, most);
+	return wire->failed ? NULL : wire->bytes;
+}
+
 static void put_all(struct rlk_wire *wire, struct args *args)
 {
 	size_t suffix_len = args->helpers != 0 ? strlen(args->suffix) : 0;
@@ -285,14 +296,11 @@ static void put_all(struct rlk_wire *wire, struct args *args)
 	for (i = 0; i < args->n; i++) {
 		most += HEAD_MAX + args->len[i] + suffix_len + 2;
 	}
-	wire->len = 0;
-	wire->for_all = false;
-	wire->made_for.round = 0; /* For no round, until the caller sets one. */
-	wire->failed = !reserve_bytes(wire, most);
-	if (wire->failed) {
+	at = begin_bytes(wire, most);
+	if (at == NULL) {
 		return;
 	}
-	at = head(wire->bytes, '*', (size_t)args->n);
+	at = head(at, '*', (size_t)args->n);
 	for (i = 0; i < args->n; i++) {
 		more = (args->helpers >> i & 1) != 0 ? suffix_len : 0;
 		at = head(at, '$', args->len[i] + more);
@@ -308,9 +316,10 @@ static void put_all(struct rlk_wire *wire, struct args *args)
 
 void rlk_encode_args(struct rlk_wire *wire, int argc, const char *const *argv, const size_t *lens)
 {
-	struct args args = {0};
+	struct args args;
 	int i;
 
+	begin_args(&args);
 	for (i = 0; i < argc; i++) {
 		add(&args, argv[i], lens != NULL ? lens[i] : strlen(argv[i]));
 	}
@@ -319,14 +328,46 @@ void rlk_encode_args(struct rlk_wire *wire, int argc, const char *const *argv, c
 
 void rlk_encode_get(struct rlk_wire *wire, const char *key, const char *suffix)
 {
-	struct args args; /* Too large to be cleared for every check. */
+	struct args args;
 
-	args.n = 0;
+	begin_args(&args);
 	args.helpers = 1U << 1;
 	args.suffix = suffix;
 	add_text(&args, "GET");
 	add_text(&args, key);
 	put_all(wire, &args);
+}
+
+/* Append the keys of the permits from @first to @end - 1, whose numbers are equally long. */
+static char *permits(char *at, const struct rlk_name *key, size_t tail_len, unsigned first,
+		     unsigned end)
+{
+	size_t name_len = key->len - tail_len, size;
+	const char *model = at;
+	char number[20];
+	size_t digits = decimal(number, first);
+
+	at = bytes(head(at, '$', key->len + 1 + digits), key->bytes, name_len);
+	at = bytes(bytes(at, "#", 1), number, digits);
+	at = bytes(bytes(at, key->bytes + name_len, tail_len), "\r\n", 2);
+	size = (size_t)(at - model);
+	for (unsigned i = first + 1; i < end; i++) {
+		at = bytes(at, model, size);
+		decimal(at - 2 - tail_len - digits, i);
+	}
+	return at;
+}
+
+void rlk_encode_count_permits(struct rlk_wire *wire, const struct rlk_name *key, size_t tail_len)
+{
+	char *at = begin_bytes(wire, (REDLOCK_PERMITS_MAX + 1) * (HEAD_MAX + key->len + 8));
+
+	if (at != NULL) {
+		at = bytes(head(at, '*', REDLOCK_PERMITS_MAX + 1), "$6\r\nEXISTS\r\n", 12);
+		at = permits(at, key, tail_len, 0, 10);
+		at = permits(at, key, tail_len, 10, REDLOCK_PERMITS_MAX);
+		wire->len = (size_t)(at - wire->bytes);
+	}
 }
 
 static void add_plain(struct args *args, const struct rlk_command *command)
@@ -393,6 +434,8 @@ static void add_look_args(struct args *args, const struct rlk_command *command)
 	}
 	if (command->look == RLK_LOOK_SCAN) {
 		add_number(args, command->cursor);
+	} else if (command->look == RLK_LOOK_PERMITS) {
+		add_text(args, "1");
 	} else if (command->look == RLK_LOOK_LOCKS) {
 		add(args, command->token, command->token_len);
 	}

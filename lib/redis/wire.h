@@ -46,6 +46,8 @@ struct rlk_wire_node {
 	unsigned loaded;	       /* Scripts that its connection has seen: bit = id. */
 	bool text_only;		       /* It has no right to EVALSHA. */
 	bool native;		       /* It has no right to scripts, and does without. */
+	bool expects_no_permits;       /* See exists.c. */
+	uint8_t empty_looks;	       /* The same. */
 	bool tagged;		       /* Its keys have a hash tag of their own. */
 	const char *incarnation_key;   /* For trials. */
 };
@@ -56,6 +58,8 @@ struct rlk_wire_node {
 void rlk_encode_args(struct rlk_wire *wire, int argc, const char *const *argv, const size_t *lens);
 /* Fill @wire with a GET of @key with @suffix behind it. */
 void rlk_encode_get(struct rlk_wire *wire, const char *key, const char *suffix);
+/* Fill @wire with an EXISTS of all permits of @key, whose format has a suffix of @tail_len. */
+void rlk_encode_count_permits(struct rlk_wire *wire, const struct rlk_name *key, size_t tail_len);
 /* Fill @wire. Scripts go by digest if the connection has seen them, else with their text. Returns
  * the script, as rlk_wire_script(). */
 enum rlk_script_id rlk_encode(struct rlk_wire *wire, const struct rlk_command *command,
@@ -81,6 +85,11 @@ static inline bool rlk_reply_is(const redisReply *reply, int type, const char *t
 {
 	return reply->type == type && (size_t)reply->len == strlen(text) &&
 	       strcmp(reply->str, text) == 0;
+}
+
+static inline bool rlk_reply_is_zero(const redisReply *reply)
+{
+	return reply->type == REDIS_REPLY_INTEGER && reply->integer == 0;
 }
 
 /* Lends parts of @reply to @answer. Any reply at all is an answer; what is not understood is an

@@ -9,6 +9,7 @@ import manual
 from groups import TAGS, Cluster, SentinelGroup
 from processes import hold, redlock, start, until
 from queues import arrivals
+from redlock import Client
 from servers import INCARNATION, Server
 
 ACL = manual.block("docs/operations.md", containing="ACL SETUSER lock")
@@ -69,6 +70,14 @@ def test_a_lock_excludes_others_until_it_is_released(group, holder, rival, key):
     assert redlock(f"run -n {rival} true").code == HELD
     assert "warning" not in job.end().err
     assert redlock(f"run -w 5s {rival} true").code == 0
+
+
+def test_a_permit_is_found_after_peeks_that_have_found_none(group):
+    with Client() as client:
+        for _ in range(2):
+            assert [client.peek("seats") for _ in range(3)] == [None] * 3
+            with client.lock("seats", permits=64):
+                assert client.peek("seats") is not None
 
 
 def test_one_fencing_token_serves_names_with_different_hash_tags(group):

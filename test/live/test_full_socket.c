@@ -54,6 +54,37 @@ static void rig_5_patient(void)
 	rig_connect();
 }
 
+static void ask_for_names(size_t first, size_t end, int len)
+{
+	char name[1024];
+
+	for (size_t i = first; i < end; i++) {
+		(void)snprintf(name, sizeof name, "%0*zu", len, i);
+		locks[i] = rig_lock(name);
+		ck_assert_int_eq(redlock_acquire(locks[i], 0, on_end, NULL), REDLOCK_OK);
+	}
+}
+
+static bool is_first_key_set(void)
+{
+	return server_number(&rig.servers.at[0], "EXISTS %01000d", 0) == 1;
+}
+
+/* A few long commands share one write. Many commands leave before the loop runs. */
+RIG_TEST(only_a_large_batch_is_sent_early, rig_5_patient)
+{
+	ask_for_names(0, 64, 1000);
+	ck_assert(!is_first_key_set());
+	ask_for_names(64, 200, 4);
+	while (!is_first_key_set()) {
+		continue;
+	}
+	ask_for_names(200, LOCKS, 4);
+	loop_until(&rig.loop, all_are_told, NULL, "all are granted");
+	granted = 0;
+	release_all();
+}
+
 /* The client does not know yet that it is gone. */
 RIG_TEST(a_node_that_goes_in_the_middle_of_it_is_one_node_less, rig_5_patient)
 {

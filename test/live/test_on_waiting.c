@@ -197,6 +197,22 @@ RIG_TEST(a_waiter_hears_of_nodes_that_hang_when_their_time_is_up, rig_3_hung)
 	finish(&waiter);
 }
 
+/* A failure and a grant are two replies of three, but the round is still open. */
+RIG_TEST(a_waiter_hears_of_no_outage_while_a_slow_node_can_complete_the_quorum, rig_3)
+{
+	struct waiter waiter;
+
+	server_kill(&rig.servers.at[0]);
+	rig_wait_complaints(rig.client, 1, "onnection");
+	server_stop(&rig.servers.at[1]);
+	start_hearing(&waiter, rig.client);
+	loop_run_ms(&rig.loop, 1200); /* Beyond the first report, but within the node timeout. */
+	ck_assert_uint_eq(heard.calls, 0);
+	server_continue(&rig.servers.at[1]);
+	expect_won(&waiter);
+	finish(&waiter);
+}
+
 /* A stall uses up only one of the four steps of the node timeout, however long it is. */
 RIG_TEST(a_waiter_whose_loop_stalls_hears_of_nodes_that_hang_after_it_has_listened, rig_3_hung)
 {

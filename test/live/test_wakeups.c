@@ -2,6 +2,10 @@
  *
  * Nothing is timed here. uv_backend_timeout() returns how long the loop would sleep, and so how
  * long another loop that embeds it may sleep. */
+#define _GNU_SOURCE
+#include <dlfcn.h>
+#include <time.h>
+
 #include "rig.h"
 
 #define HANDOVERS 12
@@ -57,6 +61,56 @@ RIG_TEST(the_loop_does_not_sleep_between_handovers_within_a_client, rig_3_alone)
 	rig.options.hand_max = HANDOVERS + 1;
 	rig_connect();
 	ck_assert_int_eq(redlock_acquire(rig_lock(NAME), 0, pass_on, &done), REDLOCK_OK);
+	loop_wait(&rig.loop, &done);
+	ck_assert_uint_eq(sleeps, 0);
+	uv_close((uv_handle_t *)&last, NULL);
+}
+
+/* ---- Alarms for the next turn ---------------------------------------------------------------- */
+
+#define COARSE_NS 50000000
+
+static bool is_clock_coarse;
+
+/* On a fast machine, the clock often has not advanced since an alarm was set. A coarse clock makes
+ * that the rule. */
+int clock_gettime(clockid_t clock, struct timespec *now)
+{
+	int (*real)(clockid_t, struct timespec *);
+	int result;
+
+	*(void **)&real = dlsym(RTLD_NEXT, "clock_gettime");
+	result = real(clock, now);
+	now->tv_nsec -= is_clock_coarse ? now->tv_nsec % COARSE_NS : 0;
+	return result;
+}
+
+static void count_short_sleeps(uv_prepare_t *prepare)
+{
+	sleeps += uv_backend_timeout(prepare->loop) == 1;
+}
+
+static void on_peeked(struct redlock_client *client, int status,
+		      const struct redlock_holder *holder, void *done)
+{
+	(void)client;
+	ck_assert_int_eq(status, REDLOCK_OK);
+	ck_assert(!holder->held);
+	*(bool *)done = true;
+}
+
+RIG_TEST(a_peek_sets_no_timer_of_a_millisecond, rig_3_alone)
+{
+	static uv_prepare_t last;
+	bool done = false;
+
+	ck_assert_int_eq(uv_prepare_init(&rig.loop, &last), 0);
+	ck_assert_int_eq(uv_prepare_start(&last, count_short_sleeps), 0);
+	is_clock_coarse = true; /* From the start, so that no other alarm is a millisecond away. */
+	rig_connect();
+	sleeps = 0;
+	ck_assert_int_eq(redlock_peek(rig.client, NAME, REDLOCK_TEXT, on_peeked, &done),
+			 REDLOCK_OK);
 	loop_wait(&rig.loop, &done);
 	ck_assert_uint_eq(sleeps, 0);
 	uv_close((uv_handle_t *)&last, NULL);

@@ -140,6 +140,7 @@ static const struct {
 	{0, RLK_OP_TRY, ":1|", "nonsense"},
 	{NATIVE, RLK_OP_TRY, "$-1|", "no"},
 	{0, RLK_OP_INSPECT, "+PONG|", "value"},
+	{0, RLK_OP_INSPECT, ":0|", "nonsense"},
 	{0, RLK_OP_INSPECT, "*3|$1|t|:5|:4|", "value, 5 ms, held by t, 4 in the queue"},
 	{0, RLK_OP_INSPECT, "*3|$1|t|:-7|:-1|", "value, held by t"},
 	{0, RLK_OP_INSPECT, "*3|$-1|:-2|:-1|", "value"},

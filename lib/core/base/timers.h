@@ -19,6 +19,9 @@
 #define RLK_LOGIN_STEPS 16
 /* A request takes one round trip. More steps would only delay the retry of a renewal. */
 #define RLK_ANSWER_STEPS 4
+/* An alarm that is this far ahead rings in the driver's next turn, and the driver must not sleep
+ * for it. One that is due already may ring in this turn, and could keep the turn from ending. */
+#define RLK_NEXT_TURN_US 1
 
 struct rlk_timer {
 	struct rlk_timer *child, *sibling, *back; /* back: left sibling or parent. */

@@ -56,12 +56,6 @@ void rlk_check_now(struct rlk_node *node)
 
 /* ---- Holding answers back -------------------------------------------------------------------- */
 
-/* The server has answered in time, so a further question gets a timeout of its own. */
-static void excuse(struct rlk_node *node, uint64_t now_us)
-{
-	node->excused_until_us = rlk_later(now_us, rlk_us(node->core->config.node_timeout_ms));
-}
-
 /* A refusal or an error gives nobody a lease, whatever the server has lost. However, a renewal that
  * misses its key would take a restart behind a proxy for a deletion, and give the lease up. */
 static bool relies_on_data(const struct rlk_check *check, const struct rlk_request *request,
@@ -87,7 +81,7 @@ void rlk_check_answer(struct rlk_node *node, struct rlk_request *request,
 	} else if (!rlk_answers_add(node->core, &check->held, request, answer)) {
 		fail(node, &no_memory, came_us);
 	} else if (check->unanswered == 0) { /* Usually a check is under way already. */
-		excuse(node, came_us);
+		rlk_node_excuse(node, came_us);
 		rlk_check_now(node);
 	}
 }
@@ -151,7 +145,7 @@ static void review(struct rlk_node *node, const struct rlk_reading *reading, uin
 	check->reviewing = true;
 	check->differing = *reading;
 	check->reviewed = rlk_answers_count(&check->held);
-	excuse(node, now_us);
+	rlk_node_excuse(node, now_us);
 	core->ports->review(core->world, node->index);
 }
 

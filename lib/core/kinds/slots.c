@@ -423,7 +423,7 @@ static void serve_soon(struct rlk_crowd *crowd)
 	if (!crowd->serve.armed) {
 		crowd->serve.fire = on_serve;
 		rlk_timer_set(&crowd->core->timers, &crowd->serve,
-			      rlk_later(rlk_now(crowd->core), 1));
+			      rlk_later(rlk_now(crowd->core), RLK_NEXT_TURN_US));
 	}
 	rlk_crowd_free_if_empty(crowd);
 }

@@ -610,7 +610,7 @@ bool rlk_node_is_stale(const struct rlk_node *node, uint64_t before_us, uint64_t
 void rlk_node_replace_connection(struct rlk_node *node, uint64_t now_us)
 {
 	node->replacing = true;
-	node->drop_us = now_us + 1;
+	node->drop_us = rlk_later(now_us, RLK_NEXT_TURN_US);
 	rlk_node_wake_by(node, node->drop_us);
 }
 
@@ -663,6 +663,11 @@ static void end_step(struct rlk_node *node, uint64_t now_us)
 	}
 	node->excused_until_us = at_us + late_us;
 	limit_excuse(node, now_us);
+}
+
+void rlk_node_excuse(struct rlk_node *node, uint64_t now_us)
+{
+	node->excused_until_us = rlk_later(now_us, rlk_us(node->core->config.node_timeout_ms));
 }
 
 void rlk_node_note_absence(struct rlk_node *node, uint64_t now_us)

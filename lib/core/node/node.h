@@ -261,6 +261,8 @@ void rlk_node_answer(struct rlk_node *node, struct rlk_request *request,
 
 /* Requests whose time is over are reported as silent. */
 void rlk_node_expire(struct rlk_node *node, uint64_t now_us);
+/* The server has answered in time, so a further question gets a timeout of its own. */
+void rlk_node_excuse(struct rlk_node *node, uint64_t now_us);
 /* Call this before reading replies ahead of the node's overdue alarm. It excuses the time that the
  * alarm would have, so that a late grant is still topped up. */
 void rlk_node_note_absence(struct rlk_node *node, uint64_t now_us);

@@ -211,6 +211,7 @@ static bool start_pass(struct rlk_core *core, struct rlk_name *name, const struc
 	}
 	pass->query = *query;
 	pass->is_second = is_second;
+	pass->survey.look = query->thorough ? RLK_LOOK_OWNER : RLK_LOOK_KEY;
 	pass->survey.tries = query->thorough;
 	pass->survey.heard = query->thorough ? NULL : heard;
 	pass->survey.done = done;

@@ -117,11 +117,12 @@ static void heard(struct rlk_asker *asker, struct rlk_node *node, const struct r
 
 static const struct rlk_asker_kind kind = {describe, heard};
 
-static void ask(struct rlk_survey *survey, struct rlk_node *node, enum rlk_op op, uint64_t now_us)
+static void ask(struct rlk_survey *survey, struct rlk_node *node, enum rlk_op op, uint32_t round,
+		uint64_t now_us)
 {
-	bool checked = op != RLK_OP_TRY && survey->look == RLK_LOOK_OWNER;
+	bool checked = op != RLK_OP_TRY && rlk_looks_for_owner(survey->look);
 
-	if (rlk_node_ask(node, &survey->asker, op, checked, 0, now_us) == RLK_YES) {
+	if (rlk_node_ask(node, &survey->asker, op, checked, round, now_us) == RLK_YES) {
 		survey->findings[node->index].open++;
 		survey->unanswered++;
 	}
@@ -131,6 +132,7 @@ static void ask(struct rlk_survey *survey, struct rlk_node *node, enum rlk_op op
 static unsigned ask_those_up(struct rlk_survey *survey)
 {
 	uint64_t now_us = rlk_now(survey->core);
+	uint32_t round = ++survey->core->rounds;
 	unsigned i, connecting = 0;
 
 	for (i = 0; i < survey->node_count; i++) {
@@ -143,9 +145,9 @@ static unsigned ask_those_up(struct rlk_survey *survey)
 			continue;
 		}
 		survey->findings[i].asked = true;
-		ask(survey, node, survey->revokes ? RLK_OP_REVOKE : RLK_OP_INSPECT, now_us);
+		ask(survey, node, survey->revokes ? RLK_OP_REVOKE : RLK_OP_INSPECT, round, now_us);
 		if (survey->tries) {
-			ask(survey, node, RLK_OP_TRY, now_us);
+			ask(survey, node, RLK_OP_TRY, 0, now_us);
 		}
 		survey->unsettled -= survey->findings[i].open == 0;
 	}
@@ -199,7 +201,7 @@ void rlk_survey_start(struct rlk_survey *survey, struct rlk_core *core, struct r
 	survey->deadline_us = rlk_later(survey->start_us, rlk_us(core->config.connect_timeout_ms));
 	RLK_LIST_ADD(core->surveys, survey);
 	/* Not at once: a callback that asks again must not keep the loop from turning. */
-	rlk_timer_set(&core->timers, &survey->alarm, rlk_later(rlk_now(core), 1));
+	rlk_timer_set(&core->timers, &survey->alarm, rlk_later(survey->start_us, RLK_NEXT_TURN_US));
 }
 
 static void free_spawned(struct rlk_survey *survey)

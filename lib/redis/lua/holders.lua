@@ -1,8 +1,8 @@
 -- List the clients that hold a resource or wait for it.
 --
 -- KEYS     1 lock
--- ARGV     1 the length of the key format's suffix
--- Returns  a string with these lines:
+-- ARGV     1 the length of the key format's suffix, 2 any value if only permits matter (optional)
+-- Returns  0 if only permits matter, and EXISTS has found none; or else a string with these lines:
 --          h 0 <ms left> <digest> <head>      the holder of the lock
 --          r 0 <ms left> <digest> <head>      a reader; at most 100 lines
 --          p <i> <ms left> <digest> <head>    the holder of permit i of the semaphore
@@ -39,7 +39,7 @@ local owner = look('h', 0, key)
 if type(owner) == 'table' then return owner end
 
 -- The readers whose leases have not expired.
-if owner == REDLOCK_OWNER_READERS then
+local function look_at_readers()
   --#include parts/now_ms.lua
   local set = redis.call('ZRANGE', key .. ':readers', 0, 999, 'WITHSCORES')
   for i = 1, #set, 2 do
@@ -49,6 +49,7 @@ if owner == REDLOCK_OWNER_READERS then
     end
   end
 end
+if owner == REDLOCK_OWNER_READERS then look_at_readers() end
 
 -- The key of permit i has '#i' between the name and the key format's suffix.
 local at = #key - ARGV[1]
@@ -63,6 +64,8 @@ local function may_have_permits()
 end
 if may_have_permits() then
   for i = 0, 63 do look('p', i, permits[i + 1]) end
+elseif ARGV[2] then
+  return 0
 end
 
 for i = 1, math.min(#queue, 200), 2 do tell('w', 0, queue[i + 1], string.sub(queue[i], 1, 32)) end

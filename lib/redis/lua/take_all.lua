@@ -9,9 +9,10 @@
 --#include parts/longer.lua
 
 -- Check every key before setting any. PTTL is -2 for a missing key, and -1 for one without a TTL.
-local left
+local left, all_free = nil, true
 for _, key in ipairs(KEYS) do
   local ms = redis.call('PTTL', key)
+  all_free = all_free and ms == -2
   if ms ~= -2 and (ARGV[3] == '0' or redis.call('GET', key) ~= ARGV[1]) then
     left = longer(left, ms)
   end
@@ -19,7 +20,8 @@ end
 if left then return {0, string.format('%.0f', left)} end
 
 for _, key in ipairs(KEYS) do
-  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('SET', key, ARGV[1], 'PX', ARGV[2])
+  if all_free or redis.call('PTTL', key) < tonumber(ARGV[2]) then
+    redis.call('SET', key, ARGV[1], 'PX', ARGV[2])
   end
 end
 return {1, ''}

@@ -42,6 +42,24 @@ RIG_TESTS(a_node_that_speaks_no_tls_is_refused_in_words, tls_certs, 0, COUNT(end
 	tls_expect_refused(ends[_i].words);
 }
 
+/* The advice would be to turn TLS off. */
+RIG_TEST(a_node_that_has_answered_over_tls_is_not_suspected_of_lacking_it, tls_certs)
+{
+	struct outcome outcome = {0};
+	struct redlock_lock *lock;
+
+	tls_open(1, "server", NULL);
+	rig.options.connect_timeout_ms = SHORT_MS;
+	rig_connect();
+	server_do(&rig.servers.at[0], "CLIENT KILL TYPE normal");
+	server_stop(&rig.servers.at[0]);
+	rig_wait_complaints(rig.client, 1, "no answer to the handshake");
+	lock = rig_lock(NAME);
+	ck_assert_int_eq(acquire_sync(&rig.loop, lock, 0, &outcome), REDLOCK_ENOQUORUM);
+	ck_assert_int_eq(outcome.codes[0], REDLOCK_NODE_ERROR_NO_ANSWER);
+	redlock_lock_free(lock);
+}
+
 RIG_TEST(kinds_of_nodes_mix, tls_certs)
 {
 	tls_open(3, "server", NULL);
