@@ -58,3 +58,56 @@ func (lines logLines) Write(line []byte) (int, error) {
 	lines <- string(line)
 	return len(line), nil
 }
+
+func TestTheNextTurnNeedsNoTimer(t *testing.T) {
+	t.Parallel()
+	client := openedFor(t, urlsOf([]*server{newServer(t)}), &Options{NoRestartGuard: true})
+	works(t, client)
+	e := client.engine
+	e.ask(func() {
+		e.stopTimers()
+		e.timer, e.backup = time.AfterFunc(time.Hour, func() {}), time.AfterFunc(time.Hour, func() {})
+	})
+	defer e.ask(e.startTimers)
+	ctx := within(t, 30*time.Second)
+	// The library rounds its timer up to a millisecond, and a peek that begins within that time waits for it. One wakeup a second is
+	// enough for these rare peeks, but not for all.
+	go func() {
+		for ctx.Err() == nil {
+			time.Sleep(time.Second)
+			e.call()
+		}
+	}()
+	for i := 0; i < 2000; i++ {
+		if holder, err := client.Peek(ctx, "free"); holder != nil || err != nil {
+			t.Fatal(i, holder, err)
+		}
+	}
+}
+
+// Otherwise each peek would get its own write to every server. See gather.
+func TestTheEngineCountsAGoroutineThatWaitsForAPeek(t *testing.T) {
+	t.Parallel()
+	frozen := newServer(t)
+	client := openedFor(t, urlsOf([]*server{frozen}), &Options{NoRestartGuard: true})
+	works(t, client)
+	e, ctx, result := client.engine, within(t, 30*time.Second), make(chan error, 1)
+	frozen.freeze(t)
+	defer frozen.thaw(t)
+	go func() {
+		_, err := client.Peek(ctx, "free")
+		result <- err
+	}()
+	until(t, "a sleeper", func() (found bool) {
+		e.ask(func() {
+			for _, q := range e.asked {
+				found = q.sleeper.state.Load() == asleep
+			}
+		})
+		return found
+	})
+	frozen.thaw(t)
+	if err := <-result; err != nil || e.waking.Load() != 0 {
+		t.Fatal(err, e.waking.Load())
+	}
+}

@@ -143,7 +143,7 @@ func (e *engine) report() {
 		lock := e.leases[ev.number]
 		switch {
 		case ev.isReply:
-			e.asked[ev.number].answer(ev)
+			e.asked[ev.number].answer(e, ev)
 			delete(e.asked, ev.number)
 		case ev.kind == allClosed:
 			e.over = true

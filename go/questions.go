@@ -9,12 +9,14 @@ import (
 
 // question is such a request that the library has not answered yet.
 type question struct {
-	reply event
-	ready chan *Error // Receives nil once reply is set.
+	reply   event
+	ready   chan *Error // Receives nil once reply is set.
+	sleeper sleeper
 }
 
-func (q *question) answer(reply event) {
+func (q *question) answer(e *engine, reply event) {
 	q.reply = reply
+	q.sleeper.wake(e)
 	q.ready <- nil
 }
 
@@ -32,13 +34,15 @@ func (e *engine) question(ctx context.Context, begin func(number int32) int32, l
 		e.asked[number] = q
 		if begin(int32(number)) != 0 {
 			delete(e.asked, number)
-			q.answer(event{why: e.refusal()})
+			q.answer(e, event{why: e.refusal()})
 		}
 	})
 	done := ctx.Done()
 	if e.foreign() {
 		new(poller).await(e, done, func() bool { return len(q.ready) > 0 })
 	}
+	q.sleeper.fallAsleep()
+	defer q.sleeper.rise(e)
 	for {
 		select {
 		case <-q.ready:

@@ -99,7 +99,7 @@ func (e *engine) hasTasks() bool {
 	return len(e.tasks) > 0
 }
 
-// sleeper updates engine.waking for one lock. A goroutine is counted only while it is blocked on the channel for its result, so the engine
+// sleeper updates engine.waking for one lock or question. A goroutine is counted only while it is blocked on the channel for its result, so the engine
 // never waits for one that runs a callback or polls in a bubble.
 type sleeper struct{ state atomic.Int32 }
 
