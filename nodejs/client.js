@@ -14,6 +14,7 @@ const { path, util: { types: { isUint8Array } } } = require('./builtins.js');
 const { typeOf, unknownOption } = require('./hints.js');
 const { Machine } = require('./machine.js');
 const { DENIED } = require('./paths.js');
+const { Table } = require('./table.js');
 
 const OPERATIONS = { acquire: 0, extend: 1, release: 2, keep: 3 }; // enum rlk_operation
 const EVENTS = [ // enum rlk_notice
@@ -51,7 +52,7 @@ function misplaced(kind, name) {
 class Client {
   warning; // A warning about options that have no effect, for the caller to print.
   #machine;
-  #leases = new Map(); // Maps the caller's IDs to the library's lease pointers.
+  #leases = new Table(); // Maps the caller's IDs to the library's lease pointers.
   #scopes = new Set(); // The IDs of the leases that belong to a call of using().
 
   /**
@@ -62,7 +63,7 @@ class Client {
   constructor(options, report, worked, saved) {
     this.report = report;
     const reports = this.#reporters();
-    this.#machine = new Machine(options, (kind, ...values) => reports[kind](...values), worked, saved);
+    this.#machine = new Machine(options, (kind, a, b, c) => reports[kind](a, b, c), worked, saved);
     known ??= readOptionTable(this.#machine);
   }
 
@@ -110,7 +111,8 @@ class Client {
     const { exports } = this.#machine;
     const texts = [];
     exports.begin();
-    for (const [name, value] of Object.entries(options)) {
+    for (const name of Object.keys(options)) {
+      const value = options[name];
       if (value === undefined || PACKAGE_OPTIONS[kind].includes(name)) continue;
       const which = known[kind].get(name);
       const expected = which === undefined ? undefined : this.#setOne(which, value, texts);
@@ -165,13 +167,11 @@ class Client {
 
   #lease(id, names, options, scope) {
     const machine = this.#machine;
-    const encoded = (Array.isArray(names) ? names : [names]).map((name) => Buffer.from(name));
+    const list = Array.isArray(names) ? names : [names];
     const texts = this.#set('lock', options);
     if (scope) machine.exports.setNumber(known.scope, SCOPES[scope]);
-    const lens = Buffer.allocUnsafe(4 * encoded.length);
-    encoded.forEach((each, i) => lens.writeUInt32LE(each.length, 4 * i));
-    const at = machine.copy(Buffer.concat([lens, ...encoded]));
-    const lease = machine.exports.lease(id, at + lens.length, at, encoded.length);
+    const at = machine.copyAll(list);
+    const lease = machine.exports.lease(id, at + 4 * list.length, at, list.length);
     machine.exports.release(at);
     for (const text of texts) machine.exports.release(text);
     if (lease === 0) throw this.#error();
@@ -230,8 +230,16 @@ class Client {
   permit(id) { return this.#call('permit', id) ?? -1; }
   /** Returns the token for the program, and ensures that no later lease reuses it. */
   token(id) { return this.#text('token', id); }
-  /** Returns the token for caching. If the program reads the cached copy, call token() before the release. */
-  undisclosedToken(id) { return this.#text('undisclosedToken', id); }
+  /**
+   * Returns the state of a lease for caching. If the program reads the cached token, call token()
+   * before the release.
+   */
+  copy(id) {
+    return {
+      until: this.expiry(id), renewal: this.renewal(id), fence: this.fence(id),
+      permit: this.permit(id), token: this.#text('undisclosedToken', id),
+    };
+  }
   #text(getter, id) {
     const at = this.#call(getter, id);
     return at > 0 ? this.#machine.text(at) : undefined;

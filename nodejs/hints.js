@@ -28,7 +28,9 @@ const isRedisClient = (value) => typeof value?.sendCommand === 'function';
 
 /** Returns the built-in class, such as 'Map' or 'URL', even across vm contexts. User-defined classes give 'Object'. */
 function classOf(value) {
-  const tag = Object.prototype.toString.call(value).slice('[object '.length, -1);
+  const text = Object.prototype.toString.call(value);
+  if (text === '[object Object]') return 'Object';
+  const tag = text.slice('[object '.length, -1);
   if (typeof globalThis[tag] === 'function') return tag;
   return [Symbol.iterator, Symbol.asyncIterator].some((symbol) => symbol in Object(value)) ? 'Iterator' : 'Object';
 }

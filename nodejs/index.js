@@ -7,10 +7,11 @@ const {
 const { RedlockError, errorOf, warn, withCause } = require('./errors.js');
 const { clearTimeout, setImmediate, setTimeout } = require('./clock.js');
 const { Lifetime } = require('./lifetime.js');
-const { Holding, Lock, bound, traced, holdingOf, notify } = require('./lock.js');
+const { Holding, Lock, bound, traced, tracing, holdingOf, notify } = require('./lock.js');
 const { enclosingScopes, newScopeName, runInScope } = require('./scopes.js');
 const { allowListeners, throwIfAborted } = require('./signals.js');
 const { checkStack } = require('./stack.js');
+const { Table } = require('./table.js');
 const { Watch } = require('./watch.js');
 
 const TIMER_MAX_MS = 2 ** 31 - 1;
@@ -30,9 +31,9 @@ class Redlock {
   #client;
   #options; // The client refers to their functions only weakly.
   #listener;
-  #holdings = new Map();
-  #awaited = new Set(); // The IDs of the holdings that keep the process alive.
-  #questions = new Map();
+  #holdings = new Table();
+  #awaited = 0; // The number of holdings that keep the process alive.
+  #questions = new Table();
   #last = 0;
   #owner; // The parts of this object that each Holding needs.
   #trace;
@@ -51,8 +52,8 @@ class Redlock {
     }
     this.#client = this.#lifetime.client;
     this.#owner = {
-      over: (id) => this.#over(id),
-      awaits: (id, isAwaited) => this.#awaits(id, isAwaited),
+      over: (holding) => this.#over(holding),
+      awaits: (holding, isAwaited) => this.#awaits(holding, isAwaited),
       watch: new Watch(() => this.#holdings.values()),
     };
     if (this.#client.warning) warn(this.#client.warning);
@@ -63,14 +64,14 @@ class Redlock {
 
   // A lock that is held, or waited for, keeps the program alive; connections do not, and neither does renewal by default.
   #keep() {
-    const isAwaited = this.#awaited.size + this.#questions.size > 0 || this.#closed !== undefined;
+    const isAwaited = this.#awaited + this.#questions.size > 0 || this.#closed !== undefined;
     this.#lifetime.update(isAwaited || this.#holdings.size > 0, isAwaited);
   }
 
-  #awaits(id, isAwaited) {
-    if (isAwaited) this.#awaited.add(id);
-    else this.#awaited.delete(id);
-    if (this.#awaited.size <= 1) this.#keep();
+  #awaits(holding, isAwaited) {
+    if (holding.isAwaited !== isAwaited) this.#awaited += isAwaited ? 1 : -1;
+    holding.isAwaited = isAwaited;
+    if (this.#awaited <= 1) this.#keep();
   }
 
   /** Returns an unused ID for a lock or another request. The IDs wrap around in a long-lived client. */
@@ -95,7 +96,7 @@ class Redlock {
     const promise = holding.expect(event);
     if (signal !== undefined) this.#cancelOn(signal, holding, promise);
     this.#holdings.set(id, holding);
-    this.#awaits(id, true);
+    this.#awaits(holding, true);
     this.#client.begin(id, what, names, options, scope);
     return promise;
   }
@@ -108,26 +109,25 @@ class Redlock {
     signal.addEventListener('abort', cancel, { once: true });
   }
 
-  #over(id) {
-    this.#holdings.delete(id);
-    this.#client.drop(id);
-    this.#awaits(id, false);
+  #over(holding) {
+    this.#holdings.delete(holding.id);
+    this.#client.drop(holding.id);
+    this.#awaits(holding, false);
   }
 
   async acquire(names, options) {
     const name = nameOf(names);
-    try { // This inlines traced(), which would use extra memory for as long as the lock waits.
+    try {
       return await this.#begin('acquire', 'acquired', names, name, lockOptions(options, name));
     } catch (error) {
-      if (error instanceof RedlockError) Error.captureStackTrace(error);
-      throw error;
+      throw traced(error);
     }
   }
 
   async adopt(names, given) {
     const name = nameOf(names), options = lockOptions(given, name);
     if (options.token === undefined) throw new RedlockError('EINVAL', 'option token: expected the owner token of the lock', name);
-    const lock = await traced(() => this.#begin('extend', 'extended', names, name, options));
+    const lock = await tracing(() => this.#begin('extend', 'extended', names, name, options));
     // The library does not delete the keys until confirm() reports that the program has received the lock.
     if (this.#closed) throw new RedlockError('ECLOSED', 'the client is closed', lock.name);
     this.#client.confirm(holdingOf(lock).id);
@@ -138,7 +138,7 @@ class Redlock {
     const { options, work } = usingArguments(second, third, nameOf(names));
     const lock = await this.acquire(names, options);
     const holding = holdingOf(lock);
-    const end = () => traced(() => holding.end(options[SCOPE]));
+    const end = () => tracing(() => holding.end(options[SCOPE]));
     let result;
     holding.beginWork(newScopeName());
     try {
@@ -208,7 +208,7 @@ class Redlock {
     try {
       signal?.addEventListener('abort', abort, { once: true });
       if (timeout < TIMER_MAX_MS) timer = setTimeout(() => this.#client.leaveNodes(id), timeout);
-      await traced(() => this.#ask((number) => {
+      await tracing(() => this.#ask((number) => {
         id = number;
         this.#client.setNodes(id, servers);
       }));
@@ -227,7 +227,7 @@ class Redlock {
       case 'warning': warn(why.text); return;
       case 'closed': this.#closed?.resolve?.(); return;
       case 'broken': this.#break(why); return;
-      case 'exiting': this.#holdings.forEach((holding) => holding.abortWork()); return;
+      case 'exiting': for (const holding of this.#holdings.values()) holding.abortWork(); return;
       case 'changed':
       case 'drained':
       case 'peeked':
@@ -243,7 +243,7 @@ class Redlock {
     const holdings = [...this.#holdings.values()];
     for (const holding of holdings) holding.fail(why);
     for (const { reject } of this.#questions.values()) reject(new RedlockError(why.code, why.text));
-    this.#questions.clear();
+    this.#questions = new Table();
     this.#closed ??= { promise: Promise.resolve() };
     this.#closed.resolve?.();
   }

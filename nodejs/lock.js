@@ -35,15 +35,22 @@ function bound(listener) {
   return (value) => context.runInAsyncScope(listener, undefined, value);
 }
 
-/** Public methods await this, so that an error's stack trace shows where the program called them. */
-async function traced(begin) {
+/** Public methods throw this, so that the stack trace shows where the program called them. */
+function traced(error) {
+  if (error instanceof RedlockError) Error.captureStackTrace(error, traced);
+  return error;
+}
+
+/** Awaits begin(), and traces its error. The frequent methods save this extra promise. */
+async function tracing(begin) {
   try {
     return await begin();
   } catch (error) {
-    if (error instanceof RedlockError) Error.captureStackTrace(error, traced);
-    throw error;
+    throw traced(error);
   }
 }
+
+const nonePending = () => ({ acquired: undefined, extended: undefined, released: undefined });
 
 /** ENOQUORUM does not make finished work fail, because the library retries the other servers later, or the lease expires. */
 function unlessOutage(error) {
@@ -51,7 +58,8 @@ function unlessOutage(error) {
 }
 
 class Holding {
-  #pending = {}; // The promises of pending operations, keyed by the event that completes each.
+  // The promises of pending operations, keyed by the event that completes each.
+  #pending = nonePending();
   #controller;
   #alarm; // Why the signal has fired.
   #ended = false;
@@ -68,11 +76,12 @@ class Holding {
   #scope;
   #isShared;
   #renewsByDefault = false;
+  isAwaited = false; // Whether it keeps the process alive. The owner sets this.
   scopeName; // For using(), once the work has begun: see scopes.js.
 
   /**
-   * @param owner provides the Watch; awaits(id, isAwaited), which sets whether the lock keeps the process alive; and over(id),
-   * which is called once nothing needs the lock's keys.
+   * @param owner provides the Watch; awaits(holding, isAwaited), which sets whether the lock keeps
+   * the process alive; and over(holding), which is called once nothing needs the lock's keys.
    * @param token the caller-supplied owner token, if any.
    * @param scope is set for using().
    */
@@ -117,7 +126,7 @@ class Holding {
       return this.#pending.released.promise.then(refuse, refuse);
     }
     if (event === 'released') this.#givenUp = what;
-    if (this.#renewsByDefault) this.#owner.awaits(this.id, true);
+    if (this.#renewsByDefault) this.#owner.awaits(this, true);
     const promise = this.expect(event);
     this.client.act(this.id, what);
     return promise;
@@ -194,7 +203,7 @@ class Holding {
 
   #settle(event, error) {
     const wait = this.#pending[event], canceled = this.#canceled;
-    delete this.#pending[event];
+    this.#pending[event] = undefined;
     // The lock may have been granted just as it was canceled. The library then releases or leaves it when it is
     // dropped.
     const ended = !this.#begun ? error ?? canceled : event === 'released';
@@ -203,10 +212,15 @@ class Holding {
     this.#canceled = undefined;
     if (this.#work && event === 'released' && error?.code === 'ELOST') this.#work.alarm ??= error; // The work may ignore it.
     if (ended) this.#finish();
-    else if (this.#renewsByDefault) this.#owner.awaits(this.id, Object.keys(this.#pending).length > 0);
+    else if (this.#renewsByDefault) this.#owner.awaits(this, this.#waits().length > 0);
     if (canceled && (!error || error.code === 'ECANCELED')) wait.reject(canceled.reason);
     else if (error) wait.reject(error);
     else wait.resolve(lock);
+  }
+
+  #waits() {
+    const { acquired, extended, released } = this.#pending;
+    return [acquired, extended, released].filter(Boolean);
   }
 
   #grant() {
@@ -223,16 +237,18 @@ class Holding {
     this.#loss = loss;
     // Operations can still be pending: a worker thread may report a loss before it receives them, and a release may
     // overtake an extend.
-    for (const { reject } of Object.values(this.#pending)) reject(loss ?? new RedlockError('ECANCELED', RELEASED, this.name));
-    this.#pending = {};
+    for (const { reject } of this.#waits()) {
+      reject(loss ?? new RedlockError('ECANCELED', RELEASED, this.name));
+    }
+    this.#pending = nonePending();
     if (this.#renewsByDefault) droppable.unregister(this);
     // The keys that remain after a loss or a close keep other clients out while the work stops. They are released when it ends.
-    if (loss && this.#scope && this.#begun && !this.#givenUp) this.#owner.awaits(this.id, false);
+    if (loss && this.#scope && this.#begun && !this.#givenUp) this.#owner.awaits(this, false);
     else this.#drop();
   }
 
   #drop() {
-    this.#owner?.over(this.id);
+    this.#owner?.over(this);
     this.#owner = this.#onWaiting = undefined; // A finished lock must not keep its client from being collected.
   }
 
@@ -317,16 +333,23 @@ class Lock {
   async extend(ttl) {
     // Programs for node-redlock pass one, and would count on a lease of that length.
     if (ttl !== undefined) throw new RedlockError('EINVAL', 'extend() takes no argument: it always renews for the lock\'s ttl', this.name);
-    await traced(() => this.#holding.act('extend'));
+    await tracing(() => this.#holding.act('extend'));
   }
 
-  async release() { await traced(() => this.#holding.act('release')); }
-  async leave() { await traced(() => this.#holding.leave()); }
-  async [dispose]() { await traced(() => this.#holding.end('release')); }
+  async release() {
+    try {
+      await this.#holding.act('release');
+    } catch (error) {
+      throw traced(error);
+    }
+  }
+
+  async leave() { await tracing(() => this.#holding.leave()); }
+  async [dispose]() { await tracing(() => this.#holding.end('release')); }
 
   [Symbol.for('nodejs.util.inspect.custom')]() {
     return `Lock '${shown(this.name)}' (${this.held ? `held for ${Math.round(this.validity)} ms` : 'not held'})`;
   }
 }
 
-module.exports = { Holding, Lock, bound, traced, holdingOf, notify };
+module.exports = { Holding, Lock, bound, traced, tracing, holdingOf, notify };

@@ -12,12 +12,13 @@
 const {
   crypto: { randomBytes }, util: { types: { isUint8Array } }, worker_threads: { MessageChannel, receiveMessageOnPort },
 } = require('./builtins.js');
-const { OFFERED, RUNNING, ENDED, Outbox, readSettings } = require('./channel.js');
+const { OFFERED, RUNNING, ENDED, Outbox, readItems, readSettings } = require('./channel.js');
 const local = require('./client.js');
 const { clock, now, setImmediate } = require('./clock.js');
 const { askFor } = require('./credentials.js');
 const { warn } = require('./errors.js');
 const { checkEntry } = require('./stack.js');
+const { Table } = require('./table.js');
 const { join } = require('./thread.js');
 const { checkIdentity } = require('./tls.js');
 
@@ -34,15 +35,21 @@ function warnOfMainThread(why) {
 }
 
 /** Commands are sent later, and the program may reuse its arrays before that. */
-const copyOf = (value) => Array.isArray(value) ? Array.from(value, copyOf) : isUint8Array(value) ? new Uint8Array(value) : value;
+function copyOf(value) {
+  if (typeof value === 'string') return value;
+  if (Array.isArray(value)) return Array.from(value, copyOf);
+  return isUint8Array(value) ? new Uint8Array(value) : value;
+}
 
 /** Returns options that can be sent. The library needs only the type of a function, or of an object, which it rejects. */
 function sendable(options) {
   const copy = {};
-  for (const [name, value] of Object.entries(options)) {
+  for (const name of Object.keys(options)) {
+    const value = options[name];
     if (name === 'signal') continue;
     if (typeof value === 'function') copy[name] = { isFunction: true };
-    else if (typeof value !== 'object' || value === null || isUint8Array(value)) copy[name] = copyOf(value);
+    else if (typeof value !== 'object' || value === null) copy[name] = value;
+    else if (isUint8Array(value)) copy[name] = copyOf(value);
     else copy[name] = Array.isArray(value) ? [] : {};
   }
   return copy;
@@ -59,8 +66,9 @@ class Client {
   #outbox;
   #thread;
   #spare; // Until the worker thread has started the client: the original, and the commands that it has missed.
-  #leases = new Map(); // The cached state of each lease.
+  #leases = new Table(); // The cached state of each lease.
   #events = [];
+  #released; // The ID of the last 'released' event. The worker thread has dropped that lease.
   #isClosed = false; // Once this is set, no lock counts as held, whatever the worker thread has reported.
   #isOver = false; // Whether the worker thread has sent its last message.
   #phase = new Int32Array(new SharedArrayBuffer(4));
@@ -102,7 +110,8 @@ class Client {
   #stopped(why) {
     const text = `the worker thread has stopped: ${why}`;
     this.#receive();
-    this.#take([this.#spare && this.#withdraw() ? ['refused', text] : ['event', undefined, 'broken', { code: 'EFAULT', text, servers: [] }]]);
+    if (this.#spare && this.#withdraw()) this.#takeItem('refused', text);
+    else this.#takeItem('broken', undefined, { code: 'EFAULT', text, servers: [] });
     Atomics.store(this.#phase, 0, ENDED);
     this.#deliver();
   }
@@ -124,21 +133,22 @@ class Client {
 
   // ---- What the worker thread reports ----
 
-  #take(items) {
-    for (const item of items) {
-      if (this.#isOver) return;
-      const [kind, id] = item;
-      if (kind === 'lease') {
-        const [, , until, renewal, fence, permit, token] = item;
-        this.#leases.set(id, { until, renewal, fence, permit, token, ending: undefined, isDisclosed: false });
-      } else if (kind === 'until') {
-        if (this.#leases.has(id)) Object.assign(this.#leases.get(id), { until: item[2], ending: item[3] });
-      } else if (kind === 'started') {
-        this.#spare = undefined;
-      } else {
-        this.#events.push(item);
-        if (kind === 'refused' || (kind === 'event' && (item[2] === 'closed' || item[2] === 'broken'))) this.#end();
-      }
+  #take(items) { readItems(items, this.#takeItem.bind(this)); }
+
+  /** Any word that is not handled here or in #deliver() is an event of client.js. */
+  #takeItem(word, id, a, b, c, d, e) {
+    if (this.#isOver) return;
+    if (word === 'lease') {
+      this.#leases.set(id, {
+        until: a, renewal: b, fence: c, permit: d, token: e, ending: undefined, isDisclosed: false,
+      });
+    } else if (word === 'until') {
+      if (this.#leases.has(id)) Object.assign(this.#leases.get(id), { until: a, ending: b });
+    } else if (word === 'started') {
+      this.#spare = undefined;
+    } else {
+      this.#events.push({ word, id, a, b, c });
+      if (word === 'refused' || word === 'closed' || word === 'broken') this.#end();
     }
   }
 
@@ -149,17 +159,18 @@ class Client {
   }
 
   #deliver() {
-    for (const [kind, id, what, why, answer] of this.#events.splice(0)) {
-      if (kind === 'event') this.report(id, what, ownReason(why), typeof answer === 'object' ? { ...answer } : answer);
-      else if (kind === 'ask') this.#answer(id, what, why, answer);
-      else this.#fallBack(id);
+    for (const { word, id, a, b, c } of this.#events.splice(0)) {
+      if (word === 'released') this.#released = id;
+      if (word === 'ask') this.#answer(id, a, b, c);
+      else if (word === 'refused') this.#fallBack(id);
+      else this.report(id, word, ownReason(a), typeof b === 'object' ? { ...b } : b);
     }
   }
 
   async #answer(question, what, server, certificate) {
     const { credentials, tls } = this.#options;
     const answer = what === 'credentials' ? await askFor(credentials, server) : checkIdentity(tls, server, certificate);
-    this.#outbox.add(['answer', question, answer]);
+    this.#outbox.add('answer', question, answer);
   }
 
   // Reads the messages that have queued up while this thread was busy. Leases are updated now, and events delivered
@@ -183,9 +194,9 @@ class Client {
 
   // ---- The interface of client.js ----
 
-  #post(...command) {
-    this.#spare?.commands.push(command);
-    this.#outbox.add(command);
+  #post(name, id, a, b, c, d) {
+    this.#spare?.commands.push([name, id, a, b, c, d]);
+    this.#outbox.add(name, id, a, b, c, d);
   }
 
   begin(id, what, names, options, scope) { this.#post('begin', id, what, copyOf(names), sendable(options), scope); }
@@ -196,7 +207,8 @@ class Client {
   outlast(id) { this.#post('outlast', id); }
   drop(id) {
     this.#leases.delete(id);
-    this.#outbox.addLater(['drop', id]);
+    if (id !== this.#released) this.#outbox.add('drop', id);
+    this.#released = undefined;
   }
   held(id) { return (this.#lease(id)?.until ?? 0) > clock(); }
   ending(id) {
@@ -223,7 +235,7 @@ class Client {
   metrics(id, label) { this.#post('metrics', id, label); }
   drain(id) { this.#post('drain', id); }
   setNodes(id, servers) {
-    this.#outbox.add(['settings', readSettings(true)]);
+    this.#outbox.add('settings', undefined, readSettings(true));
     this.#post('setNodes', id, servers);
   }
   leaveNodes(id) { this.#post('leaveNodes', id); }

@@ -4,11 +4,12 @@
 // It runs from worker_source.js. If it needs another file, add that to the list in tools/package/npm_package.sh.
 
 const { parentPort, workerData } = require('./builtins.js').worker_threads;
-const { OFFERED, RUNNING, ENDED, Outbox, applySettings } = require('./channel.js');
+const { OFFERED, RUNNING, ENDED, Outbox, applySettings, readItems } = require('./channel.js');
 const { Client } = require('./client.js');
 const { clearTimeout, clock, setImmediate, setTimeout, share } = require('./clock.js');
 const { Described } = require('./credentials.js');
 const { compile } = require('./machine.js');
+const { Table } = require('./table.js');
 
 // The library does not report renewals, so a timer polls each lease that is being renewed. The main thread learns of a
 // renewal within this fraction of the remaining validity, or within POLL_MIN_MS if that is longer.
@@ -24,7 +25,8 @@ class Guest {
   #port;
   #outbox;
   #phase;
-  #held = new Map(); // For each lease: its expiry time as last sent, and its polling timer if it is renewed.
+  // For each lease: its expiry time as last sent, and its polling timer if it is renewed.
+  #held = new Table();
   #questions = new Map();
   #last = 0;
   #slept = slept[0];
@@ -43,20 +45,20 @@ class Guest {
     };
     try {
       applySettings(settings);
-      this.#client = new Client(options, (...event) => this.#report(...event), () => this.#pollAfterSuspension(), saved);
+      this.#client = new Client(options, this.#report.bind(this),
+        () => this.#pollAfterSuspension(), saved);
     } catch (error) {
-      this.#outbox.add(['refused', error.text ?? error.message]);
+      this.#outbox.add('refused', error.text ?? error.message);
     }
     if (!this.#client || Atomics.compareExchange(this.#phase, 0, OFFERED, RUNNING) !== OFFERED) {
       this.#end();
       return;
     }
-    this.#outbox.add(['started']);
+    this.#outbox.add('started');
     this.#outbox.flush();
     Atomics.notify(this.#phase, 0);
-    this.#port.on('message', (commands) => {
-      for (const [name, ...values] of commands) if (!this.#isOver) this.#obey(name, values);
-    });
+    const obey = this.#obey.bind(this);
+    this.#port.on('message', (commands) => readItems(commands, obey));
     this.#client.start();
   }
 
@@ -72,16 +74,16 @@ class Guest {
     });
   }
 
-  #obey(name, values) {
-    const [id] = values;
+  #obey(name, id, a, b, c, d) {
+    if (this.#isOver) return;
     if (name === 'answer') {
-      this.#questions.get(id)(values[1]);
+      this.#questions.get(id)(a);
       this.#questions.delete(id);
     } else if (name === 'settings') {
-      applySettings(...values);
+      applySettings(a);
     } else {
-      if (name === 'drop' || (name === 'act' && values[1] !== 'extend')) this.#forget(id);
-      this.#client[name](...values);
+      if (name === 'drop' || (name === 'act' && a !== 'extend')) this.#forget(id);
+      this.#client[name](id, a, b, c, d);
     }
   }
 
@@ -90,7 +92,7 @@ class Guest {
   #ask(...question) {
     return new Promise((resolve) => {
       this.#questions.set(++this.#last, resolve);
-      this.#outbox.add(['ask', this.#last, ...question]);
+      this.#outbox.add('ask', this.#last, ...question);
     });
   }
 
@@ -105,16 +107,18 @@ class Guest {
   #report(id, event, why, answer) {
     const client = this.#client;
     if ((event === 'acquired' || event === 'extended') && why === undefined) {
-      const until = client.expiry(id), renewal = client.renewal(id);
+      const { until, renewal, fence, permit, token } = client.copy(id);
+      const lease = { until, timer: undefined };
       this.#forget(id);
-      this.#held.set(id, { until, timer: undefined });
-      this.#outbox.add(['lease', id, until, renewal, client.fence(id), client.permit(id), client.undisclosedToken(id)]);
-      if (renewal !== 0) this.#poll(id);
+      this.#held.set(id, lease);
+      this.#outbox.add('lease', id, until, renewal, fence, permit, token);
+      if (renewal !== 0) this.#pollLater(id, lease, until);
     } else if (this.#held.has(id) && client.ending(id)) { // Update the copy before sending the event.
       this.#forget(id);
-      this.#outbox.add(['until', id, 0, client.ending(id)]);
+      this.#outbox.add('until', id, 0, client.ending(id));
     }
-    this.#outbox.add(why === undefined && answer === undefined ? ['event', id, event] : ['event', id, event, why, answer]);
+    this.#outbox.add(event, id, why, answer);
+    if (event === 'released') client.drop(id); // This saves the proxy a message.
     if (event === 'closed' || event === 'broken') this.#end();
   }
 
@@ -122,9 +126,13 @@ class Guest {
     const lease = this.#held.get(id), until = this.#client.expiry(id);
     if (until > lease.until) {
       lease.until = until;
-      this.#outbox.add(['until', id, until]);
+      this.#outbox.add('until', id, until);
     }
     clearTimeout(lease.timer);
+    this.#pollLater(id, lease, until);
+  }
+
+  #pollLater(id, lease, until) {
     // Node.js keeps a timer list for each distinct duration, so round to a power of two.
     const pause = 2 ** Math.floor(Math.log2(Math.max((until - clock()) * POLL_FRACTION, POLL_MIN_MS)));
     lease.timer = setTimeout(() => this.#poll(id), pause);
@@ -134,11 +142,13 @@ class Guest {
   #pollAfterSuspension() {
     if (slept[0] === this.#slept) return;
     [this.#slept] = slept;
-    for (const [id, { timer }] of this.#held) if (timer) this.#poll(id);
+    for (const id of this.#held.keys()) if (this.#held.get(id).timer) this.#poll(id);
   }
 
   #forget(id) {
-    clearTimeout(this.#held.get(id)?.timer);
+    const lease = this.#held.get(id);
+    if (lease === undefined) return;
+    clearTimeout(lease.timer);
     this.#held.delete(id);
   }
 }

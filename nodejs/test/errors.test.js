@@ -153,7 +153,9 @@ describe('codes', together, () => {
     let error;
     await until(async () => {
       error = await client.acquire('outage', { wait: 100 }).catch((why) => why);
-      return error.servers[0].vote === 'unreachable' && /memory/i.test(error.servers[4].error);
+      // A client that was itself held up does not blame a server for its silence yet.
+      return error.servers[0].vote === 'unreachable' && error.servers[1].vote !== 'none' &&
+        /memory/i.test(error.servers[4].error);
     });
     assert.deepEqual([error.code, error.lock], ['ENOQUORUM', 'outage']);
     const addresses = list.map(({ address }) => address);

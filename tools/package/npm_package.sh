@@ -19,7 +19,7 @@ worker_source()
 	printf '%s\n' "'use strict';" "// Generated: worker.js and the files that it requires." \
 		'module.exports = `const files = {'
 	for name in builtins channel client clock credentials errors files hints machine outside paths pem_file sockets \
-		stack tls worker; do
+		stack table tls worker; do
 		echo "'./$name.js'(module, require) {"
 		sed 's/[\\`$]/\\&/g' "$root/nodejs/$name.js"
 		echo '},'
