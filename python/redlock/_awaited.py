@@ -89,7 +89,7 @@ class AwaitedLock(BaseLock):
         """Wait until the lease has expired, been lost or been released."""
         mutex = self._mine()
         if mutex is not None:
-            over = self._host.event()
+            over = self._host.completions().event()
             with self._ending(mutex).notifying(lambda _: over.set()):
                 await over.wait()
 
@@ -112,7 +112,7 @@ class AwaitedLock(BaseLock):
             ending = Ending(completions)
             # A mutex must not keep the loop and its tasks alive.
             mutex.ending = weakref.ref(ending)
-            completions.begin(ending, lib.mutex_start, mutex.handle, lib.UNTIL_LOST, 0)
+            completions.begin(ending, mutex.starter(lib.UNTIL_LOST))
         return ending
 
     async def __aenter__(self: Self) -> Self:

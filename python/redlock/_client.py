@@ -312,18 +312,16 @@ class BaseClient(Unpicklable, Generic[Kind]):
         on_lost run on a single thread that all locks share.
         """
         return self._lock_type(
-            *(self, resource, wait, ttl, renew, fence, token),
-            shared=shared, permits=permits, unless_held=unless_held, quorum_wait=quorum_wait,
-            keep=keep, max_hold=max_hold, at_risk=at_risk, on_at_risk=on_at_risk, on_lost=on_lost,
-            on_waiting=on_waiting,
+            self, resource, wait, ttl, renew, fence, token, shared, permits, unless_held,
+            quorum_wait, keep, max_hold, at_risk, on_at_risk, on_lost, on_waiting,
         )  # fmt: skip
 
     async def _ask(self, function: Callable[..., int], *arguments: Any) -> Operation:
         client = self._open_client()
         client.refuse_callbacks()
 
-        def begin(*completions: Any) -> int:
-            return client.call(lambda c_client: function(c_client, *arguments, *completions))
+        def begin(queue: ctypes.c_void_p, number: int) -> int:
+            return client.call(lambda c_client: function(c_client, *arguments, queue, number))
 
         return await self._lock_type._host.run(Operation(), begin)
 

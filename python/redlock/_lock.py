@@ -10,8 +10,8 @@ import ctypes
 import functools
 import weakref
 from types import MemberDescriptorType
-from typing import TYPE_CHECKING, Any, Awaitable, Callable, Iterable, List, NoReturn, Optional
-from typing import Set, Tuple, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Awaitable, Callable, Dict, Iterable, List, NoReturn
+from typing import Optional, Set, Tuple, TypeVar, cast
 
 from . import _errors
 from . import _library as lib
@@ -40,8 +40,9 @@ lib.lock_options_init(lib.by(_DEFAULTS), ctypes.sizeof(_DEFAULTS))
 # still has to release what was granted.
 _waiting: Set[Mutex] = set()
 
-# The latest lease for each client, name and caller, to notice a caller that waits for itself.
-_holders: weakref.WeakValueDictionary[object, Lease] = weakref.WeakValueDictionary()
+# The latest lease for each client, name and caller, to notice a caller that waits for itself. A
+# WeakValueDictionary would run three Python functions for each name of each lease.
+_holders: Dict[object, weakref.ref[Lease]] = {}
 
 _AMBIGUOUS = (
     "this lock object has several leases, and the call could mean any of them: "
@@ -119,7 +120,6 @@ class BaseLock(Unpicklable):
         renew: Optional[bool] = None,
         fence: Optional[bool] = False,
         token: Optional[Name] = None,
-        *,
         shared: Optional[bool] = False,
         permits: Optional[int] = 0,
         unless_held: Optional[bool] = False,
@@ -133,18 +133,19 @@ class BaseLock(Unpicklable):
     ) -> None:
         names: Any = resource
         if isinstance(names, _ONE_NAME) or not isinstance(names, Iterable):
-            names = [resource]
-        self._client, self._names = client, [to_bytes("resource", name) for name in names]
-        self._name = b", ".join(self._names).decode(errors="backslashreplace")
+            self._names = [to_bytes("resource", names)]
+        else:
+            self._names = [to_bytes("resource", name) for name in names]
+        self._client, self._name = client, b", ".join(self._names).decode(errors="backslashreplace")
         shared, keep = option_flag("shared", shared), option_flag("keep", keep)
         unless_held = option_flag("unless_held", unless_held)
-        permits = 0 if permits is None else option_number("permits", permits)
+        permits = option_number("permits", permits)
         self._wait, self._permits, self._shared = wait, permits, shared
         self._block_scope = lib.SCOPE_KEEPS if keep else lib.SCOPE_RELEASES
         self._block_end = lib.KEEP if keep else lib.UNLOCK
         wait_ms(wait)  # Raises if it is not a number.
         self._on_at_risk, self._on_lost, self._on_waiting = on_at_risk, on_lost, on_waiting
-        if (on_at_risk, on_lost, on_waiting) != (None, None, None):
+        if on_at_risk is not None or on_lost is not None or on_waiting is not None:
             check_callbacks(
                 self.name, on_at_risk=on_at_risk, on_lost=on_lost, on_waiting=on_waiting
             )
@@ -153,10 +154,8 @@ class BaseLock(Unpicklable):
             raise Error(_errors.EINVAL, message, self.name)
         options = lib.LockOptions.from_buffer_copy(_DEFAULTS)
         options.permits, options.shared, options.unless_held = permits, shared, unless_held
-        for option, seconds in ("ttl", ttl), ("at_risk", at_risk), ("max_hold", max_hold):
-            ms = 0 if seconds is None else option_ms(option, seconds)
-            if ms != 0:
-                setattr(options, option + "_ms", ms)
+        options.ttl_ms, options.at_risk_ms = option_ms("ttl", ttl), option_ms("at_risk", at_risk)
+        options.max_hold_ms = option_ms("max_hold", max_hold)
         if quorum_wait is not None:
             # At least 1 ms, because 0 means no limit in C.
             options.quorum_wait_ms = max(option_ms("quorum_wait", quorum_wait), 1)
@@ -179,7 +178,8 @@ class BaseLock(Unpicklable):
     def _copy(self: Self, block: Optional[Lease] = None) -> Self:
         """Return the `as` target of a block, or else a separate lock with the same options. This
         does not call __init__(), whose arguments a subclass may change."""
-        kind, slots = _how_to_copy(cast(Any, type(self)))
+        kind: Any = type(self)
+        kind, slots = _how_to_copy(kind)
         copy: Self = object.__new__(kind)
         vars(copy).update(vars(self), _block=block)
         for slot in slots:
@@ -219,17 +219,16 @@ class BaseLock(Unpicklable):
         return self._name
 
     def _new_mutex(self, client: OpenClient, scope: int) -> Mutex:
-        why, handle, names, count = lib.Why(), ctypes.c_void_p(), self._names, len(self._names)
-        at, options = lib.by(handle), lib.by(self._options)
-        first = (names[0], len(names[0])) if names else ()
+        why, handle = lib.Why(), ctypes.c_void_p()
 
         def make(c_client: ctypes.c_void_p) -> Any:
+            names, options, at = self._names, self._options, ctypes.addressof
             # Set these here, under the client's guard, because threads may share the options.
-            self._options.error, self._options.scope = ctypes.addressof(why), scope
-            if count == 1:
-                return lib.mutex_new(at, c_client, *first, options)
-            all_names = (lib.Resource * count)(*[lib.Resource(name, len(name)) for name in names])
-            return lib.mutex_new_all(at, c_client, all_names, count, options)
+            options.error, options.scope = at(why), scope
+            if len(names) == 1:
+                return lib.mutex_new(at(handle), c_client, names[0], len(names[0]), at(options))
+            resources = (lib.Resource * len(names))(*map(lib.Resource, names, map(len, names)))
+            return lib.mutex_new_all(at(handle), c_client, resources, len(names), at(options))
 
         status = client.call(make)
         if status != 0:
@@ -291,9 +290,9 @@ class BaseLock(Unpicklable):
         block.caller = None
         lease = block.lease if block.leases is self._leases else None
         if lease is not None and lease.in_block:
-            own = self._leases.of(self._caller()) if len(self._leases.open) > 1 else ()
-            if any(each.in_block and each.block is None for each in own):
-                raise NotHeld(_errors.EEXPIRED, _AMBIGUOUS, self.name)
+            for own in self._leases.of(self._caller()) if len(self._leases.open) > 1 else ():
+                if own.in_block and own.block is None:
+                    raise NotHeld(_errors.EEXPIRED, _AMBIGUOUS, self.name)
             return lease
         mine = self._my_lease()
         if mine is None or mine.caller() is self._caller():
@@ -332,7 +331,7 @@ class BaseLock(Unpicklable):
         self._leases.got(lease, mutex)
         self._watch_block(lease, mutex)
         for key in self._keys(lease, self._shared):
-            _holders[key] = lease
+            _holders[key] = weakref.ref(lease, functools.partial(_holders.pop, key))
         # This comes first, because the lease may already have expired.
         if self._on_at_risk is not None:
             Watch(self, lease, mutex, lib.UNTIL_AT_RISK, self._on_at_risk).begin()
@@ -345,12 +344,14 @@ class BaseLock(Unpicklable):
             mutex.expiry = Expiry(mutex, self._name)
 
     def _keys(self, lease: Lease, reads: bool) -> List[object]:
-        return [(id(self._client), name, reads, id(lease.caller)) for name in self._names]
+        client, caller = id(self._client), id(lease.caller)
+        return [(client, name, reads, caller) for name in self._names]
 
     def _is_in_own_way(self, lease: Lease) -> bool:
         """Whether the caller has a lease through another lock object that excludes this one."""
         keys = self._keys(lease, False) + ([] if self._shared else self._keys(lease, True))
-        others = [each for each in map(_holders.get, keys) if each not in self._leases.open]
+        found = [each() for each in map(_holders.get, keys) if each is not None]
+        others = [each for each in found if each not in self._leases.open]
         return self._permits <= 1 and any(each and each.held for each in others)
 
     def _warn_of_deadlock(self, mutex: Mutex) -> None:
@@ -378,11 +379,11 @@ class BaseLock(Unpicklable):
             notice_fork()  # The wait must not use the completions of a parent process.
         mutex.client.refuse_callbacks(self._name)
         operation = Operation(self, mutex) if what == lib.LOCK else Operation()
-        return self._host.run(operation, lib.mutex_start, mutex.handle, what, wait)
+        return self._host.run(operation, mutex.starter(what, wait))
 
     async def _take(self, wait: Optional[float], lease: Lease) -> None:
         caller, limit, leases, waiting = lease.caller(), wait_ms(wait), self._leases, _waiting
-        lease.is_delegated = self._host.me() is not caller
+        lease.is_delegated = bool(leases.acts_for) and self._host.me() is not caller
         for own in leases.of(caller):
             # Without a Block, __exit__() could not tell this caller's two blocks apart.
             if own.held or (own is not lease and own.in_block and own.block is None):
@@ -499,8 +500,8 @@ class BaseLock(Unpicklable):
         elif mutex.client.forked:
             self._leases.end(lease)
             raise NotHeld(_errors.EFORKED, "the lock belongs to the parent process", self.name)
-        elif not mutex.held and self._is_token_in_use():  # A later lease now has the token.
-            return self._leave(lease)
+        elif self._own_token and not mutex.held and self._is_token_in_use():
+            return self._leave(lease)  # A later lease now has the token.
         was_open, through = lease.mutex is mutex, lease.through
         try:
             mutex.unwatch()
@@ -626,8 +627,12 @@ class BaseLock(Unpicklable):
     @property
     def held(self) -> bool:
         """Whether the lease is valid right now. Reading this does not contact the servers."""
-        mutex = self._mine()
-        return mutex is not None and mutex.held and mutex.client.handle is not None  # Not closing.
+        lease = self._leases.meant_by_all(self._block) or self._my_lease()
+        mutex = None if lease is None else lease.mutex
+        if lease is None or mutex is None or not mutex.held:
+            return False
+        # Another lease may have reused the mutex meanwhile, or the client may be closing.
+        return lease.mutex is mutex and mutex.client.handle is not None
 
     @property
     def validity(self) -> float:
@@ -674,8 +679,7 @@ class Watch(Operation):
         self.watched, self.until, self.callback = lock, until, callback
 
     def begin(self) -> None:
-        completions = self.watched._host.completions()
-        completions.begin(self, lib.mutex_start, self.its_mutex.handle, self.until, 0)
+        self.watched._host.completions().begin(self, self.its_mutex.starter(self.until))
 
     def end(self) -> None:
         self.over = True

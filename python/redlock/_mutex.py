@@ -19,6 +19,7 @@ from __future__ import annotations
 import atexit
 import contextlib
 import ctypes
+import functools
 import gc
 import math
 import sys
@@ -262,6 +263,8 @@ class OpenClient:
 
     def refuse_callbacks(self, name: Optional[str] = None) -> None:
         """Raise if the caller must not wait for the client's thread."""
+        if not self.callbacks:
+            return
         if self.is_stuck():
             raise _errors.Cancelled(_errors.ECLOSED, "the program is exiting", name)
         if in_callback(self.callbacks):
@@ -400,6 +403,10 @@ class Mutex:
         self.closing = False  # Whether the lease was given up because the client is closing.
         self.expiry: Optional[Expiry] = None  # Set if the lease belongs to a `with` block.
 
+    def starter(self, what: int, wait_ms: int = 0) -> Callable[..., int]:
+        """Return the function with which Completions.begin() starts an operation."""
+        return functools.partial(lib.mutex_start, self.handle, what, wait_ms)
+
     def unwatch(self) -> None:
         """Call this before giving up the lease, which would otherwise be logged as lost."""
         expiry, self.expiry = self.expiry, None
@@ -454,7 +461,7 @@ class Mutex:
 
     @property
     def held(self) -> bool:
-        return bool(lib.mutex_held(self.handle))
+        return lib.mutex_held(self.handle)
 
 
 _clients_with_callbacks: weakref.WeakSet[OpenClient] = weakref.WeakSet()

@@ -35,12 +35,12 @@ class Operation:
     """A pending or finished operation."""
 
     always_has_text = False  # If False, `text` is set only on failure.
-    ended: Any = None  # The event to set, unless the waiting thread collects the result itself.
 
     def __init__(self, lock: Optional[BaseLock] = None, mutex: Optional[Mutex] = None) -> None:
         self.lock, self.mutex = lock, mutex  # Set only for an acquire.
         self.over, self.status, self.text = False, 0, b""
         self.holder: Optional[lib.Holder] = None
+        self.ended: Any = None  # The event to set, unless the waiting thread collects the result.
         self.since = time.monotonic()
 
     def end(self) -> None:
@@ -102,18 +102,24 @@ class Completions:
             raise _errors.Error(-2, "out of memory, or too many open files (ulimit -n)")
         self.fd: int = lib.completions_fd(self.handle)
         self._next = lib.Completion()
+        self._error, self._holder = self._next.error, self._next.holder  # They share its memory.
         self._next_at, self._next_size = ctypes.addressof(self._next), ctypes.sizeof(self._next)
 
     def __del__(self, free: Callable[..., Any] = lib.completions_free) -> None:
         free(self.handle)
 
-    def begin(self, operation: Operation, function: Callable[..., int], *arguments: Any) -> None:
+    def begin(self, operation: Operation, start: Callable[..., int]) -> None:
+        """Start an operation with a function that takes the queue and the `data` of the result."""
         number = next(_numbers)
         self.operations[number] = operation
-        status = function(*arguments, self.handle, number)
+        status = start(self.handle, number)
         if status != 0:
             del self.operations[number]
             lib.check(status, None, operation.lock.name if operation.lock else None)
+
+    def event(self) -> Any:
+        """Create an event of the event loop that serves this queue. One task waits for it, once."""
+        raise NotImplementedError
 
     def take(self) -> None:
         """Collect all available results, and complete their operations."""
@@ -123,11 +129,11 @@ class Completions:
                 log_warnings(over.warnings)
             operation = self.operations.pop(over.data, None)
             if operation is not None and not operation.over:  # Otherwise it was abandoned.
-                operation.status = status = over.error.status
+                operation.status = status = self._error.status
                 if status != 0 or operation.always_has_text:
-                    operation.text = over.error.text
-                elif over.holder.held:
-                    operation.holder = lib.Holder.from_buffer_copy(over.holder)
+                    operation.text = self._error.text
+                elif self._holder.held:
+                    operation.holder = lib.Holder.from_buffer_copy(self._holder)
                 operation.end()
             if not self.operations:
                 return  # There can be no further results.
@@ -141,7 +147,7 @@ def logging_warnings(mutex: Mutex, is_wanted: bool) -> Iterator[None]:
     if is_wanted:
         with contextlib.suppress(_errors.Error):
             completions = Completions()
-            completions.begin(Operation(), lib.mutex_start, mutex.handle, lib.UNTIL_LOST, 0)
+            completions.begin(Operation(), mutex.starter(lib.UNTIL_LOST))
     yield
     if completions is not None:
         completions.take()
@@ -176,10 +182,11 @@ class Host:
         """Return the calling task, or else the thread. It supports weak references."""
         return this_thread()
 
-    async def run(self, operation: Operation, start: Callable[..., int], *args: Any) -> Operation:
+    async def run(self, operation: Operation, start: Callable[..., int]) -> Operation:
         """Start an operation, and wait until it is over."""
-        operation.ended = self.event()
-        self.completions().begin(operation, start, *args)
+        completions = self.completions()
+        operation.ended = completions.event()
+        completions.begin(operation, start)
         try:
             await operation.ended.wait()
         finally:
@@ -193,7 +200,3 @@ class Host:
     def start(self, work: Callable[[], object]) -> None:
         """Run a function that calls into the program, which may block a thread or greenlet."""
         work()
-
-    def event(self) -> Any:
-        """Create an event object for this kind of event loop."""
-        raise NotImplementedError

@@ -47,9 +47,9 @@ def _is_between(minimum: float, number: Any, maximum: float) -> bool:
 
 
 def to_bytes(what: str, text: Name) -> bytes:
-    if isinstance(text, (bytes, bytearray, memoryview)):
-        return bytes(text)  # The type matters: bytes(n) would turn a number into n zero bytes.
     if not isinstance(text, str):
+        if isinstance(text, (bytes, bytearray, memoryview)):
+            return bytes(text)  # The type matters: bytes(n) would turn a number into n zero bytes.
         raise invalid(what, f"expected a string or bytes, got {kind_of(text)}")
     try:
         return text.encode()
@@ -67,14 +67,18 @@ def wait_ms(seconds: Optional[float], name: str = "wait") -> int:
     return 2**64 - 1 if seconds > 1e15 else math.ceil(max(seconds, 0) * 1000)
 
 
-def option_ms(name: str, seconds: float) -> int:
+def option_ms(name: str, seconds: Optional[float]) -> int:
     """Checks only that the time fits into the C type. The library checks the rest."""
+    if seconds is None or (type(seconds) is int and seconds == 0):
+        return 0
     if not _is_between(0, seconds, 2**32 // 1000):  # 2**32 - 1 ms means "not set".
         raise invalid(name, f"expected a number of seconds, got {_shown(seconds)}")
     return math.ceil(seconds * 1000)
 
 
-def option_number(name: str, number: int) -> int:
+def option_number(name: str, number: Optional[int]) -> int:
+    if number is None or (type(number) is int and number == 0):
+        return 0
     if not isinstance(number, (int, numbers.Integral)) or not _is_between(0, number, 2**32 - 1):
         raise invalid(name, f"expected 0 to 4294967295, got {_shown(number)}")
     return int(number)

@@ -1,26 +1,41 @@
 """Keeps signals away from the package's threads, which inherit the mask of their creator.
 
 A signal that the program has blocked would otherwise be delivered to one of those threads.
+
+This calls the C library, because signal.pthread_sigmask() raises and catches an exception for each
+real-time signal in the mask that it returns. That takes longer than acquiring a lock.
 """
 
 from __future__ import annotations
 
+import ctypes
 import signal
-from typing import Callable, Iterable
+from typing import Callable
 
-# Python 3.7 lacks valid_signals().
-ALL_SIGNALS: Iterable[int] = getattr(signal, "valid_signals", lambda: range(1, signal.NSIG))()
-
-
-def current_mask() -> Iterable[int]:
-    return signal.pthread_sigmask(signal.SIG_BLOCK, ())
+_libc = ctypes.PyDLL(None)
 
 
-def run_with_mask(mask: Iterable[int], work: Callable[[], object]) -> None:
+class Mask(ctypes.Structure):
+    """Room for the sigset_t of any platform. A new one is empty."""
+
+    _fields_ = [("bits", ctypes.c_uint64 * 16)]
+
+
+ALL_SIGNALS = Mask()
+_libc.sigfillset(ctypes.byref(ALL_SIGNALS))
+
+
+def current_mask() -> Mask:
+    mask = Mask()
+    _libc.pthread_sigmask(signal.SIG_BLOCK, None, ctypes.byref(mask))
+    return mask
+
+
+def run_with_mask(mask: Mask, work: Callable[[], object]) -> None:
     """Block exactly these signals during the work, which must not switch to another greenlet."""
-    before = current_mask()  # The next call may change the mask and still raise, from a handler.
+    before = ctypes.byref(current_mask())  # A signal handler may raise right after the next call.
     try:
-        signal.pthread_sigmask(signal.SIG_SETMASK, mask)
+        _libc.pthread_sigmask(signal.SIG_SETMASK, ctypes.byref(mask), None)
         work()
     finally:
-        signal.pthread_sigmask(signal.SIG_SETMASK, before)
+        _libc.pthread_sigmask(signal.SIG_SETMASK, before, None)

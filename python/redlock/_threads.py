@@ -6,11 +6,12 @@ import select
 import sys
 import threading
 import time
-from typing import Any, Callable, Coroutine, Dict, Iterable, List, TypeVar
+from typing import Any, Callable, Coroutine, Dict, List, TypeVar
 
+from ._callers import this_thread
 from ._forks import forget_after_fork
 from ._operations import Completions, Host, Operation, report_all
-from ._signals import ALL_SIGNALS, current_mask, run_with_mask
+from ._signals import ALL_SIGNALS, Mask, current_mask, run_with_mask
 
 Result = TypeVar("Result")
 
@@ -47,10 +48,10 @@ class _Reader(Completions):
         super().__init__()
         self.guard = threading.Lock()
         self.runs = False
-        self.program_mask: Iterable[int] = ()  # For callbacks, whose child processes inherit it.
+        self.program_mask = Mask()  # For callbacks, whose child processes inherit it.
 
-    def begin(self, operation: Operation, function: Callable[..., int], *arguments: Any) -> None:
-        super().begin(operation, function, *arguments)
+    def begin(self, operation: Operation, start: Callable[..., int]) -> None:
+        super().begin(operation, start)
         with self.guard:
             if self.runs:
                 return
@@ -105,17 +106,17 @@ class Threads(Host):
         forget_after_fork(self.readers.clear)
 
     def me(self) -> object:
-        return threading.current_thread() if _is_green() else super().me()
+        return threading.current_thread() if _is_green() else this_thread()
 
-    async def run(self, operation: Operation, start: Callable[..., int], *args: Any) -> Operation:
+    async def run(self, operation: Operation, start: Callable[..., int]) -> Operation:
         if _is_green() or not hasattr(select, "poll"):
-            return self.run_green(operation, start, *args)
+            return self.run_green(operation, start)
         try:
             completions = self.unused.pop()
         except IndexError:
             completions = _Polled()
         try:
-            completions.begin(operation, start, *args)
+            completions.begin(operation, start)
             while not operation.over:
                 # The timeout also lets Python deliver asynchronous exceptions to this thread.
                 if not completions.poll.poll(1000):
@@ -126,10 +127,10 @@ class Threads(Host):
             self.unused.append(completions)
         return operation
 
-    def run_green(self, operation: Operation, start: Callable[..., int], *args: Any) -> Operation:
+    def run_green(self, operation: Operation, start: Callable[..., int]) -> Operation:
         operation.ended = threading.Event()
         try:
-            self.completions().begin(operation, start, *args)
+            self.completions().begin(operation, start)
             # The reader calls report() for the locks without on_waiting.
             while not operation.ended.wait(1 if _calls_back(operation) else None):
                 operation.report()

@@ -33,6 +33,20 @@ if TYPE_CHECKING:
 Result = TypeVar("Result")
 
 
+class _Event:
+    """An asyncio.Event for a single waiter, which needs no queue of waiters."""
+
+    def __init__(self, loop: asyncio.AbstractEventLoop) -> None:
+        self.future = loop.create_future()
+
+    def set(self) -> None:
+        if not self.future.done():  # Otherwise the waiter was canceled.
+            self.future.set_result(None)
+
+    def wait(self) -> Awaitable[None]:
+        return self.future
+
+
 class _LoopCompletions(Completions):
     """The completions of one loop."""
 
@@ -41,19 +55,21 @@ class _LoopCompletions(Completions):
         self.loop, self.reports = loop, False
         loop.add_reader(self.fd, self.take)
 
-    def begin(self, operation: Operation, function: Callable[..., int], *arguments: Any) -> None:
-        super().begin(operation, function, *arguments)
-        if operation.mutex is not None:
+    def begin(self, operation: Operation, start: Callable[..., int]) -> None:
+        Completions.begin(self, operation, start)
+        if not self.reports and operation.mutex is not None:
             self.start_reports()
 
+    def event(self) -> _Event:
+        return _Event(self.loop)
+
     def start_reports(self) -> None:
-        if not self.reports:
-            self.reports = True
-            self.loop.call_later(1, self.report)
+        self.reports = True
+        self.loop.call_later(1, self.report)
 
     def report(self) -> None:
         self.reports = False
-        if report_all(self.operations):
+        if report_all(self.operations) and not self.reports:
             self.start_reports()
 
 
@@ -79,9 +95,6 @@ class Loops(Host):
             completions = _LoopCompletions(loop)
             self.known[loop] = weakref.ref(completions)
         return completions
-
-    def event(self) -> asyncio.Event:
-        return asyncio.Event()
 
 
 class _Limit:

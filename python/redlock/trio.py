@@ -28,6 +28,11 @@ from ._operations import Completions, Host, report_all
 Result = TypeVar("Result")
 
 
+class _RunCompletions(Completions):
+    def event(self) -> Any:
+        return trio.Event()
+
+
 class Runs(Host):
     def __init__(self) -> None:
         self.known = trio.lowlevel.RunVar("redlock")
@@ -42,14 +47,11 @@ class Runs(Host):
         """Return the queue of this trio.run(), which two system tasks serve until it returns."""
         completions: Optional[Completions] = self.known.get(None)
         if completions is None:
-            completions = Completions()
+            completions = _RunCompletions()
             self.known.set(completions)
             trio.lowlevel.spawn_system_task(_take, completions)
             trio.lowlevel.spawn_system_task(_report, completions)
         return completions
-
-    def event(self) -> Any:
-        return trio.Event()
 
 
 async def _take(completions: Completions) -> None:

@@ -71,6 +71,21 @@ class Threads(unittest.TestCase):
         with mock.patch("redlock._library.mutex_fence", paused):
             self.assertEqual(lock.fence, 0)
 
+    def test_a_helper_that_is_paused_within_held_does_not_see_the_next_lease(self):
+        def paused(handle, held=redlock._library.mutex_held):
+            patch.stop()
+            shared.__exit__(None, None, None)
+            shared.__enter__()
+            return held(handle)
+
+        shared = self.client.lock("paused in held")
+        lock = shared.__enter__()
+        patch = mock.patch("redlock._library.mutex_held", paused)
+        self.addCleanup(mock.patch.stopall)
+        with mock.patch.object(redlock._expiry.Expiry, "check"):  # Its thread would call paused().
+            patch.start()
+            self.assertFalse(lock.held)
+
     def test_any_thread_sees_the_lease_of_each_block(self):
         shared = self.client.lock("two blocks", permits=2)
         theirs = in_thread(shared.__enter__)
