@@ -33,13 +33,14 @@ from compare_groups import groups, shards
 from compare_libraries import busy, libraries
 from compare_python import python, waiting
 from failover_outage import failover
+from features import features
 from group_costs import resharding, traffic
 from minority import minority
 from saturation import saturation
 from spread import Series
 from tables import (
     CLIENTS, Form, Length, Rows, add, beside, cell, compared, digits, in_turns, medians, micros,
-    print_table, unit, whole, without_empty_columns,
+    print_table, unit, whole, with_ratio, without_empty_columns,
 )  # fmt: skip
 from testbed import (
     BENCH, BUILD, CLUSTER, ROOT, Failure, Testbed, add_tls_ports, given_testbed, local_testbed,
@@ -106,10 +107,12 @@ def measure(length: Length, groups: list[list[Block]]) -> Rows:
     return rows
 
 
-def load_groups(testbed: Testbed, levels: list[str], *prefix: str) -> list[list[Block]]:
+def load_groups(
+    testbed: Testbed, levels: list[str], *prefix: str, whos: tuple[str, ...] = BOTH_AND_PING
+) -> list[list[Block]]:
     return [
         [((*prefix, level, who), testbed, who, "healthy", {"in_flight": int(level)})
-         for who in BOTH_AND_PING]
+         for who in whos]
         for level in levels
     ]  # fmt: skip
 
@@ -216,20 +219,30 @@ def manual_path(args: argparse.Namespace, name: str) -> pathlib.Path:
     return BUILD / "bench" / pathlib.Path(name).name if args.quick else ROOT / "docs" / name
 
 
+def print_price_of_check(found: Rows, levels: list[str]) -> None:
+    def p50(level: str, who: str) -> Series:
+        return found["in memory", level, who]["acquire_p50_us"]
+
+    cells = [with_ratio(p50(level, "unchecked"), p50(level, "floor")) for level in levels]
+    heading = ["Acquire p50 in memory", *(f"{level} in flight" for level in levels)]
+    print_table(heading, [["plain `SET NX PX`, without the check", *cells]])
+    print("\nIn parentheses: the ratio to the baseline, which sends the check as libredlock does.")
+
+
 def latency(args: argparse.Namespace, testbed: Testbed) -> None:
     """The table of load for servers with and without persistence, and their chart."""
-    length, levels = Length(args, 9, 1), args.in_flight or ["1", "64", "1024"]
+    length, levels = Length(args, 31, 0.3), args.in_flight or ["1", "64", "1024"]
     with local_testbed(durable=True) as durable:
         testbeds = {"appendfsync always": durable, "in memory": testbed}
-        groups = [
-            group for name, each in testbeds.items() for group in load_groups(each, levels, name)
-        ]
+        groups = load_groups(durable, levels, "appendfsync always")
+        groups += load_groups(testbed, levels, "in memory", whos=(*BOTH_AND_PING, "unchecked"))
         found = measure(length, groups)
     length.record("latency", ("servers", "in_flight", "client"), found)
     for name in testbeds:
         print(f"Servers: {name}\n")
         print_load(length, found, levels, name)
         print()
+    print_price_of_check(found, levels)
     length.print_caption()
     pairs = {
         name: (medians(found[name, levels[0], "ours"]), medians(found[name, levels[0], "floor"]))
@@ -299,38 +312,6 @@ def conditions(args: argparse.Namespace, testbed: Testbed) -> None:
             row += compared(found[name, "ours"][key], found[name, "floor"][key])
         rows.append(row)
     print_table(["Servers", "acquire p50", "baseline", "ratio", "p99", "baseline", "ratio"], rows)
-    length.print_caption()
-
-
-def steps(args: argparse.Namespace, testbed: Testbed) -> None:
-    """Measure renewals and handovers. The baseline for a handover is a PING within a client, and a
-    release followed by an acquire between processes."""
-    length = Length(args, 5, 0.4)
-    names = args.condition or ["healthy", *(["hung1", "rtt"] if testbed.servers else [])]
-    pair = {"processes": 2, "waiters": 2, "hold_ms": 10, "think_min_ms": 0, "think_max_ms": 5}
-    whos = ["extend-floor", "extend", "ping", "handover", "floor", "contend"]
-    found = measure(length, [
-        [((name, who), testbed, who, name, pair if who == "contend" else {}) for who in whos]
-        for name in names
-    ])  # fmt: skip
-    length.record("steps", ("condition", "client"), found)
-    rows = []
-    for name in names:
-        first = CONDITIONS[name]
-        for words, who, step, floor, floor_step in (
-            ("extend", "extend", "acquire", "extend-floor", "acquire"),
-            ("hand over in one client", "handover", "acquire", "ping", "acquire"),
-            ("hand over to another process", "contend", "handover", "floor", "cycle"),
-        ):
-            cells = []
-            for rank in ("p50_us", "p99_us"):
-                base = found[name, floor][f"{floor_step}_{rank}"]
-                mine = found[name, who][f"{step}_{rank}"]
-                cells += compared(mine, base)
-            rows.append([first, words, *cells])
-            first = ""
-    heading = ["Servers", "Step", "p50", "baseline", "ratio", "p99", "baseline", "ratio"]
-    print_table(*without_empty_columns(heading, rows))
     length.print_caption()
 
 
@@ -423,13 +404,13 @@ def picture(args: argparse.Namespace, _testbed: Testbed) -> None:
 # The sections of the report, with their titles.
 TABLES: dict[str, tuple[Callable[..., None], str]] = {
     "latency": (latency, "Acquire latency"),
+    "features": (features, "Every feature through every interface"),
     "rate": (fixed_rate, "At a fixed rate"),
     "compose": (compose, "The compose cluster"),
     "tls": (tls, "The cost of TLS"),
     "conditions": (conditions, "Servers that fail or are far away"),
     "picture": (picture, "Latency during an outage"),
     "minority": (minority, "A slow or frozen minority"),
-    "steps": (steps, "Renewal and handover"),
     "contend": (contend, "Many clients, one lock"),
     "saturation": (saturation, "Saturated locks and semaphores"),
     "transfers": (transfers, "Locks on several names"),
@@ -447,7 +428,7 @@ TABLES: dict[str, tuple[Callable[..., None], str]] = {
 }
 MODES = {
     each.__name__: each
-    for each in (summary, load, tls, steps, contend, transfers, growth, peers, python)
+    for each in (summary, load, features, tls, contend, transfers, growth, peers, python)
 }
 GROUP_MODES = {each.__name__: each for each in (groups, shards, failover, traffic, resharding)}
 

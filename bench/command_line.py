@@ -8,6 +8,8 @@ import shutil
 import sys
 from collections.abc import Collection
 
+from features import INTERFACES, all_features
+
 DESCRIPTION = """Measure how long libredlock takes to acquire a lock, compared with a baseline
 client that sends the same commands on bare sockets. By default, the benchmark starts five servers
 without persistence on this machine. An option whose description begins with a mode applies to that
@@ -18,6 +20,7 @@ HOLD_MAX_MS = 10_000  # As in c/main.c.
 RATE_MODES = "summary", "load", "tls"
 GROUP_MODES = "groups", "shards", "failover", "traffic", "resharding"
 RATE_IN_FLIGHT = "1024"
+CELLS = *all_features(), *INTERFACES
 
 
 def positive(text: str) -> int:
@@ -103,7 +106,7 @@ def make_parser(modes: Collection[str], tables: Collection[str],
         "each from when it was due; --in-flight is then an upper limit "
         f"(default: {RATE_IN_FLIGHT})")  # fmt: skip
     add("--condition", type=lambda text: text.split(","), metavar="LIST",
-        help=f"load, steps: server conditions, any of {','.join(conditions)}")  # fmt: skip
+        help=f"load: server conditions, any of {','.join(conditions)}")  # fmt: skip
     add("--cycles", type=positive, metavar="N", help="growth: number of cycles per turn")
     add("--processes", type=numbers, metavar="LIST",
         help="contend, transfers: numbers of processes")  # fmt: skip
@@ -112,7 +115,15 @@ def make_parser(modes: Collection[str], tables: Collection[str],
     add("--accounts", type=positive, default=5, metavar="N",
         help="transfers: number of accounts (default: 5)")  # fmt: skip
     add("--names", type=positive, default=2, metavar="N",
-        help="transfers: number of accounts in each transfer (default: 2)")  # fmt: skip
+        help="features, transfers: number of names in a lock (default: 2)")  # fmt: skip
+    add("--permits", type=positive, default=3, metavar="N",
+        help="features: number of permits of a semaphore (default: 3)")  # fmt: skip
+    add("--ttl", type=positive, default=30000, metavar="MS",
+        help="features: the TTL of the locks (default: 30000)")  # fmt: skip
+    add("--name-bytes", type=positive, default=1, metavar="N",
+        help="features: pad the names of the locks to this length")  # fmt: skip
+    add("--only", type=lambda text: text.split(","), metavar="LIST",
+        help=f"features: only these rows and columns, of {', '.join(CELLS)}")  # fmt: skip
     add("--hold", type=milliseconds, default=5, metavar="MS",
         help="transfers: how long each lock is held (default: 5)")  # fmt: skip
     add("--unfenced", action="store_true", help="transfers: do not use fencing tokens")
@@ -162,7 +173,9 @@ def parse(modes: Collection[str], tables: Collection[str],
                      "and give --nodes their rediss:// URLs")  # fmt: skip
     if (args.cluster or nodes is not None) and args.mode in GROUP_MODES:
         parser.error(f"{args.mode} starts its own servers; to measure yours, leave out the mode")
-    if args.names > args.accounts:
+    if not set(args.only or []) <= set(CELLS):
+        parser.error(f"--only accepts {', '.join(CELLS)}")
+    if args.names > args.accounts and "transfers" in (args.mode, *args.tables):
         parser.error("--names cannot exceed --accounts")
     if args.rate and args.mode not in RATE_MODES:
         parser.error(f"--rate works with the modes {', '.join(RATE_MODES)}")

@@ -76,9 +76,13 @@ def scripts() -> list[str]:
     return listed.stdout.split()
 
 
+def script(name: str, in_flight: str, seconds: float) -> list[str]:
+    """The command line of nodejs/cycles.js, without the URLs."""
+    return ["node", CYCLES, name, in_flight, str(seconds), str(WARM_UP * seconds)]
+
+
 def play_script(testbed: Testbed, name: str, in_flight: str, seconds: float) -> dict[str, Any]:
-    words = name, in_flight, str(seconds), str(WARM_UP * seconds), *testbed.urls
-    return testbed.converse(["node", CYCLES, *words])
+    return testbed.converse([*script(name, in_flight, seconds), *testbed.urls])
 
 
 def play(testbed: Testbed, who: str, in_flight: str, seconds: float) -> dict[str, Any]:
@@ -140,12 +144,15 @@ def programs(args: argparse.Namespace, fields: Fields) -> None:
     groups = [[(part, *contender) for contender in contenders] for part in parts]
     for part, testbed, who, title in in_turns(length, groups):
         add(found, (title, part), play_program(testbed, who, part, waiters, length.seconds))
+        # A killed holder's notice would keep clients with another list of nodes waiting.
+        fields[0][0].flush()
     length.record("programs", ("client", "part"), found)
     rows = [
         [title, *(cell(found[title, part][name], form) for part, name, form in PROGRAMS.values())]
         for *_, title in contenders
     ]
     print_table(["Program", *PROGRAMS], rows)
+    length.print_caption()
 
 
 def busy(args: argparse.Namespace, testbed: Testbed) -> None:
@@ -178,7 +185,7 @@ def cycle_cells(row: dict[str, Series], ours: dict[str, Series]) -> list[str]:
 def libraries(args: argparse.Namespace, testbed: Testbed) -> None:
     """Measure the Redlock libraries on all nodes, and the single-server library on one. With
     --in-flight but no --waiters, only the first table is printed."""
-    length, levels = Length(args, 5, 0.4), args.in_flight or ["1", "64"]
+    length, levels = Length(args, 11, 0.4), args.in_flight or ["1", "64"]
     in_c = {who: title for who, title in C.items() if testbed.can_run(who)}
     others = testbed.suits_other_libraries()
     nodejs = {name: title for name, title in NODEJS.items() if others and name in scripts()}
@@ -208,11 +215,11 @@ def libraries(args: argparse.Namespace, testbed: Testbed) -> None:
                 first = ""
     heading = ["In flight", "Client", "acquire p50", "p99", "cycles/s"]
     print_table([*heading, "client CPU", "memory"], rows)
-    print("\nIn parentheses: the ratio to libredlock in C on the same servers.\n", flush=True)
-    if args.waiters or not args.in_flight:
-        programs(args, fields)
+    print("\nIn parentheses: the ratio to libredlock in C on the same servers.", flush=True)
     # Avoid printing "go go1.26".
     built = [f"{name} {each}".removeprefix("go ") for name, each in versions.items()]
     if built:
         print(f"\nBuilt on {', '.join(built)}.".replace("github.com/", ""))
     length.print_caption()
+    if args.waiters or not args.in_flight:
+        programs(args, fields)

@@ -6,6 +6,7 @@ redlock_bench = executable(
 	'c/baseline_cycles.c',
 	'c/baseline_io.c',
 	'c/baseline_setup.c',
+	'c/blocking_cycles.c',
 	'c/child_process.c',
 	'c/contend.c',
 	'c/contend_accounts.c',
@@ -17,15 +18,15 @@ redlock_bench = executable(
 	'c/histogram.c',
 	'c/hold_with_waiters.c',
 	'c/library_cycles.c',
-	'c/library_handover.c',
 	'c/library_session.c',
+	'c/lock_kind.c',
 	'c/main.c',
 	'c/probe_nodes.c',
 	'c/timed_run.c',
 	# The baseline client reads URLs with the library's parser.
 	link_with: redlock_common,
 	c_args: c_args_warn + ['-D_GNU_SOURCE'],
-	dependencies: [redlock_dep, uv_dep],
+	dependencies: [redlock_dep, uv_dep, dependency('threads')],
 	export_dynamic: true,
 )
 

@@ -35,7 +35,7 @@ KINDS: dict[str, dict[str, int]] = {
     REDSYNC: {},
     "fenced": {"fence": 1},
     "read/write": {"readers": IN_FLIGHT},
-    "two names": {"two_names": 1},
+    "two names": {"extra_names": 1},
     "semaphore": {"permits": 2},
 }
 CONTENDED = {"read/write": {"readers": CLIENTS // 2}, "semaphore": {"hold_ms": 2 * HOLD_MS}}
@@ -120,7 +120,7 @@ def play(load: Workload, kind: str, seconds: float, condition: str, testbed: Tes
             figures = load.play(Turn(kind, seconds, one + others, begin, server.thaw))
         finally:
             server.thaw()
-    testbed.repair(range(0), dead=False)
+    testbed.flush()
     return figures
 
 

@@ -81,7 +81,7 @@ def play(testbed: Testbed, urls: list[str], setting: Setting, seconds: float) ->
     command = [BENCH, "contend", *urls, *(f"{name}={value}" for name, value in numbers.items())]
     backdate(testbed)
     result = converse(command, {"steady": count_scripts, "stop": count_scripts})
-    testbed.repair(range(0), dead=False)
+    testbed.flush()
     if result["overlaps"]:
         raise Failure(result["first_error"])
     figures: Figures = {**result["figures"], **setting.limits}

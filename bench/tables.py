@@ -15,7 +15,7 @@ Rows = dict[tuple[str, ...], dict[str, Series]]
 Form = Callable[[float], str]
 Block = TypeVar("Block")
 # The names of contenders in JSON, where they differ from those of redlock-bench.
-CLIENTS = {"floor": "baseline", "ours": "libredlock", "extend-floor": "extend-baseline"}
+CLIENTS = {"floor": "baseline", "ours": "libredlock"}
 LEGEND = """±: the spread; every round was this close to the median.
 ~: the difference is within the spread (the rounds of the two overlap), so it may be noise."""
 TURNS = ", in which the clients take turns"

@@ -1,5 +1,6 @@
 """The benchmarks run, and their figures add up. These tests do not check any speed."""
 
+import collections
 import contextlib
 import json
 import os
@@ -15,6 +16,7 @@ from xml.etree import ElementTree
 import pytest
 
 import compare_etcd
+import features
 import instructions
 import manual
 import minority
@@ -55,7 +57,7 @@ def ranks(figures, step):
 
 def test_contenders_under_each_condition(testbed):
     for condition in ("healthy", "hung1", "hung2", "dead1", "slow1", "rtt"):
-        for who, commands in {"floor": 10, "ping": 5, "extend-floor": 5, "ours": 0}.items():
+        for who, commands in {"floor": 10, "ping": 5, "unchecked": 10, "ours": 0}.items():
             figures = testbed.play(who, condition, in_flight=20, **CYCLES)
             assert 0 < ranks(figures, "acquire")[0], figures
             assert ranks(figures, "cycle") == sorted(ranks(figures, "cycle")), figures
@@ -66,9 +68,69 @@ def test_contenders_under_each_condition(testbed):
                 assert ranks(figures, "acquire")[0] >= 6000, figures
 
 
-def test_steps_and_growth(testbed):
-    for who in ("extend", "handover", "patient"):
-        assert testbed.play(who, **CYCLES)["cycles_per_s"] > 0
+def commands_per_cycle(testbed, who, *words):
+    """What the last server has run, including the commands in scripts."""
+    seen = []
+
+    def look():
+        stats = testbed.servers.facts(4, "commandstats")
+        seen.append({name[8:]: int(re.search(r"\d+", text)[0]) for name, text in stats.items()})
+
+    node = testbed.nodes[0]
+    servers = f"durable={int(node['durable'])}", f"major={node['version'].split('.')[0]}"
+    command = [BENCH, who, testbed.urls[4], "cycles=200", *servers, *words]
+    assert converse(command, {"begin": look, "end": look})["errors"] == 0
+    counts = {name: round((count - seen[0].get(name, 0)) / 200) for name, count in seen[1].items()}
+    return {name: count for name, count in counts.items() if count}
+
+
+@pytest.mark.parametrize("durable", [False, True])
+def test_the_baseline_sends_the_commands_of_the_library(durable):
+    with local_testbed(durable) as testbed:
+        whos = "ours", "floor", "unchecked"
+        ours, floor, plain = (commands_per_cycle(testbed, who) for who in whos)
+    assert ours == floor and "info" in ours and "info" not in plain
+    assert any(name.startswith("config") for name in floor) == durable
+
+
+def test_every_interface_does_what_the_row_of_a_feature_says(testbed):
+    """Each feature is recognized by what it makes a server do."""
+    signs = {
+        "plain": lambda ran: ran["del"] > 0.75 * ran["set"] and not ran["zadd"],
+        "fenced": lambda ran: ran["set"] > 1.75 * ran["del"] > 0,
+        "shared": lambda ran: ran["pexpireat"] > 0,
+        "names": lambda ran: ran["pttl"] > 1.5 * ran["del"] > ran["evalsha"],
+        "most-names": lambda ran: ran["del"] > 7 * ran["evalsha"],
+        "extend": lambda ran: ran["pexpire"] > 5 * ran["set"],
+        "peek": lambda ran: ran["evalsha"] > 0 == ran["del"],
+        "contended": lambda ran: ran["zpopmin"] > 0,
+    }
+    for interface, driver in features.drivers(list(features.INTERFACES), testbed, 0.1).items():
+        for name, is_as_expected in signs.items():
+            testbed.servers.ask(0, "CONFIG", "RESETSTAT")
+            numbers = features.all_features()[name][1]
+            words = [f"{word}={value}" for word, value in numbers.items()]
+            assert features.play(testbed, driver(testbed.urls[:1], "4", words)) > 0
+            ran = collections.Counter({
+                command[8:]: int(re.search(r"\d+", text)[0])
+                for command, text in testbed.servers.facts(0, "commandstats").items()
+            })  # fmt: skip
+            assert is_as_expected(ran), (interface, name, ran)
+
+
+def test_features_are_compared_with_a_plain_asynchronous_cycle():
+    locks = "--ttl 7000 --name-bytes 300 --names 9 --permits 64 --in-flight 3".split()
+    said = bench("features", "--quick", "--seconds", "0.02", "--only", "blocking", *locks)
+    assert said.returncode == 0 and len(documented(said)) == 1
+    _, *rows = next(tables(said.stdout))
+    titles = [title for title, _ in features.all_features(9, 64).values()]
+    assert [row[3] for row in rows] == 2 * titles
+    assert [row[4] for row in rows if row[3] == "plain"] == ["1.00", "1.00"]
+    assert "--only accepts" in bench("features", "--only", "ruby").stderr
+
+
+def test_growth(testbed):
+    assert testbed.play("patient", **CYCLES)["cycles_per_s"] > 0
     for who in ("held", "waiting", "idle"):
         figures = testbed.play(who, others=30, ms=100, **CYCLES)
         assert figures["lock_heap_bytes"] > 0 and figures["client_cpu_percent"] > 0, figures
@@ -115,6 +177,7 @@ def test_a_slow_and_a_frozen_server_are_compared_with_healthy_ones() -> None:
 def test_readers_may_overlap_with_each_other_but_not_with_a_writer(testbed: Testbed) -> None:
     """The clients keep the lock for longer than its lease."""
     command = [BENCH, "contend", *testbed.urls, "processes=2", "ttl_ms=200", "hold_ms=1000"]
+    command.append("fixed=1")
     assert converse([*command, "readers=1"], {})["overlaps"]
     assert not converse([*command, "readers=2"], {})["overlaps"]
 
@@ -129,9 +192,8 @@ def test_two_holders_at_once_are_seen(testbed):
 def test_transfers_are_compared_with_sorted_single_locks() -> None:
     said = bench("transfers", "--quick", "--seconds", "1", "--waiters", "6")
     assert said.returncode == 0 and "errors" not in said.stderr
-    assert len(documented(said)) == 3
-    free, _, random = tables(said.stdout)
-    assert [row[0] for row in free[1:]] == ["plain", "fenced"]
+    assert len(documented(said)) == 2
+    _, random = tables(said.stdout)
     assert all(row[3] and row[4] for row in random[1:]), random
 
 
@@ -291,7 +353,7 @@ def test_the_rate_option_is_applied_or_refused() -> None:
     for value in ("0", "-1", "0.5", "nan", "", "1,2", "1000001"):
         said = bench("--quick", "--rate", value)
         assert said.returncode == 2 and "acquires per second, from 1 to" in said.stderr, value
-    assert "--rate works with the modes" in bench("steps", "--quick", "--rate", "1").stderr
+    assert "--rate works with the modes" in bench("growth", "--quick", "--rate", "1").stderr
 
 
 def test_nodes_of_others_are_left_alone(testbed):
@@ -307,7 +369,7 @@ def test_one_table_without_a_mode():
 
 
 def test_json_is_all_that_is_printed():
-    for mode in ("summary", "load", "steps", "contend", "growth"):
+    for mode in ("summary", "load", "contend", "growth"):
         found = json.loads(bench(mode, "--quick", "--json", "--processes", "1").stdout)
         assert len(found["servers"]) == 5 and found["machine"]["processors"] > 0
         assert all(result["figures"] for result in found["tables"][mode]["results"])
@@ -376,7 +438,7 @@ def test_the_baseline_is_left_out_where_it_cannot_connect():
         measured, notes = clients(f"{urls[0]} | {urls[1]}")
         assert measured == ["libredlock"] and "two lists" in " ".join(notes)
         servers.kill(2)
-        for mode in ("summary", "load", "steps", "contend", "growth", "peers"):
+        for mode in ("summary", "load", "contend", "growth", "peers"):
             said = bench(mode, "--quick", "--processes", "1", "--nodes", *urls)
             assert said.returncode == 0 and "baseline" not in said.stdout
             assert f"baseline client is left out: it cannot connect to {hosts[2]}" in said.stderr
@@ -420,8 +482,8 @@ def test_tls_nodes_are_measured_without_the_baseline(testbed):
         settings = certs / "bench.conf"
         files = {"ca": "ca.crt", "cert": "client.crt", "key": "client.key"}
         settings.write_text("".join(f"tls-{key} = {certs / name}\n" for key, name in files.items()))
-        for mode in ("summary", "load", "steps", "contend", "growth", "peers", "python"):
-            said = bench(mode, "--quick", "--processes", "1", "--nodes", *urls,
+        for mode in ("summary", "load", "features", "contend", "growth", "peers", "python"):
+            said = bench(mode, "--quick", "--processes", "1", "--only", "peek", "--nodes", *urls,
                          REDLOCK_CONFIG=str(settings))  # fmt: skip
             assert said.returncode == 0 and "baseline" not in said.stdout
             assert re.search(r"\d (µs|ms)", said.stdout) and "errors" not in said.stderr
@@ -507,9 +569,9 @@ def test_a_broken_etcd_is_left_out_with_a_reason(testbed, place):
 
 
 def test_the_report_has_the_tables_of_the_document():
-    names = "peers conditions steps contend saturation growth".split()
+    names = "peers conditions contend saturation growth".split()
     said = bench("report", "--quick", *names, *["latency"] * bool(shutil.which("gnuplot")))
-    assert said.returncode == 0 and len(documented(said)) >= 8
+    assert said.returncode == 0 and len(documented(said)) >= 7
 
 
 def test_the_report_replaces_only_the_sections_that_it_measures():

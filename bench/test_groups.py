@@ -66,8 +66,10 @@ def test_a_group_is_one_node_in_every_list_syntax(groups):
 
 
 def test_every_mode_for_given_nodes_accepts_a_group(groups):
-    for group, mode in itertools.product(groups, ("load", "steps", "contend", "growth", "python")):
-        said = bench(mode, "--quick", "--processes", "2", "--waiters", "4", "--nodes", group.url())
+    modes = "load", "features", "contend", "growth", "python"
+    for group, mode in itertools.product(groups, modes):
+        few = "--processes", "2", "--waiters", "4", "--only", "peek"
+        said = bench(mode, "--quick", *few, "--nodes", group.url())
         assert said.returncode == 0 and "errors" not in said.stderr, mode
 
 

@@ -29,7 +29,7 @@ CLUSTER = [f"redis://127.0.0.1:{port}" for port in range(6401, 6406)]
 # can run, and its name in notes.
 BASELINES = {
     "floor": ("floor", "the baseline client"),
-    "extend-floor": ("floor", "the baseline client"),
+    "unchecked": ("floor", "the baseline client"),
     "polling": ("floor", "the baseline client"),
     "ping": ("ping", "the PING client"),
 }
@@ -188,6 +188,8 @@ class Testbed:
             "warmup": 20 if condition in DELAYS_MS or self.is_far and not self.servers else 200,
             "silent": len(silent),
             "absent": len(self.nodes) - len(self.available),
+            "durable": int(self.available[0]["durable"]),
+            "major": int(self.available[0]["version"].partition(".")[0] or 7),
             **numbers,
         }
 
@@ -206,17 +208,17 @@ class Testbed:
             result = converse(command, {"hurt": on_hurt, "heal": on_heal}, env=self.env)
         else:
             result = self.converse(command)
-        self.repair(silent, condition == "dead1")
+        for node in silent if condition == "dead1" else ():
+            self.servers.restart(node, False)
+        self.flush()
         figures: Figures = result["figures"]
         return figures
 
-    def repair(self, silent: range, dead: bool) -> None:
-        """Restart killed nodes and flush all, because late commands may have left keys behind."""
-        for node in range(NODES) if self.servers else ():
-            if dead and node in silent:
-                self.servers.restart(node, False)
-            self.servers.ask(node, "FLUSHALL")
+    def flush(self) -> None:
+        """Empty the benchmark's own servers, because late commands may have left keys behind."""
         if self.servers:
+            for node in range(NODES):
+                self.servers.ask(node, "FLUSHALL")
             self.servers.make_old()
 
 

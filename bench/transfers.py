@@ -1,5 +1,5 @@
-"""Locks on several names: what a free one costs, whether it gets its turn, and how long transfers
-between accounts wait for it, beside transfers that take single locks in sorted order."""
+"""Locks on several names: whether one gets its turn, and how long transfers between accounts wait
+for it, beside transfers that take single locks in sorted order."""
 
 import argparse
 import itertools
@@ -25,27 +25,10 @@ def play(testbed: Testbed, seconds: float, numbers: Numbers) -> dict[str, Any]:
     if testbed.servers:
         backdate(testbed)
     result = converse([BENCH, "accounts", *testbed.urls, *words], {}, env=testbed.env)
-    testbed.repair(range(0), dead=False)
+    testbed.flush()
     if result["overlaps"] or result["stale_tokens"]:
         raise Failure(result["first_error"])
     return result
-
-
-def free_locks(args: argparse.Namespace, testbed: Testbed, fence: int) -> None:
-    length = Length(args, 5, 0.5)
-    kinds = ["plain", "fenced"][:1 + fence]
-    found: Rows = {}
-    for kind, names in in_turns(length, [[(kind, "1"), (kind, "2")] for kind in kinds]):
-        if testbed.servers:
-            backdate(testbed)
-        numbers = {"fence": kinds.index(kind), "two_names": int(names) - 1}
-        figures = testbed.play("ours", "healthy", ms=int(1000 * length.seconds), **numbers)
-        add(found, (kind, names), figures)
-    length.record("transfers_free", ("lock", "names"), found)
-    print_table(["Free lock", "acquire p50, two names", "one name", "ratio"], [
-        [kind, *compared(found[kind, "2"]["acquire_p50_us"], found[kind, "1"]["acquire_p50_us"])]
-        for kind in kinds
-    ])  # fmt: skip
 
 
 def turns_of(pattern: int, result: dict[str, Any], seconds: float) -> Figures:
@@ -114,8 +97,7 @@ def transfers(args: argparse.Namespace, testbed: Testbed) -> None:
     fence = int(not args.unfenced)
     length = Length(args, 5, 4)
     common = {"accounts": args.accounts, "names": args.names, "hold_ms": args.hold, "fence": fence}
-    free_locks(args, testbed, fence)
-    print(f"\n{'Fenced' if fence else 'Plain'} locks that are held for {args.hold} ms:\n")
+    print(f"{'Fenced' if fence else 'Plain'} locks that are held for {args.hold} ms:\n")
     fairness(args, testbed, length, common)
     print(f"\nRandom transfers, each between {args.names} of {args.accounts} accounts:\n")
     random_transfers(args, testbed, length, common)

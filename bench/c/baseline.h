@@ -39,6 +39,14 @@ void baseline_template_leave_token(struct baseline_template *template, const cha
 /* Each time another one. */
 void baseline_draw_token(uint64_t *random, char token[BASELINE_TOKEN_LEN]);
 
+/* The commands that the library sends behind its votes: see lib/redis/check.c. */
+struct baseline_check {
+	struct baseline_template request;
+	int replies; /* 0: there is no check. */
+};
+
+void baseline_check_build(struct baseline_check *check, const struct plan *plan);
+
 /* What the plan needs that only the library can do, or NULL. */
 const char *baseline_obstacle(const struct plan *plan);
 
@@ -55,10 +63,14 @@ int baseline_connect(const struct plan *plan, size_t node, const char *script,
 struct baseline_due {
 	uint32_t slot;
 	uint32_t turn;
+	bool is_vote;
+	bool is_check;
+	bool yes; /* Once it has been answered. */
 };
 
 struct baseline_conn {
 	int fd; /* -1 once it broke. */
+	const struct baseline_check *check;
 	bool wants_room;
 	char *out;
 	size_t out_len;
@@ -68,14 +80,19 @@ struct baseline_conn {
 	uint32_t due_first;
 	uint32_t due_count;
 	uint32_t due_size; /* A power of two. */
-	char first[2];	   /* Of the answer that is being read. */
-	size_t first_len;
+	uint32_t held;	   /* So many of the first ones have been answered, and wait for a check. */
+	unsigned votes;	   /* That no check follows yet. */
+	int replies;   /* Read so far of the next answer, less the elements that are announced. */
+	size_t skip;   /* The rest of a string. */
+	char line[16]; /* The beginning of the line that is being read. */
+	size_t line_len;
 };
 
 struct baseline_conns {
 	int epoll;
 	size_t count;
 	struct baseline_conn all[NODES_MAX];
+	struct baseline_check check;
 	void *owner;
 	/* An answer for a slot came. */
 	void (*answered)(void *owner, struct baseline_due due, bool yes);
@@ -84,7 +101,6 @@ struct baseline_conns {
 /* Scripts of the baseline: of one key, for the owner in the first argument. */
 extern const char baseline_delete_script[];
 extern const char baseline_release_script[]; /* It sees whether anybody waits. */
-extern const char baseline_extend_script[];
 
 /** Connect to all nodes, load @script unless it is NULL, and never block again. False: see @why. */
 bool baseline_conns_open(struct baseline_conns *conns, const struct plan *plan, const char *script,

@@ -7,6 +7,7 @@
 #include "alarm.h"
 #include "baseline.h"
 #include "clock.h"
+#include "library_session.h"
 
 #define TOKEN "00112233445566778899aabbccddeeff"
 #define NONE UINT32_MAX
@@ -14,7 +15,7 @@
 /* No answer at all for this long: what is open counts as failed. */
 #define SILENCE_MS 10000
 
-enum baseline_kind { BASELINE_CYCLES, BASELINE_PINGS, BASELINE_EXTENDS };
+enum baseline_kind { BASELINE_CYCLES, BASELINE_UNCHECKED, BASELINE_PINGS };
 
 /* One client that acquires and releases, again and again, a resource of its own. */
 struct slot {
@@ -63,7 +64,7 @@ static void ask_all(struct baseline_cycles *workload, uint32_t which, bool relea
 	struct slot *slot = &workload->slots[which];
 	const struct baseline_template *request =
 		releasing ? &workload->release : &workload->acquire;
-	struct baseline_due due = {.slot = which, .turn = ++slot->turn};
+	struct baseline_due due = {.slot = which, .turn = ++slot->turn, .is_vote = !releasing};
 	size_t i;
 
 	slot->yes = slot->open = 0;
@@ -97,7 +98,7 @@ static void decided(struct baseline_cycles *workload, uint32_t which, bool yes)
 				   workload->kind == BASELINE_PINGS ? "PING" : "acquire",
 				   "refused by the nodes", false);
 		}
-		if (workload->kind == BASELINE_CYCLES) {
+		if (workload->kind != BASELINE_PINGS) {
 			slot->step_ns = now;
 			ask_all(workload, which, true);
 			return;
@@ -174,66 +175,31 @@ static void run_workload(void *self, struct run *run)
 
 /* ---- Life ------------------------------------------------------------------------------------ */
 
-static void first_key(char key[BASELINE_KEY_MAX], const struct plan *plan, char family)
-{
-	char name[RESOURCE_NAME_MAX];
-
-	snprintf(name, sizeof(name), RESOURCE_NAME_FORMAT, family, 0U);
-	baseline_key(key, plan, name);
-}
-
-/* The one step of a PING, and of extending, is in the place of acquire. */
+/* The one step of a PING is in the place of acquire. */
 static void build_requests(struct baseline_cycles *workload, const struct plan *plan,
 			   const char *sha)
 {
-	char name[BASELINE_KEY_MAX];
+	char name[RESOURCE_NAME_MAX];
+	char key[BASELINE_KEY_MAX];
 	char ttl[16];
-	const char *acquire[] = {"SET", name, TOKEN, "NX", "PX", ttl};
-	const char *extend[] = {"EVALSHA", sha, "1", name, TOKEN, ttl};
-	const char *release[] = {"EVALSHA", sha, "1", name, TOKEN};
+	const char *acquire[] = {"SET", key, TOKEN, "NX", "PX", ttl};
+	const char *release[] = {"EVALSHA", sha, "1", key, TOKEN};
 	static const char *const ping[] = {"PING"};
 
-	first_key(name, plan, workload->kind == BASELINE_EXTENDS ? 'e' : 'f');
+	snprintf(name, sizeof(name), RESOURCE_NAME_FORMAT, 'f', 0U);
+	baseline_key(key, plan, name);
 	snprintf(ttl, sizeof(ttl), "%u", plan->ttl_ms);
 	if (workload->kind == BASELINE_PINGS) {
 		baseline_template_build(&workload->acquire, ping, 1);
-	} else if (workload->kind == BASELINE_EXTENDS) {
-		baseline_template_build(&workload->acquire, extend, 6);
-	} else {
-		baseline_template_build(&workload->acquire, acquire, 6);
-		baseline_template_build(&workload->release, release, 5);
-		baseline_template_leave_token(&workload->acquire, TOKEN);
-		baseline_template_leave_token(&workload->release, TOKEN);
+		return;
 	}
-}
-
-/* What is to be extended is there, whatever was before. */
-static bool set_keys(struct baseline_cycles *workload, const struct plan *plan)
-{
-	const struct baseline_due nobody = {.turn = UINT32_MAX};
-	struct baseline_template request = {0};
-	char name[BASELINE_KEY_MAX];
-	char ttl[16];
-	const char *set[] = {"SET", name, TOKEN, "PX", ttl};
-	uint32_t i;
-	size_t node;
-
-	first_key(name, plan, 'e');
-	snprintf(ttl, sizeof(ttl), "%u", plan->ttl_ms);
-	baseline_template_build(&request, set, 5);
-	for (i = 0; i < plan->in_flight; i++) {
-		for (node = 0; node < workload->conns.count; node++) {
-			baseline_conn_ask(&workload->conns.all[node], &request,
-					  &workload->slots[i].blanks, nobody);
-		}
+	baseline_template_build(&workload->acquire, acquire, 6);
+	baseline_template_build(&workload->release, release, 5);
+	baseline_template_leave_token(&workload->acquire, TOKEN);
+	baseline_template_leave_token(&workload->release, TOKEN);
+	if (workload->kind == BASELINE_CYCLES && session_is_guarded()) {
+		baseline_check_build(&workload->conns.check, plan);
 	}
-	baseline_conns_flush(&workload->conns);
-	while (baseline_conns_owed(&workload->conns) > 0) {
-		if (!baseline_conns_turn(&workload->conns, SILENCE_MS)) {
-			return false;
-		}
-	}
-	return true;
 }
 
 static bool make_slots(struct baseline_cycles *workload, uint32_t count)
@@ -261,9 +227,7 @@ static void close_workload(void *self)
 
 static void *open_workload(int kind, const struct plan *plan, char *why, size_t why_len)
 {
-	const char *scripts[] = {[BASELINE_CYCLES] = baseline_release_script,
-				 [BASELINE_PINGS] = NULL,
-				 [BASELINE_EXTENDS] = baseline_extend_script};
+	const char *script = kind == BASELINE_PINGS ? NULL : baseline_release_script;
 	struct baseline_cycles *workload = calloc(1, sizeof(*workload));
 	char sha[BASELINE_SHA_LEN + 1] = "";
 
@@ -276,18 +240,13 @@ static void *open_workload(int kind, const struct plan *plan, char *why, size_t 
 	workload->conns.owner = workload;
 	workload->conns.answered = answered;
 	alarm_open(&workload->alarm);
-	if (!baseline_conns_open(&workload->conns, plan, scripts[kind], sha, why, why_len)) {
+	if (!baseline_conns_open(&workload->conns, plan, script, sha, why, why_len)) {
 		close_workload(workload);
 		return NULL;
 	}
 	epoll_ctl(workload->conns.epoll, EPOLL_CTL_ADD, workload->alarm.fd,
 		  &(struct epoll_event){.events = EPOLLIN});
 	build_requests(workload, plan, sha);
-	if (kind == BASELINE_EXTENDS && !set_keys(workload, plan)) {
-		snprintf(why, why_len, "it cannot set its keys");
-		close_workload(workload);
-		return NULL;
-	}
 	return workload;
 }
 
@@ -295,5 +254,5 @@ const struct workload workload_baseline = {"floor", BASELINE_CYCLES, open_worklo
 					   close_workload};
 const struct workload workload_ping = {"ping", BASELINE_PINGS, open_workload, run_workload,
 				       close_workload};
-const struct workload workload_baseline_extend = {"extend-floor", BASELINE_EXTENDS, open_workload,
-						  run_workload, close_workload};
+const struct workload workload_unchecked = {"unchecked", BASELINE_UNCHECKED, open_workload,
+					    run_workload, close_workload};

@@ -11,6 +11,7 @@
 #include "baseline.h"
 
 #define READ_MAX 65536
+#define CHECK_EVERY 256 /* As in lib/core/guard/check.h. */
 
 const char baseline_delete_script[] =
 	"if redis.call('get',KEYS[1])==ARGV[1] then return redis.call('del',KEYS[1]) end return 0";
@@ -21,8 +22,6 @@ const char baseline_release_script[] =
 	"local line, done = key .. ':line', owner == ARGV[1] and redis.call('DEL', key) or 0\n"
 	"if done == 0 and not ARGV[2] then return owner and 0 or -1 end\n"
 	"if redis.pcall('PTTL', line) == -2 then return done end\n";
-const char baseline_extend_script[] = "if redis.call('get',KEYS[1])==ARGV[1] then "
-				      "return redis.call('pexpire',KEYS[1],ARGV[2]) end return 0";
 
 static void *grown(void *block, size_t size)
 {
@@ -52,14 +51,11 @@ static void expect(struct baseline_conn *conn, struct baseline_due due)
 	conn->due[(conn->due_first + conn->due_count++) & (conn->due_size - 1)] = due;
 }
 
-bool baseline_conn_ask(struct baseline_conn *conn, const struct baseline_template *request,
-		       const struct baseline_blanks *blanks, struct baseline_due due)
+static void append(struct baseline_conn *conn, const struct baseline_template *request,
+		   const struct baseline_blanks *blanks, struct baseline_due due)
 {
 	char *at;
 
-	if (conn->fd < 0) {
-		return false;
-	}
 	if (conn->out_len + request->len > conn->out_size) {
 		conn->out_size = conn->out_size ? conn->out_size * 2 : 4096;
 		conn->out = grown(conn->out, conn->out_size);
@@ -74,6 +70,24 @@ bool baseline_conn_ask(struct baseline_conn *conn, const struct baseline_templat
 	}
 	conn->out_len += request->len;
 	expect(conn, due);
+}
+
+static void ask_for_check(struct baseline_conn *conn)
+{
+	conn->votes = 0;
+	append(conn, &conn->check->request, NULL, (struct baseline_due){.is_check = true});
+}
+
+bool baseline_conn_ask(struct baseline_conn *conn, const struct baseline_template *request,
+		       const struct baseline_blanks *blanks, struct baseline_due due)
+{
+	if (conn->fd < 0) {
+		return false;
+	}
+	append(conn, request, blanks, due);
+	if (due.is_vote && conn->check->replies > 0 && ++conn->votes == CHECK_EVERY) {
+		ask_for_check(conn);
+	}
 	return true;
 }
 
@@ -111,6 +125,9 @@ void baseline_conns_flush(struct baseline_conns *conns)
 	for (i = 0; i < conns->count; i++) {
 		struct baseline_conn *conn = &conns->all[i];
 
+		if (conn->fd >= 0 && conn->votes > 0) {
+			ask_for_check(conn);
+		}
 		if (conn->fd >= 0 && conn->out_len > 0 && !conn->wants_room) {
 			send_some(conns, conn);
 		}
@@ -119,46 +136,68 @@ void baseline_conns_flush(struct baseline_conns *conns)
 
 /* ---- Answers --------------------------------------------------------------------------------- */
 
+static void hand_out(struct baseline_conns *conns, struct baseline_conn *conn)
+{
+	struct baseline_due due = conn->due[conn->due_first];
+
+	conn->due_first = (conn->due_first + 1) & (conn->due_size - 1);
+	conn->due_count--;
+	if (!due.is_check) {
+		conns->answered(conns->owner, due, due.yes && conn->fd >= 0);
+	}
+}
+
 static void break_off(struct baseline_conns *conns, struct baseline_conn *conn)
 {
 	close(conn->fd);
 	conn->fd = -1;
 	while (conn->due_count > 0) {
-		struct baseline_due due = conn->due[conn->due_first];
-
-		conn->due_first = (conn->due_first + 1) & (conn->due_size - 1);
-		conn->due_count--;
-		conns->answered(conns->owner, due, false);
+		hand_out(conns, conn);
 	}
 }
 
-/* Every answer is one line: +OK or +PONG, $-1 (held), :1 (deleted), :0 or -ERR. */
-static void hand_out(struct baseline_conns *conns, struct baseline_conn *conn)
+/* A request is answered by one line: +OK or +PONG, $-1 (held), :1 (deleted), :0 or -ERR. The
+ * replies to a check are only counted. */
+static void take_line(struct baseline_conns *conns, struct baseline_conn *conn)
 {
-	bool yes = conn->first[0] == '+' || (conn->first[0] == ':' && conn->first[1] == '1');
-	struct baseline_due due = conn->due[conn->due_first];
+	struct baseline_due *due =
+		&conn->due[(conn->due_first + conn->held) & (conn->due_size - 1)];
+	const char *line = conn->line;
 
-	conn->due_first = (conn->due_first + 1) & (conn->due_size - 1);
-	conn->due_count--;
-	conn->first_len = 0;
-	conns->answered(conns->owner, due, yes);
+	if (due->is_check) {
+		conn->replies += 1 - (line[0] == '*' ? (int)strtol(line + 1, NULL, 10) : 0);
+		conn->skip = line[0] == '$' && line[1] != '-' ? strtoul(line + 1, NULL, 10) + 2 : 0;
+		if (conn->replies < conns->check.replies) {
+			return;
+		}
+		conn->replies = 0;
+	}
+	due->yes = line[0] == '+' || (line[0] == ':' && line[1] == '1');
+	conn->held++;
+	if (due->is_check || conns->check.replies == 0 || (conn->held == 1 && !due->is_vote)) {
+		for (; conn->held > 0; conn->held--) {
+			hand_out(conns, conn);
+		}
+	}
 }
 
 static void take_bytes(struct baseline_conns *conns, struct baseline_conn *conn, const char *at,
 		       const char *end)
 {
 	while (at < end) {
-		if (conn->first_len < sizeof(conn->first)) {
-			conn->first[conn->first_len++] = *at++;
-			continue;
+		size_t skipped = conn->skip < (size_t)(end - at) ? conn->skip : (size_t)(end - at);
+
+		conn->skip -= skipped;
+		for (at += skipped; at < end && *at != '\n'; at++) {
+			conn->line[conn->line_len] = *at;
+			conn->line_len += conn->line_len < sizeof(conn->line) - 2;
 		}
-		at = memchr(at, '\n', (size_t)(end - at));
-		if (!at) {
-			return;
-		}
-		at++;
-		if (conn->due_count > 0) {
-			hand_out(conns, conn);
+		if (at < end) {
+			at++;
+			conn->line_len = 0;
+			if (conn->due_count > conn->held) {
+				take_line(conns, conn);
+			}
 		}
 	}
 }
@@ -226,6 +265,7 @@ bool baseline_conns_open(struct baseline_conns *conns, const struct plan *plan, 
 		struct epoll_event event = {.events = EPOLLIN, .data.ptr = conn};
 
 		*conn = (struct baseline_conn){
+			.check = &conns->check,
 			.fd = baseline_connect(plan, i, script, sha, why, why_len)};
 		if (conn->fd < 0) {
 			return false;

@@ -61,6 +61,37 @@ void baseline_template_leave_token(struct baseline_template *template, const cha
 	template->token_at = (size_t)(strstr(template->bytes, token) - template->bytes);
 }
 
+static void add_command(struct baseline_check *check, const char *const *args, size_t count)
+{
+	struct baseline_template *request = &check->request;
+
+	request->len += encode(request->bytes + request->len, sizeof(request->bytes) - request->len,
+			       args, count);
+	check->replies++;
+}
+
+void baseline_check_build(struct baseline_check *check, const struct plan *plan)
+{
+	static const char *const info[] = {"INFO", "replication", "stats"};
+	static const char *const stats[] = {"INFO", "stats"};
+	static const char *const config[] = {"CONFIG", "GET", "appendonly", "appendfsync",
+					     "no-appendfsync-on-rewrite"};
+	static const char *const old_config[] = {"CONFIG", "GET", "*append*"};
+	char key[BASELINE_KEY_MAX];
+	const char *get[] = {"GET", key};
+	bool is_old = plan->major < 7;
+
+	add_command(check, info, is_old ? 2 : 3);
+	if (is_old) {
+		add_command(check, stats, 2);
+	}
+	if (plan->durable) {
+		add_command(check, is_old ? old_config : config, is_old ? 3 : 5);
+	}
+	baseline_key(key, plan, "redlock:incarnation");
+	add_command(check, get, 2);
+}
+
 void baseline_draw_token(uint64_t *random, char token[BASELINE_TOKEN_LEN])
 {
 	size_t i;

@@ -9,18 +9,12 @@
 #include "background_locks.h"
 #include "clock.h"
 #include "library_session.h"
+#include "lock_kind.h"
 #include "workload.h"
 
 #define IDLE_BLOCKS 10 /* So much longer than other blocks: there is little to be measured. */
 
-enum library_kind {
-	LIBRARY_CYCLES,
-	LIBRARY_PATIENT,
-	LIBRARY_EXTENDS,
-	LIBRARY_HELD,
-	LIBRARY_WAITING,
-	LIBRARY_IDLE
-};
+enum library_kind { LIBRARY_CYCLES, LIBRARY_PATIENT, LIBRARY_HELD, LIBRARY_WAITING, LIBRARY_IDLE };
 
 /* One lock, acquired and released again and again. */
 struct slot {
@@ -34,6 +28,8 @@ struct slot {
 struct library_cycles {
 	struct session session;
 	enum library_kind kind;
+	enum step step;
+	struct redlock_client *rival;
 	uint64_t wait_ms;
 	uint32_t slot_count;
 	struct slot *slots;
@@ -41,7 +37,7 @@ struct library_cycles {
 	struct run *run;
 	struct alarm alarm; /* For the next cycle of a schedule. */
 	uv_poll_t alarm_poll;
-	struct background_locks background; /* Its other locks; or those that are extended. */
+	struct background_locks background; /* Its other locks. */
 	struct other_client *other;
 	size_t heap_bytes;
 	double lock_bytes;
@@ -118,21 +114,50 @@ static void on_acquired(struct redlock_lock *lock, int status, const struct redl
 	}
 }
 
-static void on_extended(struct redlock_lock *lock, int status, const struct redlock_report *report,
-			void *data)
+static void finish_single_step(struct slot *slot, const char *step, int status)
 {
-	struct slot *slot = data;
 	uint64_t took_ns = now_ns() - slot->due_ns;
 
-	(void)lock;
-	(void)report;
 	if (status == REDLOCK_OK) {
 		run_granted(slot->workload->run, took_ns);
 		run_finished(slot->workload->run, 0, took_ns);
 	} else {
-		fail(slot, "extend", status);
+		fail(slot, step, status);
 	}
 	finish(slot);
+}
+
+static void on_extended(struct redlock_lock *lock, int status, const struct redlock_report *report,
+			void *data)
+{
+	(void)lock;
+	(void)report;
+	finish_single_step(data, "extend", status);
+}
+
+static void on_peeked(struct redlock_client *client, int status,
+		      const struct redlock_holder *holder, void *data)
+{
+	(void)client;
+	(void)holder;
+	finish_single_step(data, "peek", status);
+}
+
+static int start(struct library_cycles *workload, struct slot *slot)
+{
+	const char *name;
+	size_t len;
+
+	if (workload->step == STEP_LOCK) {
+		return redlock_acquire(slot->lock, workload->wait_ms, on_acquired, slot);
+	}
+	if (workload->step == STEP_PEEK) {
+		name = redlock_lock_resource(slot->lock, &len);
+		return redlock_peek(workload->session.client, name, len, on_peeked, slot);
+	}
+	/* The lease is acquired during the warm-up. */
+	return redlock_lock_held(slot->lock) ? redlock_extend(slot->lock, on_extended, slot)
+					     : redlock_acquire(slot->lock, 0, on_extended, slot);
 }
 
 static void fill_up(struct library_cycles *workload)
@@ -143,9 +168,7 @@ static void fill_up(struct library_cycles *workload)
 
 	while ((slot = workload->idle) != NULL && run_next(workload->run, &due_ns)) {
 		slot->due_ns = due_ns;
-		rv = workload->kind == LIBRARY_EXTENDS
-			     ? redlock_extend(slot->lock, on_extended, slot)
-			     : redlock_acquire(slot->lock, workload->wait_ms, on_acquired, slot);
+		rv = start(workload, slot);
 		if (rv != REDLOCK_OK) {
 			fail(slot, "start", rv);
 			workload->run->over = true; /* It would be so for ever. */
@@ -199,6 +222,9 @@ static void close_workload(void *self)
 	}
 	background_locks_close(&workload->background);
 	uv_close((uv_handle_t *)&workload->alarm_poll, NULL);
+	if (workload->rival) {
+		redlock_client_close(workload->rival, NULL, NULL);
+	}
 	session_close(&workload->session);
 	alarm_close(&workload->alarm);
 	if (workload->other) {
@@ -210,30 +236,25 @@ static void close_workload(void *self)
 
 static bool make_slots(struct library_cycles *workload, const struct plan *plan)
 {
-	char name[RESOURCE_NAME_MAX];
-	uint32_t i;
+	uint32_t i, count = lock_kind_callers(plan);
+	struct redlock_client *client;
+	struct lock_kind kind;
 
-	workload->slots = calloc(plan->in_flight, sizeof(*workload->slots));
-	if (!workload->slots) {
-		return false;
-	}
-	for (i = 0; i < plan->in_flight; i++) {
+	workload->slots = calloc(count, sizeof(*workload->slots));
+	for (i = 0; workload->slots && i < count; i++) {
 		struct slot *slot = &workload->slots[i];
 
 		*slot = (struct slot){.workload = workload, .next_idle = workload->idle};
-		if (workload->kind == LIBRARY_EXTENDS) {
-			slot->lock = workload->background.locks[i];
-		} else {
-			snprintf(name, sizeof(name), RESOURCE_NAME_FORMAT, 'o', i);
-			if (session_lock_new(&workload->session, plan, name, i, &slot->lock) !=
-			    REDLOCK_OK) {
-				return false;
-			}
-			workload->slot_count++;
+		client = lock_kind_of_caller(&kind, plan, i) ? workload->rival
+							     : workload->session.client;
+		if (redlock_lock_new_all(&slot->lock, client, kind.resources, kind.count,
+					 &kind.options) != REDLOCK_OK) {
+			return false;
 		}
+		workload->slot_count++;
 		workload->idle = slot;
 	}
-	return true;
+	return workload->slots != NULL;
 }
 
 static bool make_background_locks(struct library_cycles *workload, const struct plan *plan)
@@ -241,10 +262,6 @@ static bool make_background_locks(struct library_cycles *workload, const struct 
 	size_t before = workload->heap_bytes;
 	bool fine = true;
 
-	if (workload->kind == LIBRARY_EXTENDS) {
-		return background_locks_hold(&workload->background, &workload->session, 'x',
-					     plan->in_flight);
-	}
 	if (workload->kind == LIBRARY_HELD) {
 		fine = background_locks_hold(&workload->background, &workload->session, 'm',
 					     plan->others);
@@ -294,7 +311,8 @@ static void *open_workload(int kind, const struct plan *plan, char *why, size_t 
 		return NULL;
 	}
 	workload->kind = (enum library_kind)kind;
-	workload->wait_ms = kind == LIBRARY_PATIENT ? REDLOCK_WAIT_FOREVER : 0;
+	workload->step = (enum step)plan->step;
+	workload->wait_ms = kind == LIBRARY_PATIENT || plan->rivals ? REDLOCK_WAIT_FOREVER : 0;
 	session_options(&options, plan);
 	if (kind >= LIBRARY_HELD) {
 		options.allocator = &allocator;
@@ -310,6 +328,10 @@ static void *open_workload(int kind, const struct plan *plan, char *why, size_t 
 		return NULL;
 	}
 	watch_alarm(workload);
+	if (plan->rivals == RIVALS_OTHER_CLIENT) { /* If this fails, so does make_slots(). */
+		(void)redlock_client_new(&workload->rival, &workload->session.loop, plan->urls,
+					 plan->node_count, &options, NULL);
+	}
 	if (!make_background_locks(workload, plan) || !make_slots(workload, plan)) {
 		snprintf(why, why_len, "the library does not get the locks that it is to have");
 		close_workload(workload);
@@ -325,7 +347,6 @@ static void *open_workload(int kind, const struct plan *plan, char *why, size_t 
 
 const struct workload workload_library = LIBRARY("ours", LIBRARY_CYCLES);
 const struct workload workload_library_patient = LIBRARY("patient", LIBRARY_PATIENT);
-const struct workload workload_library_extend = LIBRARY("extend", LIBRARY_EXTENDS);
 const struct workload workload_library_held = LIBRARY("held", LIBRARY_HELD);
 const struct workload workload_library_waiting = LIBRARY("waiting", LIBRARY_WAITING);
 const struct workload workload_library_idle = LIBRARY("idle", LIBRARY_IDLE);

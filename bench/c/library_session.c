@@ -5,22 +5,27 @@
 #include <string.h>
 
 #include "clock.h"
+#include "lock_kind.h"
 
 #define SETTLE_PAUSE_MS 20
 #define PATIENCE_MS 20000
 #define CALLGRIND_CONNECT_MS 120000
 
-void session_options(struct redlock_options *options, const struct plan *plan)
+bool session_is_guarded(void)
 {
 	const char *guard = getenv("BENCH_GUARD");
 
+	return guard != NULL && strcmp(guard, "on") == 0;
+}
+
+void session_options(struct redlock_options *options, const struct plan *plan)
+{
 	*options = *plan->settings;
 	options->ttl_ms = plan->ttl_ms;
 	if (options->max_ttl_ms < plan->ttl_ms) {
 		options->max_ttl_ms = plan->ttl_ms;
 	}
-	options->guard =
-		guard != NULL && strcmp(guard, "on") == 0 ? REDLOCK_GUARD_ON : REDLOCK_GUARD_OFF;
+	options->guard = session_is_guarded() ? REDLOCK_GUARD_ON : REDLOCK_GUARD_OFF;
 	options->mismatch = options->guard == REDLOCK_GUARD_ON ? REDLOCK_MISMATCH_TELL
 							       : REDLOCK_MISMATCH_IGNORE;
 	options->node_timeout_ms = plan->node_timeout_ms;
@@ -61,16 +66,11 @@ int session_open(struct session *session, const struct plan *plan,
 int session_lock_new(struct session *session, const struct plan *plan, const char *name,
 		     uint32_t index, struct redlock_lock **lock)
 {
-	char second[RESOURCE_NAME_MAX + 2];
-	const struct redlock_resource names[] = {{name, REDLOCK_TEXT}, {second, REDLOCK_TEXT}};
-	struct redlock_lock_options options;
+	struct lock_kind kind;
 
-	snprintf(second, sizeof(second), "%s:2", name);
-	redlock_lock_options_init(&options);
-	options.permits = plan->permits;
-	options.fence = plan->fence != 0;
-	options.shared = index < plan->readers;
-	return redlock_lock_new_all(lock, session->client, names, 1 + plan->two_names, &options);
+	lock_kind_init(&kind, plan, name, index);
+	return redlock_lock_new_all(lock, session->client, kind.resources, kind.count,
+				    &kind.options);
 }
 
 static void on_inspected(struct redlock_client *client, int status,

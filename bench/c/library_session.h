@@ -18,9 +18,12 @@ struct session {
 	size_t absent; /* Nodes that are not waited for. */
 };
 
-/** Set @options to what every measurement uses. The restart guard is on if BENCH_GUARD says so, as
- * it does for the benchmark's own servers. Otherwise it is off, so that new servers can be measured
- * at once, and the client leaves no record on them. The benchmark's locks protect nothing. */
+/** The restart guard is on if BENCH_GUARD says so, as it does for the benchmark's own servers.
+ * Otherwise it is off, so that new servers can be measured at once, and the client leaves no record
+ * on them. The benchmark's locks protect nothing. */
+bool session_is_guarded(void);
+
+/** Set @options to what every measurement uses. */
 void session_options(struct redlock_options *options, const struct plan *plan);
 
 /** Open a client, and wait until all nodes vote. Returns 0, or -1 with the reason in @why. */

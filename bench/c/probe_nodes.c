@@ -39,7 +39,8 @@ static void print_nodes(const struct plan *plan, const struct redlock_inspection
 		print_string("product", node->product);
 		print_string("version", node->version);
 		print_string("error", available ? "" : node->error);
-		printf("\"rtt_us\": %u, \"available\": %s}", (unsigned)node->rtt_us,
+		printf("\"rtt_us\": %u, \"durable\": %s, \"available\": %s}",
+		       (unsigned)node->rtt_us, node->durable ? "true" : "false",
 		       available ? "true" : "false");
 	}
 	printf("]}\n");

@@ -21,12 +21,27 @@
 /* Names of the resources; all of one length, and the contenders never meet. */
 #define RESOURCE_NAME_FORMAT "bench:%c:%07u"
 #define RESOURCE_NAME_MAX 24
+#define NAME_BYTES_MAX 400
 
 /* Which accounts a waiter requests. */
 enum pattern {
 	PATTERN_RANDOM, /* Others each time. */
 	PATTERN_RING,	/* Waiter n: account n and those that follow it. */
 	PATTERN_BESIDE	/* The first waiter as in the ring; each other one only account n. */
+};
+
+/* What a cycle of the library does. */
+enum step {
+	STEP_LOCK,  /* Acquires and releases. */
+	STEP_PEEK,  /* Finds that a lock is free. */
+	STEP_EXTEND /* Extends a lease that was acquired beforehand. */
+};
+
+/* Who else wants the locks of the cycles. */
+enum rivals {
+	RIVALS_NONE,
+	RIVALS_IN_CLIENT,   /* There is one more caller, and all want the same lock. */
+	RIVALS_OTHER_CLIENT /* For each caller, one of a second client wants the same lock. */
 };
 
 struct plan {
@@ -53,10 +68,18 @@ struct plan {
 	uint32_t think_max_ms;
 	uint32_t ramp_ms; /* How long they compete before the measurement begins. */
 	/* The kind of lock that the library's cycles and waiters use. */
-	uint32_t permits;   /* 0: the resource is a lock, not a semaphore. */
-	uint32_t fence;	    /* 1: the lock has fencing tokens. */
-	uint32_t readers;   /* This many of the locks are readers. */
-	uint32_t two_names; /* 1: each lock also covers a second resource. */
+	uint32_t permits;     /* 0: the resource is a lock, not a semaphore. */
+	uint32_t fence;	      /* 1: the lock has fencing tokens. */
+	uint32_t readers;     /* This many of the locks are readers. */
+	uint32_t shared;      /* 1: all of them are. */
+	uint32_t extra_names; /* Each lock also covers this many other resources. */
+	uint32_t name_bytes;  /* Names are padded to this length. */
+	uint32_t fixed;	      /* 1: leases are not renewed. */
+	uint32_t step;
+	uint32_t rivals;
+	/* The servers, which decide what the check behind the votes consists of. */
+	uint32_t durable; /* 1: they sync every write. */
+	uint32_t major;	  /* Their major version. */
 	/* Of those that want some of several accounts. */
 	uint32_t accounts; /* 0: there is only the one resource. */
 	uint32_t names;	   /* Accounts per request. */
@@ -75,24 +98,22 @@ struct workload {
 };
 
 /* Bare sockets. A cycle is SET NX PX to all nodes, decided at the vote that makes a quorum, and
- * EVALSHA of what the library's release does when no client waits, decided likewise. */
+ * EVALSHA of what the library's release does when no client waits, decided likewise. With the
+ * restart guard, each write of votes ends with the library's check, and they count after its reply.
+ */
 extern const struct workload workload_baseline;
+
+/* The same without the check. */
+extern const struct workload workload_unchecked;
 
 /* The same sockets; a cycle is a PING to all, decided at the reply that makes a quorum. */
 extern const struct workload workload_ping;
 
-/* The same sockets; a cycle extends what is held, by EVALSHA of compare-and-expire. */
-extern const struct workload workload_baseline_extend;
-
 /* The library's asynchronous API. */
 extern const struct workload workload_library;
 
-/* A cycle extends what is held. */
-extern const struct workload workload_library_extend;
-
-/* Two locks of one client on one resource: a cycle is a release, until the other one has the lock.
- */
-extern const struct workload workload_library_handover;
+/* The blocking API, with a thread for each cycle in flight. It only counts the cycles. */
+extern const struct workload workload_blocking;
 
 /* Each acquire waits until it is granted, whatever happens to the nodes. */
 extern const struct workload workload_library_patient;

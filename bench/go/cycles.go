@@ -84,22 +84,47 @@ func memoryMiB() float64 {
 	return float64(resident*os.Getpagesize()) / (1 << 20)
 }
 
+// locksOf returns a lock for each of a client's workers.
+func locksOf(peer peer, p plan) []lock {
+	resource := func(i int) string {
+		// New names in each run: nothing left of another one is in the way.
+		return fmt.Sprintf("bench:%s:%d:%d", p.peer, os.Getpid(), i)
+	}
+	var locks []lock
+	for i := range p.concurrency {
+		if feature.rivals == oneName {
+			i = 0
+		}
+		locks = append(locks, peer.lock(resource(i)))
+	}
+	if feature.rivals == oneName {
+		locks = append(locks, peer.lock(resource(0)))
+	}
+	return locks
+}
+
 // measure runs the plan to its end. All workers have ended when it returns.
 func measure(p plan) (*told, error) {
-	peer, err := kinds[p.peer](p.nodes)
-	if err != nil {
-		return nil, err
+	var locks []lock
+	clients := 1
+	if feature.rivals == twoClients {
+		clients = 2
 	}
-	defer peer.close()
+	for range clients {
+		peer, err := kinds[p.peer](p.nodes)
+		if err != nil {
+			return nil, err
+		}
+		defer peer.close()
+		locks = append(locks, locksOf(peer, p)...)
+	}
 	// Not by a deadline: there are libraries that would shorten their leases to it.
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	var over atomic.Bool
 	var running sync.WaitGroup
-	cycles := make([][]cycle, p.concurrency)
-	for i := range cycles {
-		// New names in each run: nothing left of another one is in the way.
-		lock := peer.lock(fmt.Sprintf("bench:%s:%d:%d", p.peer, os.Getpid(), i))
+	cycles := make([][]cycle, len(locks))
+	for i, lock := range locks {
 		running.Go(func() { cycles[i] = work(ctx, lock, &over) })
 	}
 	time.Sleep(p.warmup)

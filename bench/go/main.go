@@ -53,9 +53,12 @@ func parseOptions() plan {
 	flag.IntVar(&p.busy, "busy", 0, "count lost leases beside so many computing goroutines")
 	flag.BoolVar(&p.allocate, "allocate", false, "with -busy: they also allocate")
 	flag.DurationVar(&p.lease, "lease", time.Second, "with -busy: the TTL")
+	feature.define()
 	flag.Parse()
 	p.nodes = strings.Split(*nodes, ",")
-	if _, known := kinds[p.peer]; !known || *nodes == "" || p.concurrency < 1 || flag.NArg() > 0 {
+	_, known := kinds[p.peer]
+	known = known && (p.peer == "redlock" || feature == plain)
+	if !known || *nodes == "" || p.concurrency < 1 || flag.NArg() > 0 {
 		flag.Usage()
 		os.Exit(64)
 	}

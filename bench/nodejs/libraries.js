@@ -30,12 +30,17 @@ function majority(answers, wanted) {
 module.exports = {
   libredlock() {
     const { Redlock } = require(path.resolve(process.env.REDLOCK_PACKAGE));
-    const connect = (urls) => {
+    const connect = (urls, { ttl_ms: ttl = TTL_MS, fixed, fence, shared, permits } = {}) => {
       const guard = process.env.BENCH_GUARD ?? 'off';
-      const redlock = new Redlock(urls, { ttl: TTL_MS, guard, mismatch: 'ignore' });
+      const redlock = new Redlock(urls, { ttl, guard, mismatch: 'ignore' });
+      const options = { renew: !fixed };
+      if (fence) options.fence = true;
+      if (shared) options.shared = true;
+      if (permits) options.permits = permits;
       return {
-        acquire: (name) => redlock.acquire(name),
+        acquire: (names) => redlock.acquire(names, options),
         release: (lock) => lock.release(),
+        peek: (name) => redlock.peek(name),
         close: () => redlock.close(),
       };
     };

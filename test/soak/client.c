@@ -2,11 +2,11 @@
  *
  *   chaos_client --log FILE [--store SOCKET] --prefix P --seed N --max-ttl MS [--guard-off]
  *                [--pauses] [--slow] [--overstay] [--one HOLD-MS,THINK-MS [--fence]] [--lead]
- *                [URL...]
+ *                [--settle] [URL...]
  *
  * With --one there is one worker, on the resource "one", for leases of the full length. With --lead
  * there is one that never gives "leader" back. Without URLs the nodes are those of the settings,
- * which HUP makes it read again.
+ * which HUP makes it read again. With --settle it closes only once no release is pending.
  *
  * It judges nothing: what it did, and what it was told, is in its journal. */
 #include "fenced_store.h"
@@ -14,6 +14,7 @@
 #include "worker.h"
 
 #include <getopt.h>
+#include <redlock/stats.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -77,14 +78,26 @@ static struct habit leader = {
 static struct {
 	uv_loop_t loop;
 	uv_signal_t term, hangup;
+	uv_timer_t closing;
 	struct redlock_client *client;
 	struct redlock_options options;
 	struct worker workers[WORKERS_MAX];
 	size_t count, left;
 	const char *log, *store, *prefix;
 	uint64_t seed;
-	bool slow, one, lead, overstay;
+	bool slow, one, lead, overstay, settle;
 } program;
+
+static void close_if_settled(uv_timer_t *timer)
+{
+	struct redlock_stats stats;
+
+	if (!program.settle || redlock_client_stats(program.client, &stats) != REDLOCK_OK ||
+	    stats.debts_now == 0) {
+		uv_close((uv_handle_t *)timer, NULL);
+		(void)redlock_client_close(program.client, NULL, NULL);
+	}
+}
 
 static void on_gone(struct worker *worker)
 {
@@ -93,7 +106,9 @@ static void on_gone(struct worker *worker)
 	if (--program.left == 0) {
 		uv_close((uv_handle_t *)&program.term, NULL);
 		uv_close((uv_handle_t *)&program.hangup, NULL);
-		(void)redlock_client_close(program.client, NULL, NULL);
+		(void)uv_timer_init(&program.loop, &program.closing);
+		(void)uv_timer_start(&program.closing, close_if_settled, 10, 10);
+		close_if_settled(&program.closing);
 	}
 }
 
@@ -131,24 +146,19 @@ static void usage(void)
 	(void)fputs(
 		"usage: chaos_client --log FILE [--store SOCKET] --prefix P --seed N --max-ttl MS "
 		"[--guard-off] [--pauses] [--slow] [--overstay] [--one HOLD,THINK [--fence]] "
-		"[--lead] [URL...]\n",
+		"[--lead] [--settle] [URL...]\n",
 		stderr);
 	exit(64);
 }
 
-static const struct option names[] = {{"log", required_argument, NULL, 'l'},
-				      {"store", required_argument, NULL, 's'},
-				      {"prefix", required_argument, NULL, 'p'},
-				      {"seed", required_argument, NULL, 'n'},
-				      {"max-ttl", required_argument, NULL, 'm'},
-				      {"guard-off", no_argument, NULL, 'g'},
-				      {"pauses", no_argument, NULL, 'w'},
-				      {"slow", no_argument, NULL, 'b'},
-				      {"overstay", no_argument, NULL, 'o'},
-				      {"one", required_argument, NULL, '1'},
-				      {"fence", no_argument, NULL, 'f'},
-				      {"lead", no_argument, NULL, 'd'},
-				      {NULL, 0, NULL, 0}};
+static const struct option names[] = {
+	{"log", required_argument, NULL, 'l'},	   {"store", required_argument, NULL, 's'},
+	{"prefix", required_argument, NULL, 'p'},  {"seed", required_argument, NULL, 'n'},
+	{"max-ttl", required_argument, NULL, 'm'}, {"guard-off", no_argument, NULL, 'g'},
+	{"pauses", no_argument, NULL, 'w'},	   {"slow", no_argument, NULL, 'b'},
+	{"overstay", no_argument, NULL, 'o'},	   {"one", required_argument, NULL, '1'},
+	{"fence", no_argument, NULL, 'f'},	   {"lead", no_argument, NULL, 'd'},
+	{"settle", no_argument, NULL, 'e'},	   {NULL, 0, NULL, 0}};
 
 static void read_options(int argc, char **argv)
 {
@@ -193,6 +203,9 @@ static void read_options(int argc, char **argv)
 			break;
 		case 'd':
 			program.lead = true;
+			break;
+		case 'e':
+			program.settle = true;
 			break;
 		default:
 			usage();
