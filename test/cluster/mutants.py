@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Break each rule of Redlock in turn, and check that its test in test_quorum.c fails.
+"""Break each rule of Redlock in turn, and check that its test fails.
 
 usage: mutants.py BUILD [NAME...]
 
@@ -17,7 +17,8 @@ from mutation import main  # noqa: E402
 
 
 def passes(copy, test):
-    return copy.passes_check("test/cluster/test_quorum", test, REDLOCK_TEST_CLUSTER="")
+    (source,) = (path for path in HERE.glob("test_*.c") if f"TEST({test})" in path.read_text())
+    return copy.passes_check(f"test/cluster/{source.stem}", test, REDLOCK_TEST_CLUSTER="")
 
 
 if __name__ == "__main__":

@@ -141,6 +141,8 @@ def test_locks_need_only_a_majority_and_stay_exclusive_through_all_outages(clien
     for number in range(CLIENTS):
         command = [BUILD / "test/soak/chaos_client", "--log", clients.log(f"client{number}")]
         command += ["--prefix", clients.prefix, "--seed", number + 1, "--max-ttl", 2000]
+        # A closing client waits only one node timeout, and a disk can stall a node for longer.
+        command.append("--settle")
         clients.launch(f"client{number}", [*command, *map(nodes.url, range(NODES))])
     clients.journal.say("begin")
     run_outages(clients, nodes)

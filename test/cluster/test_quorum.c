@@ -6,11 +6,13 @@
  *   "RRLL-"   a rival has the key on nodes 1 and 2, our lock on 3 and 4, and nobody on 5
  *   "xx---"   selects nodes 1 and 2
  *
- * No test waits for a key to expire, and only the last three let a node time out. */
+ * No test waits for a key to expire, and only the last three let a node time out. The other files
+ * of this directory specify what the library adds to Redlock. */
 #include "fixture.h"
 #include "sandbox.h"
 #include "suite.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 /* ---- 1. The client asks all nodes at the same time ------------------------------------------- */
@@ -54,6 +56,62 @@ TEST(two_grants_do_not_win)
 }
 END_TEST
 
+TEST(a_shorter_list_needs_more_than_half_of_its_nodes)
+{
+	static const struct {
+		const char *nodes, *too_many, *tolerated;
+	} lists[] = {
+		{"1234", "RR---", "R----"},
+		{"123", "RR---", "R----"},
+		{"12", "R----", "-----"},
+		{"1", "R----", "-----"},
+	};
+
+	for (size_t i = 0; i < COUNT(lists); i++) {
+		use_nodes(lists[i].nodes);
+		rival_takes(lists[i].too_many);
+		assert_status(acquire(), REDLOCK_EHELD);
+		assert_keys(lists[i].too_many);
+
+		rival_withdraws();
+		rival_takes(lists[i].tolerated);
+		assert_status(acquire(), REDLOCK_OK);
+	}
+}
+END_TEST
+
+TEST(nodes_that_are_down_do_not_lower_the_quorum)
+{
+	disconnect_nodes("---xx");
+	assert_status(acquire(), REDLOCK_OK);
+	assert_keys("LLL--");
+	assert_status(release(), REDLOCK_OK);
+
+	rival_takes("R----");
+	ck_assert_int_ne(acquire(), REDLOCK_OK);
+	assert_keys("R----");
+
+	rival_withdraws();
+	disconnect_nodes("--x--");
+	assert_status(acquire(), REDLOCK_ENOQUORUM);
+	restart_client();
+	assert_status(acquire(), REDLOCK_ENOQUORUM);
+	assert_keys("-----");
+}
+END_TEST
+
+/* A server refuses a second SET anyway, but it would extend its key any number of times. */
+TEST(a_server_with_three_addresses_has_one_vote)
+{
+	use_nodes("11145");
+	assert_status(acquire(), REDLOCK_OK);
+	wait_for_replies("xxxxx");
+	assert_status(extend(), REDLOCK_OK);
+	rival_takes("---RR");
+	ck_assert_int_ne(extend(), REDLOCK_OK);
+}
+END_TEST
+
 TEST(the_third_grant_decides_without_the_other_two_nodes)
 {
 	hold_another_lock();
@@ -78,6 +136,51 @@ TEST(a_first_lock_does_not_wait_for_the_other_two_nodes_to_time_out)
 	deliver_replies("--xxx");
 	assert_status(result(), REDLOCK_OK);
 	ck_assert_uint_eq(stats_of_node(1).timeouts + stats_of_node(2).timeouts, 0);
+}
+END_TEST
+
+/* The grants of nodes 4 and 5 arrive during the second attempt, when the rival has their keys. */
+TEST(a_grant_for_an_earlier_attempt_does_not_count)
+{
+	hold_another_lock();
+	rival_takes("RRR--");
+	hold_replies();
+	start_acquire();
+	wait_for_keys("RRRLL");
+	deliver_replies("xxx--");
+	assert_status(result(), REDLOCK_EHELD);
+	wait_for_keys("RRR--");
+
+	rival_withdraws();
+	rival_takes("-RRRR");
+	hold_replies();
+	start_acquire();
+	deliver_in_order("+..RR");
+	deliver_replies("xxxxx");
+	assert_status(result(), REDLOCK_EHELD);
+}
+END_TEST
+
+/* Nodes 4 and 5 answer the first extension during the second, which does not reach them. */
+TEST(a_grant_for_an_earlier_extension_does_not_count)
+{
+	assert_status(acquire(), REDLOCK_OK);
+	hold_replies();
+	start_extend();
+	wait_for_held_replies();
+	deliver_replies("xxx--");
+	assert_status(result(), REDLOCK_OK);
+
+	pause_node(4);
+	pause_node(5);
+	hold_replies();
+	start_extend();
+	deliver_replies("x--xx");
+	wait_for_replies("x----");
+	run_for(50);
+	ck_assert(!is_decided());
+	deliver_replies("xxxxx");
+	assert_status(result(), REDLOCK_OK);
 }
 END_TEST
 
@@ -113,6 +216,54 @@ TEST(a_partial_grant_is_released_even_if_its_reply_never_arrives)
 }
 END_TEST
 
+TEST(a_partial_grant_is_released_after_its_connection_has_broken)
+{
+	rival_takes("RRR--");
+	hold_replies();
+	start_acquire();
+	wait_for_keys("RRRLL");
+	disconnect_nodes("---xx");
+	deliver_replies("xxx--");
+	assert_status(result(), REDLOCK_EHELD);
+	assert_keys("RRRLL");
+
+	reconnect_nodes();
+	wait_for_keys("RRR--");
+}
+END_TEST
+
+/* A frozen server executes what a dead connection has sent, even after the release on a new one. */
+TEST(a_grant_that_is_executed_after_its_release_is_released_again)
+{
+	rival_takes("RRR--");
+	hold_replies();
+	start_acquire();
+	wait_for_keys("RRRLL");
+	on_nodes("----x", "RENAME %s delayed");
+	disconnect_nodes("----x");
+	deliver_replies("xxxxx");
+	assert_status(result(), REDLOCK_EHELD);
+	reconnect_nodes();
+
+	on_nodes("----x", "RENAME delayed %s");
+	wait_for_keys("RRR--");
+}
+END_TEST
+
+TEST(a_canceled_acquire_releases_its_grants)
+{
+	hold_replies();
+	start_acquire();
+	wait_for_keys("LLLLL");
+	assert_status(redlock_cancel(lock), REDLOCK_OK);
+	assert_status(result(), REDLOCK_ECANCELED);
+
+	deliver_replies("xxxxx");
+	assert_keys("-----");
+	ck_assert(!redlock_lock_held(lock));
+}
+END_TEST
+
 /* ---- 4. Validity = TTL - elapsed time - clock drift ------------------------------------------ */
 
 /* The library's elapsed time is at least as long as the replies were held back, and at most as long
@@ -121,11 +272,12 @@ static void assert_validity(void (*start_operation)(void), uint64_t drift_ms)
 {
 	const unsigned early_ms = 2; /* The library's timer ends a lease this much early. */
 	const unsigned min_elapsed_ms = 200;
-	uint64_t start_ms, max_elapsed_ms;
+	uint64_t start_ms, asked_ms, max_elapsed_ms;
 
 	hold_replies();
 	start_ms = now_ms();
 	start_operation();
+	asked_ms = now_ms();
 	run_for(min_elapsed_ms);
 	deliver_replies("xxxxx");
 	assert_status(result(), REDLOCK_OK);
@@ -134,6 +286,7 @@ static void assert_validity(void (*start_operation)(void), uint64_t drift_ms)
 	ck_assert_uint_le(reported_validity_ms(), TTL_MS - min_elapsed_ms - drift_ms - early_ms);
 	ck_assert_uint_ge(reported_validity_ms(), TTL_MS - max_elapsed_ms - drift_ms - early_ms);
 	ck_assert_uint_le(redlock_lock_validity_ms(lock), reported_validity_ms());
+	ck_assert_uint_le(expiry_ms(), asked_ms + TTL_MS - drift_ms - early_ms);
 }
 
 /* The default drift allowance is 1% of the TTL, plus 2 ms for the precision of Redis's expiry. */
@@ -156,6 +309,66 @@ TEST(an_extension_gets_its_validity_by_the_same_formula)
 	assert_status(acquire(), REDLOCK_OK);
 	run_for(100);
 	assert_validity(start_extend, TTL_MS / 100 + 2);
+}
+END_TEST
+
+TEST(grants_after_the_third_do_not_lengthen_the_validity)
+{
+	uint64_t old_expiry_ms;
+
+	hold_another_lock();
+	hold_replies();
+	start_acquire();
+	wait_for_held_replies();
+	deliver_replies("xxx--");
+	assert_status(result(), REDLOCK_OK);
+	old_expiry_ms = expiry_ms();
+
+	skip_to(now_ms() + 1000);
+	deliver_replies("---xx");
+	assert_keys("LLLLL");
+	ck_assert_uint_le(expiry_ms(), old_expiry_ms + 1);
+}
+END_TEST
+
+/* The validity means nothing unless the keys last longer. A key that lasts longer than the TTL
+ * would block the lock after a crash. The lock's own TTL is neither the client's nor the maximum.
+ */
+#define OWN_TTL_MS 30700
+
+static void use_own_ttl(void)
+{
+	options.ttl_ms = 20000;
+	lock_options.ttl_ms = OWN_TTL_MS;
+	apply_options();
+}
+
+TEST(an_acquire_gives_the_keys_the_ttl_so_that_they_outlast_the_lease)
+{
+	uint64_t start_ms;
+
+	use_own_ttl();
+	start_ms = now_ms();
+	assert_status(acquire(), REDLOCK_OK);
+	assert_keys_last(OWN_TTL_MS, start_ms);
+	ck_assert_uint_le(reported_validity_ms(), OWN_TTL_MS - OWN_TTL_MS / 100);
+	ck_assert_uint_ge(expiry_ms(), start_ms + OWN_TTL_MS - OWN_TTL_MS / 100 - 6);
+}
+END_TEST
+
+TEST(an_extension_gives_the_keys_the_ttl_so_that_they_outlast_the_lease)
+{
+	uint64_t start_ms;
+
+	use_own_ttl();
+	assert_status(acquire(), REDLOCK_OK);
+	assert_keys("LLLLL");
+	skip_to(now_ms() + OWN_TTL_MS / 4);
+	start_ms = now_ms();
+	assert_status(extend(), REDLOCK_OK);
+	assert_keys_last(OWN_TTL_MS, start_ms);
+	ck_assert_uint_le(reported_validity_ms(), OWN_TTL_MS - OWN_TTL_MS / 100);
+	ck_assert_uint_ge(expiry_ms(), start_ms + OWN_TTL_MS - OWN_TTL_MS / 100 - 6);
 }
 END_TEST
 
@@ -202,7 +415,67 @@ TEST(a_quorum_that_a_paused_client_reads_too_late_is_refused_and_released)
 }
 END_TEST
 
+static void start_acquire_that_takes(unsigned percent_of_ttl)
+{
+	start_over(2 * TTL_MS);
+	hold_replies();
+	start_acquire();
+	wait_for_held_replies();
+	skip_to(now_ms() + (uint64_t)percent_of_ttl * TTL_MS / 100);
+	deliver_replies("xxxxx");
+}
+
+TEST(by_default_a_fifth_of_the_ttl_must_remain)
+{
+	start_acquire_that_takes(70);
+	assert_status(result(), REDLOCK_OK);
+	start_acquire_that_takes(80);
+	assert_refused_and_released();
+}
+END_TEST
+
 /* ---- 6. Only the owner can release or extend ------------------------------------------------- */
+
+/* Returns the owner token of an attempt that fails. */
+static char *token_of_a_failed_attempt(void)
+{
+	char *token;
+
+	hold_replies();
+	start_acquire();
+	wait_for_keys("RRRLL");
+	token = ask_node(5, "GET %s");
+	deliver_replies("xxxxx");
+	assert_status(result(), REDLOCK_EHELD);
+	return token;
+}
+
+/* Otherwise a delayed release of one attempt could delete the key of the next. */
+TEST(every_attempt_of_every_client_has_its_own_token)
+{
+	char *tokens[5];
+
+	rival_takes("RRR--");
+	tokens[0] = token_of_a_failed_attempt();
+	tokens[1] = token_of_a_failed_attempt();
+	restart_client();
+	tokens[2] = token_of_a_failed_attempt();
+	rival_withdraws();
+	for (size_t i = 3; i < COUNT(tokens); i++) {
+		assert_status(acquire(), REDLOCK_OK);
+		assert_keys("LLLLL");
+		tokens[i] = ask_node(5, "GET %s");
+		assert_status(release(), REDLOCK_OK);
+	}
+
+	for (size_t i = 0; i < COUNT(tokens); i++) {
+		for (size_t later = i + 1; later < COUNT(tokens); later++) {
+			ck_assert_str_ne(tokens[i], tokens[later]);
+		}
+		free(tokens[i]);
+	}
+}
+END_TEST
 
 TEST(the_owner_releases_its_own_keys_and_no_others)
 {
@@ -220,6 +493,45 @@ TEST(the_owner_extends_its_keys)
 	assert_status(extend(), REDLOCK_OK);
 	ck_assert_uint_gt(shortest_key_ttl_ms(), TTL_MS / 2);
 	ck_assert_uint_le(longest_key_ttl_ms(), TTL_MS);
+}
+END_TEST
+
+/* Another client can get the lock as soon as the nodes have the request. */
+TEST(a_lock_is_not_held_once_its_release_is_requested)
+{
+	assert_status(acquire(), REDLOCK_OK);
+	hold_replies();
+	start_release();
+	ck_assert(!redlock_lock_held(lock));
+	deliver_replies("xxxxx");
+	assert_status(result(), REDLOCK_OK);
+}
+END_TEST
+
+TEST(a_release_reaches_a_disconnected_node_when_it_is_back)
+{
+	assert_status(acquire(), REDLOCK_OK);
+	disconnect_nodes("---xx");
+	assert_status(release(), REDLOCK_OK);
+	assert_keys("---LL");
+
+	skip_to(now_ms() + TTL_MS / 2);
+	reconnect_nodes();
+	wait_for_keys("-----");
+}
+END_TEST
+
+TEST(a_release_that_is_lost_with_its_connection_is_sent_again)
+{
+	assert_status(acquire(), REDLOCK_OK);
+	pause_node(5);
+	assert_status(release(), REDLOCK_OK);
+	assert_keys("----L");
+
+	disconnect_nodes("----x");
+	resume_node(5);
+	reconnect_nodes();
+	wait_for_keys("-----");
 }
 END_TEST
 
@@ -384,6 +696,7 @@ TEST(an_acquire_needs_three_grants_despite_refusals_errors_or_silence)
 		{"++RR+", REDLOCK_OK, "LLRRL"}, {"++RRR", REDLOCK_EHELD, "--RRR"},
 		{"++EE+", REDLOCK_OK, "LLLLL"}, {"++EEE", REDLOCK_ENOQUORUM, "-----"},
 		{"++..+", REDLOCK_OK, "LLLLL"}, {"++...", REDLOCK_ENOQUORUM, "-----"},
+		{"+RE++", REDLOCK_OK, "LRLLL"}, {"RREEE", REDLOCK_ENOQUORUM, "RR---"},
 	};
 
 	for (const struct row *row = rows; row < rows + COUNT(rows); row++) {

@@ -91,7 +91,8 @@ def test_the_cluster_suite_prints_its_checks_and_restores_nodes_and_keys():
     before = states()
     lines = sh("./dev test cluster").splitlines()
     checks = [number for number, line in enumerate(lines, 1) if line.startswith("ok - ")]
-    assert len(checks) == int(sh("grep -c '^TEST(' test/cluster/test_quorum.c")) + OUTAGE_CHECKS
+    tests = int(sh("cat test/cluster/test_*.c | grep -c '^TEST('"))
+    assert len(checks) == tests + OUTAGE_CHECKS
     assert checks[0] <= 24, "the first check is not on the first screen"
     assert states() == before
     assert [key for key in ask("keys '*'") if not key.startswith("redlock:")] == ["mine"]
