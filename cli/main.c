@@ -6,10 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Help of a verb, or of the tool for NULL; NULL if there is no such verb. */
-static const char *help_text(const char *verb)
+/* Returns the help of a verb or a topic, the overview for NULL, or NULL for an unknown name. */
+static const char *help_text(const char *wanted)
 {
-	const char *name = verb == NULL || strcmp(verb, "help") == 0 ? "redlock" : verb;
+	const char *name = wanted == NULL || strcmp(wanted, "help") == 0 ? "redlock" : wanted;
 	for (const struct help_page *page = help_pages; page->name != NULL; page++) {
 		if (strcmp(page->name, name) == 0) {
 			return page->text;
@@ -28,8 +28,11 @@ static int verb_help(struct args *args)
 {
 	const char *name = args->operand_count > 0 ? args->operands[0] : NULL;
 	const char *text = help_text(name);
-	return text != NULL ? print(text)
-			    : out_usage("help", "unknown subcommand: expected " VERB_NAMES);
+	if (text == NULL) {
+		return out_usage("help", "unknown subcommand or topic: expected " VERB_NAMES
+					 ", or the topic options or exit-statuses");
+	}
+	return print(text);
 }
 
 static const struct verb verbs[] = {
@@ -88,7 +91,7 @@ static const struct verb verbs[] = {
 	 .run = verb_help,
 	 .options = OPTIONS_OUTPUT,
 	 .operands_max = 1,
-	 .operands = "[VERB]"},
+	 .operands = "[SUBCOMMAND|TOPIC]"},
 };
 
 static const struct verb *verb_find(const char *name)

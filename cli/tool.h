@@ -8,7 +8,7 @@
 
 /* ---- Exit codes ------------------------------------------------------------------------------ */
 
-/* Scripts rely on them; `redlock help` lists them. */
+/* Scripts rely on them; `redlock help exit-statuses` lists them. */
 enum code {
 	CODE_OK = 0,
 	CODE_USAGE = 64,      /* The command line, or a file or variable it reads, is wrong. */
@@ -67,7 +67,7 @@ int verb_admit(struct args *args);
 /* A text of --help. The texts are written in help/, and are also the source of redlock(1):
  * tools/generate/from_help.py says how to lay them out. */
 struct help_page {
-	const char *name; /* A verb, or "redlock" for the whole tool. */
+	const char *name; /* A verb, a topic, or "redlock" for the whole tool. */
 	const char *text;
 };
 

@@ -78,6 +78,16 @@ static int refuse_unshown(const struct reader *reader, const char *why)
 			 why);
 }
 
+/* Reports a wrong value, and points to the help that describes the option. */
+static int refuse_value(const struct args *args, const struct option *option, const char *shown,
+			const char *why)
+{
+	if ((option->groups & (OPTIONS_EVERYWHERE | OPTIONS_TRUST)) != 0) {
+		return out_usage_see("options", verb_name(args), "%s: %s", shown, why);
+	}
+	return out_usage(verb_name(args), "%s: %s", shown, why);
+}
+
 /* @shown: as it was written. @value: what followed "=" or the letter, or NULL. */
 static int take_option(struct reader *reader, const struct option *option, const char *shown,
 		       char *value)
@@ -89,7 +99,7 @@ static int take_option(struct reader *reader, const struct option *option, const
 	}
 	if (option->takes_value && value == NULL) {
 		if (reader->at == reader->argc) {
-			return out_usage(verb_name(args), "%s: needs a value", shown);
+			return refuse_value(args, option, shown, "needs a value");
 		}
 		value = reader->argv[reader->at++];
 	}
@@ -98,7 +108,7 @@ static int take_option(struct reader *reader, const struct option *option, const
 	if (wrong == NULL && args->nodes.count > nodes_before && reader->at < reader->argc) {
 		wrong = check_after_nodes(reader, reader->argv + reader->at);
 	}
-	return wrong != NULL ? out_usage(verb_name(args), "%s: %s", shown, wrong) : 0;
+	return wrong != NULL ? refuse_value(args, option, shown, wrong) : 0;
 }
 
 /* Complaints quote an option only up to its value, which may be a secret. A URL may also follow
@@ -120,11 +130,11 @@ static int take_long(struct reader *reader, char *word)
 		return out_usage(verb_name(reader->args), "%.*s: unknown option", name_length(word),
 				 word);
 	}
-	if (value != NULL && !option.takes_value) {
-		return out_usage(verb_name(reader->args), "--%s: takes no value", option.name);
-	}
 	char shown[40];
 	snprintf(shown, sizeof shown, "--%s", option.name);
+	if (value != NULL && !option.takes_value) {
+		return refuse_value(reader->args, &option, shown, "takes no value");
+	}
 	return take_option(reader, &option, shown, value);
 }
 

@@ -166,7 +166,7 @@ _redlock()
 	elif [ "$verb" = cluster ] && [ "$name" = no ]; then
 		_redlock_offer -W "start stop status" -- "$cur"
 	elif [ "$verb" = help ] && [ "$name" = no ]; then
-		_redlock_offer -W "$verbs" -- "$cur"
+		_redlock_offer -W "$verbs options exit-statuses" -- "$cur"
 	fi
 }
 

@@ -105,6 +105,16 @@ int out_usage(const char *verb, const char *format, ...)
 	return CODE_USAGE;
 }
 
+int out_usage_see(const char *topic, const char *verb, const char *format, ...)
+{
+	va_list values;
+	va_start(values, format);
+	say(verb, format, values);
+	va_end(values);
+	fprintf(stderr, "Try 'redlock help %s'.\n", topic);
+	return CODE_USAGE;
+}
+
 void out_escape(char *text, size_t size, const void *bytes, size_t length)
 {
 	const unsigned char *byte = bytes;

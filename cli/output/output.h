@@ -46,6 +46,8 @@ void out_say(enum out_level level, const char *name, const char *format, ...) OU
 /* A usage error: always said, with a pointer to the help of @verb (or NULL).
  * Returns CODE_USAGE. */
 int out_usage(const char *verb, const char *format, ...) OUT_FORMAT(2, 3);
+/* The same, with a pointer to 'redlock help @topic'. */
+int out_usage_see(const char *topic, const char *verb, const char *format, ...) OUT_FORMAT(3, 4);
 
 /* Show up to @most bytes of @line on the terminal, until the next message or out_hide_line(). */
 void out_show_line(const char *line, size_t most);

@@ -22,6 +22,11 @@ servers. A lock is a lease: it expires after its time to live (TTL) unless it is
 
 ; help: verbs
 
+## redlock help
+
+Print an overview, or the part of this page that describes _SUBCOMMAND_ or _TOPIC_. The topics are
+*options* and *exit-statuses*.
+
 # OPTIONS
 
 ; help: options

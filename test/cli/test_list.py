@@ -2,6 +2,7 @@
 
 import json
 import os
+import time
 
 from processes import Terminal, hold, redlock, start, take, until
 
@@ -92,8 +93,12 @@ def test_missing_servers_are_named(new_nodes):
 def test_a_long_search_shows_its_progress_on_a_terminal(nodes):
     for server in nodes:
         server.ask("EVAL", PLANT, 0, 3000, "data", "x")
-    nodes[0].ask("CLIENT", "PAUSE", 600)
-    screen = Terminal(os.environ["REDLOCK_TOOL"], "list").rest()
+    nodes[0].freeze()
+    terminal = Terminal(os.environ["REDLOCK_TOOL"], "list")
+    until(lambda: f"/pid={terminal.pid}/" in nodes[1].ask("CLIENT", "LIST"))
+    time.sleep(0.3)  # Progress is shown once the search has taken 250 ms.
+    nodes[0].thaw()
+    screen = terminal.rest()
     assert "searched 1000 keys" in screen and screen.endswith("no lock is held\r\n")
 
 

@@ -1,12 +1,15 @@
 """The command line: what is refused, in which words, and what --help says."""
 
 import pathlib
+import re
 
 import pytest
 
 from processes import redlock, shell
 
 NODE = "redis://127.0.0.1:1"  # Nothing of this talks to a server.
+VERBS = "run", "lock", "extend", "unlock", "status", "list", "revoke", "admit", "cluster"
+TOPICS = "options", "exit-statuses"
 
 SLIPS = [
     ("", "missing subcommand"),
@@ -131,14 +134,47 @@ def test_a_list_without_a_node_is_named(monkeypatch):
 
 
 def test_every_verb_has_a_help():
-    for verb in ("run", "lock", "extend", "unlock", "status", "list", "revoke", "admit", "cluster",
-                 "help"):
+    for verb in VERBS:
         result = redlock(f"{verb} --help")
         assert (result.code, result.err) == (0, "")
         assert "Exit status" in result.out
         assert redlock(f"help {verb}").out == result.out
         # It fits a terminal.
         assert max(map(len, result.out.splitlines())) <= 80
+
+
+def test_the_overview_fits_on_two_screens():
+    overview = redlock("--help").out
+    assert len(overview.splitlines()) <= 48
+    assert max(map(len, overview.splitlines())) <= 80
+    assert {redlock(line).out for line in ("help", "help help", "help --help")} == {overview}
+
+
+def test_the_overview_leads_to_every_verb_and_topic():
+    overview = redlock("--help").out
+    for words in (*VERBS, *(f"help {topic}" for topic in TOPICS)):
+        assert f"\n  redlock {words} " in overview
+
+
+def test_every_pointer_to_more_help_leads_to_a_text_that_fits_a_terminal():
+    texts = "".join(redlock(f"help {name}").out for name in ("", *VERBS, *TOPICS))
+    assert max(map(len, texts.splitlines())) <= 80
+    names = set(re.findall(r"redlock help ([a-z-]+)", texts))
+    assert names >= set(TOPICS)
+    for name in names:
+        assert redlock(f"help {name}").code == 0, name
+
+
+@pytest.mark.parametrize("line, option", [
+    ("--max-ttl soon status", "--max-ttl"),
+    ("run --mismatch maybe a true", "--mismatch"),
+    ("lock --node", "--node"),
+    ("status --json=yes", "--json"),
+    ("run --once soon a true", "--once"),
+])
+def test_a_wrong_value_points_to_the_help_that_describes_its_option(line, option):
+    pointer = re.search(r"^Try 'redlock (.*)'\.$", redlock(line).err, re.MULTILINE)
+    assert f"\n  {option} " in redlock(pointer[1]).out
 
 
 def test_help_and_version_go_to_standard_output():

@@ -97,6 +97,12 @@ def test_each_member_and_constant_has_a_comment(pages):
         assert told and all(told), name
 
 
+def test_a_comment_at_the_end_of_a_page_is_part_of_its_description(tmp_path):
+    header = tmp_path / "sample.h"
+    header.write_text("/* ---- one(3): a ---- */\n\n/* Last. */\n\n/* ---- two(3): b ---- */\n")
+    assert [page.text.strip() for page in from_headers.read(header)] == ["Last.", ""]
+
+
 def test_each_verb_and_exit_status_has_an_entry(pages):
     page = pages.text["redlock.1"]
     main, codes = (
@@ -113,7 +119,7 @@ def test_each_verb_and_exit_status_has_an_entry(pages):
 def test_the_command_prints_the_files_from_which_its_page_is_made():
     for path in sorted((ROOT / "cli/help").glob("*.txt")):
         words = [] if path.stem == "redlock" else [path.stem]
-        printed = subprocess.check_output([project.COMMAND, *words, "--help"], text=True)
+        printed = subprocess.check_output([project.COMMAND, "help", *words], text=True)
         assert printed == from_help.help_text(path), path.name
 
 

@@ -33,7 +33,8 @@ BASH = [
     (["redlock", "run", "jobs", ":", "ech"], set(), "all"),
     (["redlock", "cluster", "st"], {"start", "stop", "status"}, "all"),
     (["redlock", "cluster", "start", "--po"], {"--port"}, "all"),
-    (["redlock", "help", "ex"], {"extend"}, "all"),
+    (["redlock", "help", "ex"], {"extend", "exit-statuses"}, "all"),
+    (["redlock", "help", "o"], {"options"}, "all"),
 ]
 COMPLETE = """. "$1"; shift
 complete -p redlock >/dev/null || exit 1
@@ -48,6 +49,7 @@ FISH = [
     ("redlock extend --fen", set()),  # For --fe, fish 4 would offer --nodes-file.
     ("redlock lock --mismatch ", {"tell", "refuse", "ignore"}),
     ("redlock cluster start --po", {"--port"}),
+    ("redlock help exi", {"exit-statuses"}),
 ]
 # The line, and what Tab is to make of its last word in zsh.
 ZSH = [
@@ -56,6 +58,7 @@ ZSH = [
     ("redlock run jobs whoam", "whoami"),
     ("redlock run -n jobs -- whoam", "whoami"),
     ("redlock status --fr", "--free"),
+    ("redlock help exi", "exit-statuses"),
 ]
 ZSHRC = """fpath=($PLACE $fpath)
 autoload -U compinit && compinit -u -D

@@ -4,7 +4,8 @@
 usage: from_help.py FRAME HELP...
 
 FRAME is the page's template, with a comment such as "; help: verbs" for each generated part.
-HELP is cli/help/redlock.txt, and the file of each verb in the order of the page.
+HELP is cli/help/redlock.txt, the file of each topic, and the file of each verb in the order of the
+page.
 
 In a help file, a line that begins with "#" is a comment, and an empty line ends a block. The first
 block of a verb is its synopsis. Then:
@@ -15,7 +16,7 @@ block of a verb is its synopsis. Then:
         redlock run ...         code: four spaces
 
 All else is prose. Options are set in bold, and the words in capitals of a synopsis or an option in
-italics. The line that points to 'redlock --help' is left out.
+italics. The blocks that point to other help are left out.
 """
 
 import pathlib
@@ -24,7 +25,9 @@ import sys
 from collections.abc import Iterator
 
 TOOL = "redlock"
-POINTER = "See 'redlock --help'"
+# The files that describe no verb, and the part of the page in which each begins.
+TOPICS = {TOOL: "description", "options": "options", "exit-statuses": "exit statuses"}
+POINTERS = "See 'redlock help", "More help:"
 EXIT_STATUS = "Exit status:"
 ENTRY = re.compile(r"^  (\S.*?)(?:  +(.*))?$((?:\n {5,}.*)*)", re.MULTILINE)
 # Matches the text in which uppercase words are placeholders: a synopsis, or the term of an option.
@@ -51,7 +54,7 @@ def help_text(path: pathlib.Path) -> str:
 
 
 def blocks(text: str) -> list[str]:
-    return [block for block in text.rstrip().split("\n\n") if not block.startswith(POINTER)]
+    return [block for block in text.rstrip().split("\n\n") if not block.startswith(POINTERS)]
 
 
 class Writer:
@@ -59,7 +62,7 @@ class Writer:
 
     def __init__(self, texts: list[str]) -> None:
         lines = USAGE.findall("\n".join(texts))
-        self.values = {"SUBCOMMAND", *re.findall(rf"(?<![\w-]){VALUE}", "\n".join(lines))}
+        self.values = {"SUBCOMMAND", "TOPIC", *re.findall(rf"(?<![\w-]){VALUE}", "\n".join(lines))}
 
     def piece(self, match: re.Match[str]) -> str:
         if match["page"]:
@@ -110,23 +113,22 @@ class Writer:
 def source(frame: pathlib.Path, files: list[pathlib.Path]) -> str:
     texts = {path.stem: help_text(path) for path in files}
     writer = Writer(list(texts.values()))
-    parts: dict[str, list[str]] = {"description": [], "verbs": []}
+    parts: dict[str, list[str]] = {"verbs": []}
 
-    # The title and the list of verbs come first. Later blocks belong to the last heading.
-    part = "description"
-    for block in blocks(texts.pop(TOOL))[2:]:
-        title = block.partition("\n")[0]
-        if title.endswith(":"):
-            part = "options" if " options" in title else title[:-1].lower()
-        heading = "## {}" if part == "options" else ""
-        parts.setdefault(part, []).append(writer.block(block, heading))
+    for topic, part in TOPICS.items():
+        # The overview begins with its title and the list of verbs, which the page does not need.
+        for block in blocks(texts.pop(topic))[2 if topic == TOOL else 0:]:
+            part = "examples" if block.startswith("Examples:") else part
+            heading = "## {}" if part == "options" else ""
+            parts.setdefault(part, []).append(writer.block(block, heading))
 
     usages = []
     for verb, text in texts.items():
         synopsis, *rest = blocks(text)
         usages += synopsis.splitlines()
         parts["verbs"] += [f"## {TOOL} {verb}", *writer.sections(rest)]
-    parts["synopsis"] = ["++\n".join(map(writer.usage, [*usages, f"{TOOL} help [SUBCOMMAND]"]))]
+    usages.append(f"{TOOL} help [SUBCOMMAND|TOPIC]")
+    parts["synopsis"] = ["++\n".join(map(writer.usage, usages))]
 
     page = re.sub(
         r"^; help: (.*)$",
