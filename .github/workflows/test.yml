@@ -24,11 +24,11 @@ jobs:
       - if: github.event_name == 'schedule'
         run: ./dev nightly compose compose-v2 redis6 redis8 soak
 
-  # A push runs the main suites. The nightly run has one job for each row of tools/checks.txt.
+  # A push runs two rows of tools/checks.txt. The nightly run has one job for each row.
   plan:
     runs-on: ubuntu-24.04
     outputs:
-      tasks: ${{ steps.nightly.outputs.tasks || '["test"]' }}
+      tasks: ${{ steps.nightly.outputs.tasks || '["test", "nightly project"]' }}
     steps:
       - uses: actions/checkout@v4
         with:

@@ -4,7 +4,7 @@
 . tools/lib/wasm.sh
 
 # shellcheck disable=SC2034 # For the scripts that source this file.
-main_suites=(tree docs install unit sim live tls hostile cli cluster)
+main_suites=(unit sim live tls hostile cli cluster)
 
 # Install what the Node.js package needs. If Meson has found it missing before, let it look again.
 nodejs_prepare()
