@@ -1,9 +1,8 @@
 /* completions.h - start operations on mutexes without blocking, and collect the results later.
  *
- * This API is for event loops other than libuv's, and for languages whose scheduler watches file
- * descriptors, for example epoll, asyncio and gevent. Any number of operations can be in progress
- * without a thread for each. The program starts the operations, watches the file descriptor of a
- * completion queue, and collects the results when it becomes readable:
+ * This API is for event loops other than libuv's, such as epoll, asyncio and gevent. The program
+ * starts any number of operations, watches the file descriptor of a completion queue, and collects
+ * the results when it becomes readable:
  *
  *	redlock_completions_new(&completions);
  *	redlock_mutex_start(mutex, REDLOCK_LOCK, 5000, completions, request);
@@ -11,9 +10,8 @@
  *	while (redlock_completions_take(completions, &result))
  *		resume(result.data, &result.error);
  *
- *   Clients  Clients and mutexes are created with the functions of redlock_blocking(3). Any number
- *            of clients can share a completion queue, and each operation on a mutex can use a
- *            different queue.
+ *   Clients  Any number of clients of redlock_blocking(3) can share a completion queue, and each
+ *            operation on a mutex can use a different queue.
  *   Threads  Any thread may call any function at any time, even from a callback. None of these
  *            functions waits for the client's thread or calls back into the program.
  *   Fork     In a forked child, there are no results to collect and functions return
@@ -32,7 +30,7 @@ extern "C" {
 
 struct redlock_completions;
 
-/* The operations that redlock_mutex_start() can start. The values will never change. */
+/* The operations that redlock_mutex_start() can start. The values never change. */
 enum redlock_operation {
 	REDLOCK_LOCK = 0,   /* Acquires the lock, like redlock_mutex_lock(). */
 	REDLOCK_EXTEND = 1, /* Renews the lease, like redlock_mutex_extend(). */
@@ -65,13 +63,10 @@ struct redlock_completion {
 };
 
 /**
- * Creates a completion queue, in which operations store their results. A queue uses one file
- * descriptor, or two on systems without eventfd().
+ * Creates a completion queue. It uses one file descriptor, or two on systems without eventfd().
  *
- * Returns 0 and sets *@completions on success, or one of these errors:
- *
- *   REDLOCK_EINVAL  @completions is NULL.
- *   REDLOCK_ENOMEM  The process is out of memory or file descriptors.
+ * Returns 0 and sets *@completions on success, REDLOCK_EINVAL if @completions is NULL, or
+ * REDLOCK_ENOMEM if the process is out of memory or file descriptors.
  */
 REDLOCK_API int redlock_completions_new(struct redlock_completions **completions);
 
@@ -82,8 +77,8 @@ REDLOCK_API int redlock_completions_new(struct redlock_completions **completions
 REDLOCK_API int redlock_completions_fd(const struct redlock_completions *completions);
 
 /**
- * Removes the oldest result from the queue and stores it in @completion. Returns true on success.
- * If the queue is empty, it returns false and leaves @completion unchanged.
+ * Moves the oldest result from the queue to @completion, and returns true. If the queue is empty,
+ * it returns false and leaves @completion unchanged.
  */
 #define redlock_completions_take(completions, completion)                                          \
 	redlock_completions_take_sized((completions), (completion), sizeof *(completion))
@@ -100,9 +95,9 @@ REDLOCK_API void redlock_completions_free(struct redlock_completions *completion
  * Starts an operation on @mutex, and returns without waiting for it. The result is delivered to
  * @completions together with @data. @wait_ms applies only to REDLOCK_LOCK.
  *
- * If @completions is NULL, the result is discarded, which can be convenient for REDLOCK_UNLOCK. The
- * next operation on the mutex then starts when the release has finished, after at most one node
- * timeout, and its @wait_ms counts from that moment.
+ * If @completions is NULL, the result is discarded. After such a REDLOCK_UNLOCK, the next operation
+ * on the mutex starts when the release has finished, after at most one node timeout, and its
+ * @wait_ms counts from that moment.
  *
  * redlock_mutex_cancel() cancels REDLOCK_LOCK and REDLOCK_EXTEND, and redlock_mutex_free() cancels
  * every operation. A canceled operation completes with REDLOCK_ECANCELED.
@@ -114,36 +109,23 @@ REDLOCK_API void redlock_completions_free(struct redlock_completions *completion
  *
  * Returns 0 if the operation was started. Its result will have one of the statuses of the
  * corresponding function in redlock_blocking(3). Otherwise no result is delivered, and the function
- * returns one of these errors:
- *
- *   REDLOCK_EINVAL   @mutex is NULL or has the per_thread option, or @operation is invalid.
- *   REDLOCK_ECLOSED  The client is closed.
- *   REDLOCK_EFORKED  The function was called in a forked child.
- *   REDLOCK_ENOMEM   Out of memory.
+ * returns REDLOCK_ECLOSED, REDLOCK_EFORKED or REDLOCK_ENOMEM. It returns REDLOCK_EINVAL if @mutex
+ * is NULL or has the per_thread option, or if @operation is invalid.
  */
 REDLOCK_API int redlock_mutex_start(struct redlock_mutex *mutex, enum redlock_operation operation,
 				    uint64_t wait_ms, struct redlock_completions *completions,
 				    void *data);
 
 /**
- * Starts redlock_blocking_drain() without waiting for it. The return values are the same as for
+ * Start redlock_blocking_drain(), redlock_blocking_set_nodes() or redlock_blocking_peek() without
+ * waiting for it. @urls and @resource are copied. The return values are those of
  * redlock_mutex_start().
  */
 REDLOCK_API int redlock_drain_start(struct redlock_blocking *client, uint64_t wait_ms,
 				    struct redlock_completions *completions, void *data);
-
-/**
- * Starts redlock_blocking_set_nodes() without waiting for it. @urls is copied. The return values
- * are the same as for redlock_mutex_start().
- */
 REDLOCK_API int redlock_set_nodes_start(struct redlock_blocking *client, const char *const *urls,
 					size_t url_count, uint64_t wait_ms,
 					struct redlock_completions *completions, void *data);
-
-/**
- * Starts redlock_blocking_peek() without waiting for it. @resource is copied. The return values are
- * the same as for redlock_mutex_start().
- */
 REDLOCK_API int redlock_peek_start(struct redlock_blocking *client, const void *resource,
 				   size_t resource_len, struct redlock_completions *completions,
 				   void *data);

@@ -10,66 +10,29 @@ extern "C" {
 
 /* ---- redlock_errors(3): error codes and their messages --------------------------------------- */
 
-/* Functions and callbacks report success as REDLOCK_OK, which is 0, and failure as one of the
- * following negative codes. Where a function fills in a struct redlock_error, its text gives the
- * details.
+/* Functions and callbacks report success as REDLOCK_OK, which is 0, and failure as a negative code.
+ * Each function says when it returns which, but the following codes need more explanation. For the
+ * remedies, see docs/troubleshooting.md.
  *
- *   REDLOCK_EHELD         Another owner's keys were in the way, and the program chose not to wait.
- *                         This alone does not prove that anyone holds the lock, because the keys
- *                         may belong to a competing attempt that fails too. Try again later, or
- *                         use the option unless_held to leave work to another owner.
- *   REDLOCK_ETIMEDOUT     Another owner still held the lock when the wait timed out. If the lock
- *                         never becomes free, run "redlock status NAME" to see who holds it. A
- *                         drain or a change of nodes can also time out.
- *   REDLOCK_ENOQUORUM     Too few nodes can vote for this client. Other clients may still be able
- *                         to acquire the lock. Raise an alert, and run "redlock status" to find the
- *                         cause.
- *   REDLOCK_EEXPIRED      The nodes granted the lock too slowly, or the lease expired before it was
- *                         renewed. Stop the protected work immediately, then look for pauses in the
- *                         client and for slow nodes. Extending or releasing a lock that is not held
- *                         also returns this code.
- *   REDLOCK_ELOST         A majority of the nodes reports that the lease no longer belongs to this
- *                         client. Stop the protected work. Either the keys were deleted or evicted,
- *                         a majority of the nodes lost its data, or the owner token is wrong.
- *   REDLOCK_EMISMATCH     A client with different nodes or a different maximum TTL may hold the
- *                         lock. With REDLOCK_MISMATCH_REFUSE, any such difference is enough, also
- *                         in the key format. The error text names the client and the difference.
- *                         Give all clients the same settings. Old settings can continue to conflict
- *                         until their maximum TTL has elapsed.
- *   REDLOCK_EOTHERDATA    A read lock needs the key NAME:readers, and a fenced lock NAME:fence, but
- *                         that key holds other data on too many nodes. The library leaves the data
- *                         as it is, and does not wait. The error text names the key. Use another
- *                         name or key format. An acquire with unless_held also fails in this way if
- *                         the lock's own key never expires.
- *   REDLOCK_ECANCELED     The program canceled the operation or freed the lock. No action is
- *                         needed.
- *   REDLOCK_ECLOSED       The client is closing. No action is needed.
- *   REDLOCK_EBUSY         The lock is already held, or another operation on it is in progress.
- *                         Wait for that operation's callback.
- *   REDLOCK_EINVAL        An argument, URL or option is invalid. The error text identifies it.
- *   REDLOCK_EUNSUPPORTED  A URL begins with rediss:// but OpenSSL is not available. The error text
- *                         explains what to install.
- *                         redlock_leave() returns this code for a reader or a permit, as does
- *                         redlock_remember().
- *   REDLOCK_ENOMEM        Memory could not be allocated. Handle this like any other allocation
- *                         failure.
- *   REDLOCK_EENTROPY      The system could not supply random bytes for an owner token. Fix the
- *                         machine's source of randomness.
- *   REDLOCK_EFORKED       The client was created in the parent process. Create the client after the
- *                         program has forked or become a daemon.
- *   REDLOCK_ETHREAD       A function was called from a thread other than the loop's. Call it on the
- *                         loop's thread, or use redlock_blocking(3).
- *   REDLOCK_EABANDONED    A thread exited while it held a per_thread mutex. Unlock the mutex before
- *                         the thread exits.
- *
- * The report that a callback receives contains each node's answer, including the reason why a node
- * did not grant the lock; see redlock_report(3). If a node did not answer, look for slow commands
- * or swapping on that server, or for a network failure. A key that is missing from a single node is
- * harmless, because the next renewal restores it. */
+ *   REDLOCK_EHELD       Another owner's keys were in the way, and the program chose not to wait.
+ *                       This alone does not prove that anyone holds the lock, because the keys may
+ *                       belong to a competing attempt that fails too. To leave work to another
+ *                       owner, use the option unless_held.
+ *   REDLOCK_EEXPIRED    The nodes granted the lock too slowly, or the lease expired before it was
+ *                       renewed. Stop the protected work immediately.
+ *   REDLOCK_ELOST       A majority of the nodes reports that the lease no longer belongs to this
+ *                       client. Stop the protected work. Either the keys were deleted or evicted, a
+ *                       majority of the nodes lost its data, or the owner token is wrong.
+ *   REDLOCK_EMISMATCH   A client with different nodes or a different maximum TTL may hold the lock.
+ *                       See enum redlock_mismatch. Give all clients the same settings. Old settings
+ *                       can continue to conflict until their maximum TTL has elapsed.
+ *   REDLOCK_EOTHERDATA  A read lock needs the key NAME:readers, and a fenced lock NAME:fence, but
+ *                       that key holds other data on too many nodes. The library leaves the data as
+ *                       it is, and does not wait. Use another name or key format. An acquire with
+ *                       unless_held also fails in this way if the lock's own key never expires. */
 
-/* These are the error codes, with their numeric values and the messages that redlock_strerror()
- * returns for them. The values never change. The description of each function lists the errors that
- * it can return, but may omit REDLOCK_ETHREAD and REDLOCK_EFORKED. */
+/* All error codes, with their values and the messages of redlock_strerror(). The values never
+ * change. */
 #define REDLOCK_ERRORS(X)                                                                          \
 	X(EINVAL, -1, "invalid argument")                                                          \
 	X(ENOMEM, -2, "out of memory")                                                             \
@@ -93,9 +56,9 @@ extern "C" {
 enum redlock_status { REDLOCK_OK = 0, REDLOCK_ERRORS(REDLOCK_ERROR_ENUM) };
 #undef REDLOCK_ERROR_ENUM
 
-/* An error code together with a human-readable explanation. A function that takes this structure,
- * as an argument or in its options, overwrites all members whenever it fails. Other functions,
- * such as redlock_acquire(), never touch it, so pass their result to redlock_strerror(). */
+/* An error code and its explanation. A function that takes this structure, as an argument or in its
+ * options, overwrites all members whenever it fails. Other functions, such as redlock_acquire(),
+ * never touch it, so pass their result to redlock_strerror(). */
 struct redlock_error {
 	/* One of the error codes, or 0. */
 	int status;
@@ -114,8 +77,8 @@ struct redlock_error {
 };
 
 /**
- * Returns a short description of @status. For example, the description of REDLOCK_EHELD is
- * "held by another owner", and that of 0 is "ok". The string is static and never NULL.
+ * Returns a short description of @status, such as "held by another owner", or "ok" for 0. The
+ * string is static and never NULL.
  */
 REDLOCK_API const char *redlock_strerror(int status);
 

@@ -10,16 +10,14 @@ extern "C" {
 
 /* ---- redlock_inspect(3): query the state of the nodes and the owner of a lock ---------------- */
 
-/* The value that is reported instead of an owner token when readers hold the lock. See
- * redlock_lock_options(3). */
+/* The owner that is reported when readers hold the lock. */
 #define REDLOCK_OWNER_READERS "redlock:shared"
 
-/* The value that is reported for a key that expires but is not a string, such as the lock of
- * Redisson. It does not include the type, because a user may be allowed to see that on only some
- * nodes, and one holder would then look like two. */
+/* The owner that is reported for a key that expires but is not a string, such as the lock of
+ * Redisson. */
 #define REDLOCK_OWNER_OTHER_TYPE "redlock:other-type"
 
-/* The value that is reported if the key is the queue of another lock. The queue of the lock "a" has
+/* The owner that is reported if the key is the queue of another lock. The queue of the lock "a" has
  * the key of the lock "a:line". */
 #define REDLOCK_OWNER_QUEUE "redlock:queue"
 
@@ -41,8 +39,7 @@ enum redlock_node_state {
 	REDLOCK_NODE_BARRED
 };
 
-/* Flags for the information that a node hides from its user, and that the library therefore cannot
- * check. */
+/* Flags for the information that a node hides from its user. */
 enum redlock_unseen {
 	/* INFO server is unavailable, so the library cannot detect that the node was restarted from
 	 * an old copy of its data, or that two URLs lead to the same server. */
@@ -85,8 +82,7 @@ struct redlock_node_status {
 	bool answered;
 	/* True if the resource's key exists on this node. */
 	bool held;
-	/* The owner token that is stored in the key, or REDLOCK_OWNER_READERS. Keep the token
-	 * secret, because any client that knows it can release the lock. */
+	/* The owner token in the key, which you must keep secret, or REDLOCK_OWNER_READERS. */
 	const void *owner;
 	/* The length of the owner token, which is truncated to 256 bytes. */
 	size_t owner_len;
@@ -162,7 +158,7 @@ struct redlock_group_status {
 	const char *down_ids;
 };
 
-/* The result of redlock_inspect(). It is valid only until the callback returns. */
+/* The result of redlock_inspect(). It is valid only during the callback. */
 struct redlock_inspection {
 	/* The number of nodes. */
 	size_t node_count;
@@ -170,18 +166,16 @@ struct redlock_inspection {
 	size_t quorum;
 	/* An array with one element for each node. */
 	const struct redlock_node_status *nodes;
-	/* An array that indicates, for each node, whether it currently grants locks. Even a
-	 * connected node may refuse them, for example because it is new, its memory is full, or its
-	 * user lacks a permission. The node's error or guard_ms gives the reason. */
+	/* An array that indicates, for each node, whether it currently grants locks. If not, its
+	 * error or guard_ms gives the reason. */
 	const bool *can_vote;
-	/* The number of nodes that can vote. This client cannot acquire a lock if the number is
-	 * less than the quorum or, with two lists of nodes, if either list lacks its own quorum. */
+	/* The number of nodes that can vote. Locks need a quorum of them in each list. */
 	size_t voters;
 	/* The number of lists of nodes, which is 1 or 2. */
 	size_t list_count;
 	/* The lists of nodes. If there are two, the old list comes first. */
 	const struct redlock_list *lists;
-	/* The conflicting settings of other clients, as described in redlock_report(3). */
+	/* The conflicting settings of other clients; see redlock_report(3). */
 	const char *mismatch;
 	/* The holder of the lock on the resource, as redlock_peek() would report it from the same
 	 * answers. It is NULL if no resource was given, or if the answers are inconclusive. */
@@ -195,27 +189,20 @@ struct redlock_inspection {
 	const struct redlock_group_status *const *groups;
 };
 
-/* The callback that receives the result of redlock_inspect(). @status is 0 or REDLOCK_ECLOSED. With
- * a Sentinel or Cluster URL, it can also be REDLOCK_ENOMEM. */
+/* Receives the result of redlock_inspect(). @status is 0 or REDLOCK_ECLOSED. With a Sentinel or
+ * Cluster URL, it can also be REDLOCK_ENOMEM. */
 typedef void (*redlock_inspect_cb)(struct redlock_client *client, int status,
 				   const struct redlock_inspection *inspection, void *data);
 
 /**
- * Queries the state of every node, and optionally the owner of a resource.
- *
- * The result shows whether each node would grant a lock and, if not, why. The @unseen member of
- * each node lists what could not be checked. Unless @resource is NULL, the result also shows which
- * owner holds @resource. The inspection does not modify the nodes.
+ * Queries whether each node would grant a lock and, unless @resource is NULL, which owner holds it.
+ * Like the other queries, the inspection does not modify the nodes.
  *
  * The operation takes at most one node timeout, plus one connect timeout for nodes that are still
  * connecting. It can take twice as long if @resource appears to be free.
  *
- * Returns 0 if the operation was started. Otherwise @cb is never called, and the function returns
- * one of the following errors:
- *
- *   REDLOCK_EINVAL   @client or @cb is NULL, or @resource is empty or longer than 64 KiB.
- *   REDLOCK_ECLOSED  The client is closing. @cb can also receive this status.
- *   REDLOCK_ENOMEM   Memory could not be allocated.
+ * Returns 0 if the operation was started, or REDLOCK_EINVAL if @resource is empty or longer than 64
+ * KiB.
  */
 REDLOCK_API int redlock_inspect(struct redlock_client *client, const void *resource,
 				size_t resource_len, redlock_inspect_cb cb, void *data);
@@ -228,53 +215,38 @@ struct redlock_holder {
 	/* The time until the lease expires unless it is renewed. It is -1 if the key never expires
 	 * or the lock is not held. */
 	int64_t remaining_ms;
-	/* The NUL-terminated owner token, or REDLOCK_OWNER_READERS. A longer token, which another
-	 * library may have set, is truncated. Keep the token secret, because any client that knows
-	 * it can release the lock. A key that has no token is reported as REDLOCK_OWNER_OTHER_TYPE
-	 * or REDLOCK_OWNER_QUEUE. */
+	/* The NUL-terminated owner token, which you must keep secret, or else
+	 * REDLOCK_OWNER_READERS, REDLOCK_OWNER_OTHER_TYPE or REDLOCK_OWNER_QUEUE. A longer token of
+	 * another library is truncated. */
 	char owner[REDLOCK_TOKEN_MAX + 1];
-	/* The length of the owner token before that truncation, but at most 256 bytes. */
+	/* The length of the token before truncation, up to 256 bytes. */
 	size_t owner_len;
 };
 
-/* The callback that receives the result of redlock_peek(). @holder is valid only until the callback
- * returns. */
+/* Receives the result of redlock_peek(). @holder is valid only until the callback returns. */
 typedef void (*redlock_peek_cb)(struct redlock_client *client, int status,
 				const struct redlock_holder *holder, void *data);
 
 /**
  * Checks whether any client holds the lock on @resource, and for how much longer.
  *
- * The query does not modify the nodes. @cb is called as soon as the answers are conclusive, so a
- * node that hangs delays the result only if its answer is decisive. A lock is reported as free only
- * after a second round of answers, because a lease can move between nodes when it is renewed.
+ * @cb is called as soon as the answers are conclusive, so a node that hangs delays the result only
+ * if its answer is decisive. A lock is reported as free only after a second round of answers. The
+ * holder can change at any moment, so only an acquire proves that a lock is available.
  *
- * A semaphore counts as held while any of its permits is, because the nodes do not know how many it
- * has. The owner is then "redlock:permits", and the time is that of the permit which expires first.
- * To check only permit i of NAME, ask for "NAME#i".
+ * A semaphore counts as held while any of its permits is. The owner is then "redlock:permits", and
+ * the time is that of the permit which expires first. To check only permit i of NAME, ask for
+ * "NAME#i".
  *
- * The holder can change at any moment, so the only way to be sure that a lock is available is to
- * acquire it.
+ * The return values are those of redlock_inspect(), but @resource is required.
  *
- * Returns 0 if the operation was started. Otherwise @cb is never called, and the function returns
- * one of the following errors:
- *
- *   REDLOCK_EINVAL   @client, @resource or @cb is NULL, or @resource is empty or longer than
- *                    64 KiB.
- *   REDLOCK_ECLOSED  The client is closing.
- *   REDLOCK_ENOMEM   Memory could not be allocated.
- *
- * @cb receives the status 0 on success, or one of the following errors:
- *
- *   REDLOCK_ENOQUORUM  The result is inconclusive, because too few nodes answered or the nodes
- *                      cannot vote yet.
- *   REDLOCK_ECLOSED    redlock_client_close() was called.
+ * @cb receives 0, or REDLOCK_ENOQUORUM if too few nodes answered or can vote.
  */
 REDLOCK_API int redlock_peek(struct redlock_client *client, const void *resource,
 			     size_t resource_len, redlock_peek_cb cb, void *data);
 
-/* The callback that receives the result of redlock_peek_ex(). @holder and @report are valid only
- * until the callback returns. */
+/* Receives the result of redlock_peek_ex(). @holder and @report are valid only until the callback
+ * returns. */
 typedef void (*redlock_peek_ex_cb)(struct redlock_client *client, int status,
 				   const struct redlock_holder *holder,
 				   const struct redlock_report *report, void *data);
@@ -282,21 +254,18 @@ typedef void (*redlock_peek_ex_cb)(struct redlock_client *client, int status,
 /**
  * Works like redlock_peek(), but also reports the answer of each node.
  *
- * If the query fails, pass the report to redlock_report_text() to find out why. A node that has the
- * key has the vote REDLOCK_VOTE_HELD, and one on which the lock is free has REDLOCK_VOTE_GRANTED.
+ * A node that has the key has the vote REDLOCK_VOTE_HELD, and one on which the lock is free has
+ * REDLOCK_VOTE_GRANTED.
  */
 REDLOCK_API int redlock_peek_ex(struct redlock_client *client, const void *resource,
 				size_t resource_len, redlock_peek_ex_cb cb, void *data);
 
 /**
- * Return the number of nodes and the size of the quorum, respectively.
+ * Return the number of nodes and the size of a majority, which is node_count / 2 + 1.
  *
- * The quorum is node_count / 2 + 1. With two lists of nodes, the functions return the number of
- * distinct nodes and the smallest number of nodes that can form a majority of both lists.
- *
- * redlock_client_quorum() always returns the size of a majority. The number of nodes that must
- * currently agree is larger while the client relies on early votes, and is available in reports and
- * inspections.
+ * With two lists of nodes, they return the number of distinct nodes and the smallest number that
+ * can form a majority of both lists. While the client relies on early votes, more nodes must agree,
+ * as the @quorum of reports and inspections shows.
  */
 REDLOCK_API size_t redlock_client_node_count(const struct redlock_client *client);
 REDLOCK_API size_t redlock_client_quorum(const struct redlock_client *client);
@@ -304,9 +273,8 @@ REDLOCK_API size_t redlock_client_quorum(const struct redlock_client *client);
 /**
  * Returns a description of the other clients' settings that conflict with this client's.
  *
- * The string is the same as the @mismatch member described in redlock_report(3), and is valid until
- * the loop runs again. It is empty if no conflict is known or @client is NULL. The function does
- * not contact the nodes, so a long-running program can call it periodically.
+ * The string is the @mismatch of redlock_report(3), or empty if @client is NULL. It is valid until
+ * the loop runs again. The function does not contact the nodes.
  */
 REDLOCK_API const char *redlock_client_mismatch(const struct redlock_client *client);
 
@@ -316,7 +284,7 @@ REDLOCK_API const char *redlock_client_mismatch(const struct redlock_client *cli
 enum redlock_role {
 	/* The client holds the lock exclusively. */
 	REDLOCK_ROLE_HOLDER = 0,
-	/* The client holds the lock as a reader, possibly together with other readers. */
+	/* The client holds the lock as a reader. */
 	REDLOCK_ROLE_READER = 1,
 	/* The client holds a permit of the semaphore with that name. */
 	REDLOCK_ROLE_PERMIT = 2,
@@ -336,7 +304,7 @@ struct redlock_client_info {
 	 * expires. */
 	int64_t remaining_ms;
 	/* The time at which the client requested the lock, in milliseconds since the Unix epoch, or
-	 * -1 if it is unknown. If the client had to wait, it acquired the lock later than this. */
+	 * -1 if it is unknown. */
 	int64_t asked_ms;
 	/* The first characters of the client's owner token, which are not secret. */
 	const char *token;
@@ -348,19 +316,19 @@ struct redlock_client_info {
 	const char *host;
 	/* The user account under which the client runs on that host. */
 	const char *user;
-	/* The client's purpose. See the option of that name in redlock_options(3). */
+	/* The client's @purpose option. */
 	const char *purpose;
 	/* The client's process ID. */
 	uint32_t pid;
-	/* The reason why the client could not be identified, or an empty string if it was. */
+	/* The reason why the client could not be identified, or an empty string. */
 	const char *unknown;
 };
 
-/* The result of redlock_find_clients(). It is valid only until the callback returns. */
+/* The result of redlock_find_clients(). It is valid only during the callback. */
 struct redlock_clients {
 	/* The number of nodes. */
 	size_t node_count;
-	/* The size of a majority, as returned by redlock_client_quorum(). */
+	/* The size of a majority. */
 	size_t quorum;
 	/* The number of nodes that answered. If it is less than the quorum, nothing is known about
 	 * the clients. */
@@ -379,7 +347,7 @@ struct redlock_clients {
 	size_t waiting;
 };
 
-/* The callback that receives the result of redlock_find_clients(). @status is 0, REDLOCK_ECLOSED or
+/* Receives the result of redlock_find_clients(). @status is 0, REDLOCK_ECLOSED or
  * REDLOCK_ENOMEM. */
 typedef void (*redlock_clients_cb)(struct redlock_client *client, int status,
 				   const struct redlock_clients *clients, void *data);
@@ -388,22 +356,14 @@ typedef void (*redlock_clients_cb)(struct redlock_client *client, int status,
  * Lists the clients that hold @resource, as a lock or a semaphore, and those that are waiting for
  * it.
  *
- * The query does not modify the nodes. It takes up to two rounds, each of at most one node timeout,
- * plus one connect timeout for nodes that are still connecting.
+ * The query takes up to two rounds, each of at most one node timeout, plus one connect timeout for
+ * nodes that are still connecting.
  *
- * An owner token identifies the client that generated it, and the names of that client's
- * connections contain its host, user, process and purpose. A client can therefore be identified as
- * long as it is connected, provided that the node's user has the permission +client|list. Each node
- * has to scan all of its connections to answer, so use this function for diagnosis rather than for
- * polling.
+ * A client can be identified if it generated its owner token and is still connected, and if the
+ * node's user has the permission +client|list. Each node has to scan all of its connections to
+ * answer, so use this function for diagnosis rather than for polling.
  *
- * Returns 0 if the operation was started. Otherwise @cb is never called, and the function returns
- * one of the following errors:
- *
- *   REDLOCK_EINVAL   @client, @resource or @cb is NULL, or @resource is empty or longer than
- *                    64 KiB.
- *   REDLOCK_ECLOSED  The client is closing. @cb can also receive this status.
- *   REDLOCK_ENOMEM   Memory could not be allocated. @cb can also receive this status.
+ * The return values are those of redlock_inspect(), but @resource is required.
  */
 REDLOCK_API int redlock_find_clients(struct redlock_client *client, const void *resource,
 				     size_t resource_len, redlock_clients_cb cb, void *data);
@@ -431,13 +391,12 @@ struct redlock_lock_info {
 	enum redlock_lease_state state;
 	/* The number of clients in the queue. Clients that wait by polling are not counted. */
 	size_t waiting;
-	/* The holder and its remaining time, as described in redlock_find_clients(3). However, the
-	 * two functions report different values as its @lease. */
+	/* The holder and its remaining time. Its @lease differs from the one that
+	 * redlock_find_clients() reports. */
 	const struct redlock_client_info *holder;
 };
 
-/* The result of redlock_find_locks() or redlock_revoke(). It is valid only until the callback
- * returns. */
+/* The result of redlock_find_locks() or redlock_revoke(). It is valid only during the callback. */
 struct redlock_locks {
 	/* The number of nodes. */
 	size_t node_count;
@@ -453,32 +412,25 @@ struct redlock_locks {
 	const struct redlock_lock_info *const *locks;
 };
 
-/* The callback that receives the result of redlock_find_locks() or redlock_revoke(). */
+/* Receives the result of redlock_find_locks() or redlock_revoke(). */
 typedef void (*redlock_locks_cb)(struct redlock_client *client, int status,
 				 const struct redlock_locks *locks, void *data);
 
-/* The callback that is told roughly how many keys have been searched on each node so far. */
+/* Reports roughly how many keys have been searched on each node so far. */
 typedef void (*redlock_scan_cb)(struct redlock_client *client, uint64_t keys, void *data);
 
 /**
  * Lists the locks in the client's key format that are held on a quorum of the nodes.
  *
- * The query does not modify the nodes. It searches their keys with SCAN, a thousand at a time, and
- * calls @on_scan after each batch unless that is NULL. The node's user needs the permissions +scan
- * and +strlen. A lock that is held during the whole search is always listed, provided that the
- * nodes of its quorum answer.
+ * The query searches the keys with SCAN, a thousand at a time, and calls @on_scan after each batch
+ * unless that is NULL. The node's user needs the permissions +scan and +strlen. A lock that is held
+ * during the whole search is always listed, provided that the nodes of its quorum answer.
  *
- * Only owner tokens that this library has generated are recognized. The lock of another library, or
- * one with a token that the program has supplied, looks like application data and is not listed.
+ * The lock of another library, or one with a caller-supplied token, looks like application data and
+ * is not listed.
  *
- * Returns 0 if the operation was started. Otherwise no callback is called, and the function returns
- * REDLOCK_EINVAL if @client or @cb is NULL, REDLOCK_ECLOSED or REDLOCK_ENOMEM.
- *
- * @cb receives the status 0 on success, or one of the following errors:
- *
- *   REDLOCK_ENOQUORUM  Too few nodes answered or can vote, so locks may be missing from the list.
- *   REDLOCK_ECLOSED    redlock_client_close() was called.
- *   REDLOCK_ENOMEM     Memory could not be allocated.
+ * Returns 0 if the operation was started. @cb receives 0, REDLOCK_ENOMEM, or REDLOCK_ENOQUORUM if
+ * too few nodes answered or can vote, so that locks may be missing from the list.
  */
 REDLOCK_API int redlock_find_locks(struct redlock_client *client, redlock_scan_cb on_scan,
 				   redlock_locks_cb cb, void *data);
@@ -498,16 +450,14 @@ REDLOCK_API int redlock_find_locks(struct redlock_client *client, redlock_scan_c
  * The result lists what was revoked, and is empty if @resource was not held. The remaining time of
  * each holder is the time until the lock is free.
  *
- * Returns 0 if the operation was started. Otherwise no callback is called, and the function returns
- * the same errors as redlock_find_clients().
+ * The return values are those of redlock_peek().
  *
- * @cb receives the status 0 on success, or one of the following errors:
+ * @cb receives 0 or one of these errors:
  *
- *   REDLOCK_ENOQUORUM   Too few nodes answered or can vote, so a lease may go on. That is safe,
- *                       and the call can be repeated.
+ *   REDLOCK_ENOQUORUM   Too few nodes answered or can vote, so a lease may go on. That is safe, and
+ *                       the call can be repeated.
  *   REDLOCK_EOTHERDATA  Nothing was changed, because the key has no expiry or a value that this
  *                       library has not generated, or because its token is in too many keys.
- *   REDLOCK_ECLOSED     redlock_client_close() was called.
  *   REDLOCK_ENOMEM      Memory could not be allocated.
  */
 REDLOCK_API int redlock_revoke(struct redlock_client *client, const void *resource,

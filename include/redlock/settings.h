@@ -14,10 +14,10 @@ extern "C" {
  *
  *   redis://[user[:password]@]host[:port][/db]
  *                        A TCP connection. Enclose IPv6 addresses in brackets, and percent-encode
- *                        reserved characters. The scheme valkey:// is a synonym.
+ *                        reserved characters.
  *   rediss://...         The same, but with TLS 1.2 or later, or the version that the machine's
  *                        policy requires. The server's certificate must be valid and must match the
- *                        host. The scheme valkeys:// is a synonym.
+ *                        host.
  *   unix:///path[?db=n]  A Unix domain socket. A user and password may precede the path, as in
  *                        unix://user:password@/path.
  *   redis+sentinel://[user:password@]host[:port][,host...]/name[/db]
@@ -28,32 +28,24 @@ extern "C" {
  *                        ?sentinel_password=password, and &sentinel_username=user for an ACL user.
  *   redis+cluster://[user:password@]host[:port][,host...][?voters=3]
  *                        The Redis Cluster of these servers. All locks are in one slot. With
- *                        voters=3, a lock needs two of three slots; the URL must then stand alone
- *                        in its list, and the key format must not have a hash tag.
+ *                        voters=3, a lock needs two of three slots.
  *
- * The last two forms name a group of at most 64 Sentinels or Cluster servers, whose failovers the
- * client follows. For TLS, write rediss+sentinel:// or rediss+cluster://. At an IP address that the
- * group announces, the certificate must match that address or any host in the URL. In these schemes
- * too, valkey is a synonym for redis.
- *
- * A group's URL is one element of @urls, and counts as one node, or as three with voters=3. A list
- * must not contain a group twice, or beside one of its members. Sentinel URLs with the same name
- * are taken for one group unless each has at least three addresses. See
- * docs/sentinel-and-cluster.md.
+ * The last two forms name a group, whose failovers the client follows. A group's URL is one element
+ * of @urls, and counts as one node, or as three with voters=3. For TLS, write rediss+sentinel:// or
+ * rediss+cluster://. See docs/sentinel-and-cluster.md for their certificates and limits. In every
+ * scheme, valkey is a synonym for redis.
  *
  * To specify an old and a new list of nodes, separate them with the element "|". A lock then needs
- * a majority of each list. See redlock_client_set_nodes(), and the procedure for changing servers
- * in docs/operations.md.
+ * a majority of each list. See redlock_client_set_nodes().
  *
- * The library resolves host names on its own threads, using at most one thread per server. A DNS
- * lookup that hangs therefore delays only the node concerned. Host names must be ASCII, so write an
- * international name in its xn-- form. */
+ * The library resolves host names on its own threads, at most one per server, so a lookup that
+ * hangs delays only its node. Host names must be ASCII, so write an international name in its xn--
+ * form. */
 
 /* The maximum number of nodes per client. */
 #define REDLOCK_NODES_MAX 32
 
-/* The settings of this machine, as returned by redlock_settings_read(). Later versions of the
- * library may add members at the end. */
+/* The result of redlock_settings_read(). Later versions may add members at the end. */
 struct redlock_settings {
 	/* The number of elements in @urls, including any "|" between two lists of nodes. */
 	size_t url_count;
@@ -76,27 +68,24 @@ struct redlock_settings {
 	bool accepts_unseen_failovers;
 	/* True if the file contains a password and is readable by all users of the machine. */
 	bool exposed;
-	/* A one-line warning for the program's log, or NULL. It lists the environment variables,
-	 * such as REDLOCK_MAX_TTL, that are named like a setting and have a different value. The
-	 * library ignores such variables. */
+	/* A one-line warning for the program's log, or NULL. It lists the ignored environment
+	 * variables, such as REDLOCK_MAX_TTL, that are named like a setting and have a different
+	 * value. */
 	const char *warning;
 };
 
 /**
  * Reads the settings of this machine.
  *
- * redlock_client_new() reads the same settings when it is given no nodes, so you need this function
- * only to examine or modify them first.
+ * Use it to examine or modify the settings that redlock_client_new() would read.
  *
  * The settings are read from /etc/redlock.conf, or from the file named by the environment variable
- * REDLOCK_CONFIG; see redlock.conf(5). If the environment variable REDLOCK_NODES contains a list of
- * URLs, that list replaces the nodes in the file, while the file's other settings still apply.
- * Programs that run with another user's privileges, such as set-user-ID programs, ignore both
- * variables.
+ * REDLOCK_CONFIG; see redlock.conf(5). A list of URLs in the variable REDLOCK_NODES replaces the
+ * file's nodes, but not its other settings. Programs that run with another user's privileges, such
+ * as set-user-ID programs, ignore both variables.
  *
- * On success, the function returns 0 and stores the settings in *@settings. The caller must free
- * them with redlock_settings_free(). On failure, it stores an explanation with the file name and
- * line number in @error, unless that is NULL, and returns one of the following errors:
+ * Returns 0 and sets *@settings, which the caller must free with redlock_settings_free(). Otherwise
+ * it returns one of these errors, with the file name and line number in @error:
  *
  *   REDLOCK_EINVAL  The file cannot be read or contains an invalid line, or neither the file nor
  *                   the variable specifies a node. Invalid lines are never skipped.
@@ -107,44 +96,35 @@ struct redlock_settings {
 REDLOCK_API int redlock_settings_read_sized(struct redlock_settings **settings, size_t options_size,
 					    struct redlock_error *error);
 
-/**
- * Frees the settings, after overwriting any passwords in them. If @settings is NULL, the function
- * does nothing.
- */
+/** Frees the settings, which may be NULL, after overwriting any passwords in them. */
 REDLOCK_API void redlock_settings_free(struct redlock_settings *settings);
 
-/* A list of node URLs that can be passed to redlock_client_new() or redlock_blocking_open(). If
- * there is an old and a new list, the element "|" separates them. */
+/* A list of node URLs that can be passed to redlock_client_new() or redlock_blocking_open(). */
 struct redlock_nodes {
-	/* The number of elements in @urls, including any "|". */
+	/* The number of elements in @urls, including any "|" between two lists. */
 	size_t count;
 	/* The URL of each node. The URLs may contain passwords. */
 	const char *const *urls;
 };
 
 /**
- * Reads a list of node URLs from a file or from the environment.
- *
- * The function reads the file @path or, if @path is NULL, the environment variable REDLOCK_NODES. A
- * program that should use the same nodes as all other programs on the machine is better served by
- * redlock_settings_read(), which also provides the key format and the maximum TTL.
+ * Reads a list of node URLs from the file @path or, if @path is NULL, from the environment variable
+ * REDLOCK_NODES. To get the key format and the maximum TTL of the machine as well, use
+ * redlock_settings_read().
  *
  * The URLs are separated by commas, spaces, quotes or newlines, or are given as a JSON array. A "#"
  * starts a comment that extends to the end of the line. The list may begin with REDLOCK_NODES=, as
  * in the output of "redlock cluster start", or with "export REDLOCK_NODES=". Any other text is an
- * error, such as another variable or a JSON object, because all clients must use exactly the same
- * nodes. A file must be in UTF-8, with or without a byte-order mark, and with any line endings.
+ * error, such as another variable or a JSON object. A file must be in UTF-8, with or without a
+ * byte-order mark, and with any line endings.
  *
  * The commas between the hosts of a Sentinel or Cluster URL belong to that URL, and must not be
  * followed by a space or a newline.
  *
- * An old and a new list are separated by "|". The separator becomes an element of the array and is
- * included in @nodes->count, but it does not count toward REDLOCK_NODES_MAX, so the array can be
- * one element longer than that limit.
+ * An old and a new list are separated by "|", which becomes an element of the array, but does not
+ * count toward REDLOCK_NODES_MAX.
  *
- * On success, the function returns 0 and stores the list in *@nodes. The caller must free the list
- * with free(). On failure, it stores an explanation in @error, unless that is NULL, and returns one
- * of the following errors:
+ * Returns 0 and sets *@nodes, which the caller must free with free(), or one of these errors:
  *
  *   REDLOCK_EINVAL  The variable is not set, the file cannot be read, the text is not a list of
  *                   URLs, or the list has more than REDLOCK_NODES_MAX URLs.
@@ -156,16 +136,8 @@ REDLOCK_API int redlock_nodes_read(struct redlock_nodes **nodes, const char *pat
 /**
  * Parses a list of node URLs from a string.
  *
- * @text has the same format as REDLOCK_NODES, for example "redis://a,redis://b". See
- * redlock_nodes_read() for the details.
- *
- * On success, the function returns 0 and stores the list in *@nodes. The caller must free the list
- * with free(). On failure, it stores an explanation in @error, unless that is NULL, and returns one
- * of the following errors:
- *
- *   REDLOCK_EINVAL  @text is NULL or is not a list of URLs, or the list has more than
- *                   REDLOCK_NODES_MAX URLs.
- *   REDLOCK_ENOMEM  Memory could not be allocated.
+ * @text has the same format as REDLOCK_NODES, for example "redis://a,redis://b". The result and the
+ * errors are those of redlock_nodes_read(), and REDLOCK_EINVAL if @text is NULL.
  */
 REDLOCK_API int redlock_nodes_parse(struct redlock_nodes **nodes, const char *text,
 				    struct redlock_error *error);

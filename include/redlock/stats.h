@@ -53,7 +53,7 @@ struct redlock_stats {
 	uint64_t held_now;
 	/* The number of locks that are being acquired. */
 	uint64_t waiting_now;
-	/* The number of pending releases, summed over all nodes. */
+	/* The number of unconfirmed releases, summed over all nodes. */
 	uint64_t debts_now;
 	/* The number of acquires that failed with REDLOCK_ETIMEDOUT. */
 	uint64_t wait_timeouts;
@@ -65,7 +65,7 @@ struct redlock_stats {
 	uint64_t oldest_lease_now_us;
 };
 
-/* The number of buckets in the @rtt histogram of struct redlock_node_stats. */
+/* The number of buckets in the @rtt histogram. */
 #define REDLOCK_RTT_BUCKETS 20
 
 /* The statistics of one node. The counters are not reset when the client reconnects. */
@@ -73,7 +73,7 @@ struct redlock_node_stats {
 	/* The node's host:port or socket path. The string is valid as long as the node belongs to
 	 * the client. */
 	const char *address;
-	/* The state of the connection. See redlock_inspect(). */
+	/* The state of the connection. */
 	enum redlock_node_state state;
 	/* The number of commands sent to the node for locks and queries. */
 	uint64_t requests;
@@ -91,7 +91,7 @@ struct redlock_node_stats {
 	uint64_t disconnects;
 	/* The number of commands that are awaiting a reply. */
 	uint64_t in_flight_now;
-	/* The number of pending releases, which are those that the node has not yet confirmed. */
+	/* The number of releases that the node has not yet confirmed. */
 	uint64_t debts_now;
 	/* The time until the node's restart guard expires. If can_vote_now is 1 before then, the
 	 * node is voting early, and its list cannot tolerate the failure of any node. */
@@ -103,20 +103,19 @@ struct redlock_node_stats {
 	 * remaining replies. */
 	uint64_t rtt[REDLOCK_RTT_BUCKETS];
 	/* 1 if the node can vote as far as the client knows, and 0 otherwise. Only a request of a
-	 * lock or of redlock_inspect() shows that a node hangs or refuses locks. */
+	 * lock or of redlock_inspect() shows that a node hangs or refuses locks, so a program that
+	 * rarely locks should call that function first. */
 	uint64_t can_vote_now;
 };
 
 /**
- * Get the statistics of a client or of one of its nodes, respectively.
+ * Store the statistics of a client or of one of its nodes in @stats.
  *
- * The result is stored in @stats. @node is the index of the node, counting from 0. If the library
- * is older than the program's header, members that it does not know are set to 0. The cost of a
- * call grows with the number of locks.
+ * @node is the index of the node, counting from 0. If the library is older than the program's
+ * header, members that it does not know are set to 0. The cost of a call grows with the number of
+ * locks.
  *
- * Both return 0 on success, or the following error:
- *
- *   REDLOCK_EINVAL  An argument is NULL, or there is no such node.
+ * Both return 0 on success, or REDLOCK_EINVAL if an argument is NULL or there is no such node.
  */
 #define redlock_client_stats(client, stats)                                                        \
 	redlock_client_stats_sized((client), (stats), sizeof *(stats))
@@ -133,16 +132,10 @@ REDLOCK_API int redlock_client_node_stats_sized(const struct redlock_client *cli
  * Unless @label is NULL, each sample has a label named "client" with that value.
  *
  * Like snprintf(), the function writes as much as fits into the @size bytes at @text, adds a
- * terminating NUL, and returns the length of the complete text. To find out how long the text is,
- * call it with a @size of 0.
+ * terminating NUL, and returns the length of the complete text. @size may be 0.
  *
- * Two metrics describe the health of a node:
- *
- *   redlock_node_can_vote  Whether the node can vote, as in can_vote_now. Use this metric for
- *                          alerts. A program that rarely acquires locks should call
- *                          redlock_inspect() before it exports its statistics.
- *   redlock_node_up        Whether the node is connected, is answering, and is not waiting after a
- *                          restart. A node that is up may still refuse locks.
+ * For alerts, use the metric redlock_node_can_vote, which is can_vote_now. A node that is
+ * connected, answering and past its restart guard has redlock_node_up, but may still refuse locks.
  */
 REDLOCK_API size_t redlock_client_stats_text(const struct redlock_client *client, const char *label,
 					     char *text, size_t size);

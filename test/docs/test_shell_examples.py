@@ -12,7 +12,7 @@ import pytest
 import manual
 import readme
 from processes import Program, until
-from servers import program
+from servers import program, renewed
 
 # The manual of 1.0.1 clears a lock with redis-cli and `redlock unlock`, which must keep working.
 HAS_REVOKE = "redlock revoke" in manual.text("docs/troubleshooting.md")
@@ -177,7 +177,30 @@ def test_the_experiment_of_the_readme_prints_what_it_shows(installed, place, fir
 
 def test_a_reader_who_forgets_to_admit_gets_a_short_message(installed, new_servers, first_port):
     follow_readme(["c lock.c"], first_port)
-    new_servers(5, fresh=True)
-    message = run_with_servers("./lock")
+    nodes = ",".join(server.url for server in new_servers(5, fresh=True))
+    message = run_with_servers(f"REDLOCK_NODES={nodes} ./lock")
     assert TOO_EARLY.match(message) and len(message) <= 320
     assert "needed" not in message and "GUARD" not in message
+
+
+@pytest.mark.skipif(not HAS_REVOKE, reason="the README of 1.0.1 passes its own URLs")
+def test_a_copy_of_the_first_example_renews_and_uses_the_key_format_of_its_machine(
+    installed, new_servers, place, monkeypatch
+):
+    (server,) = new_servers(1)
+    server.vote_at_once("lock:redlock:incarnation")
+    (place / "redlock.conf").write_text(
+        f"nodes = {server.url}\nkey-format = lock:%s\nttl = 3s\n", encoding="utf-8")
+    monkeypatch.setenv("REDLOCK_CONFIG", str(place / "redlock.conf"))
+    monkeypatch.delenv("REDLOCK_NODES", raising=False)
+    # The reader's work goes on after the callback, so the copy keeps its lock and its client.
+    code, removed = re.subn(
+        r".*redlock_(lock_free|client_close)\(.*\n", "", manual.block("README.md", "c lock.c"))
+    assert removed == 2
+    (place / "lock.c").write_text(code, encoding="utf-8")
+    run("sh", "-c", "cc lock.c -o lock $(pkg-config --cflags --libs redlock libuv)")
+    holder = Program("./lock")
+    until(lambda: server.ask("EXISTS", "lock:report"))
+    assert renewed(server, "lock:report")
+    assert Program("redlock", "run", "-n", "report", "true").wait().code == 75
+    holder.end()

@@ -1,4 +1,4 @@
-"""The SQL of docs/choosing-a-lock.md does on a real PostgreSQL what the page says."""
+"""The SQL of the manual does on a real PostgreSQL what its pages say."""
 
 import os
 import pathlib
@@ -113,3 +113,18 @@ def test_the_fenced_command_fails_if_the_database_rejects_its_write(urls, monkey
     monkeypatch.setenv("PGOPTIONS", "-c default_transaction_read_only=on")
     with pytest.raises(subprocess.CalledProcessError, match="status 3"):
         run("sh", "-c", manual.block(PAGE, "sh fence"))
+
+
+def test_only_the_latest_holder_can_write_what_it_has_read():
+    sql("CREATE TABLE accounts (name text, balance int); INSERT INTO accounts VALUES ('alice', 9)")
+    sql(manual.block("docs/concepts.md", "sql column"))
+    read, write, _ = manual.block("docs/concepts.md", "sql update").split(";")
+
+    def as_holder(fence, statement):
+        return sql(statement, "-v", f"fence={fence}", "-v", f"balance={fence}").splitlines()
+
+    assert as_holder(0, read) == as_holder(0, write) == ["UPDATE 0"]
+    assert as_holder(100, read) == as_holder(200, read) == ["9", "UPDATE 1"]
+    assert as_holder(100, write) == as_holder(100, read) == ["UPDATE 0"]
+    assert as_holder(200, write) == ["UPDATE 1"]
+    assert sql("SELECT balance FROM accounts") == "200"

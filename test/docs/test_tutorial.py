@@ -2,8 +2,12 @@
 
 import re
 import subprocess
+import time
+
+import pytest
 
 import manual
+from processes import Program, until
 
 
 def apply_diff(source, diff):
@@ -48,3 +52,23 @@ def test_each_version_prints_what_the_tutorial_shows(urls, place):
             stderr=subprocess.STDOUT, text=True, timeout=60, check=False)
         assert manual.shows(shown, done.stdout), done.stdout
         assert done.returncode == status, done.stdout
+
+
+@pytest.mark.skipif(
+    "ledger.c" not in manual.text("docs/tutorial.md"), reason="this tutorial has no service")
+def test_the_service_finishes_its_request_despite_an_outage_and_more_signals(
+    installed, new_servers, place, monkeypatch
+):
+    (server,) = new_servers(1)
+    monkeypatch.setenv("REDLOCK_NODES", server.url)
+    (place / "ledger.c").write_text(manual.block("docs/tutorial.md", "c ledger.c"), "utf-8")
+    commands, _ = manual.console(manual.block("docs/tutorial.md", "console run"))
+    subprocess.run(["sh", "-c", commands.splitlines()[0]], check=True)
+    service = Program("stdbuf", "-oL", "./ledger")
+    until(lambda: "writing" in service.out)
+    server.freeze()
+    deadline = time.monotonic() + 60
+    while service.code is None and time.monotonic() < deadline:
+        service.process.terminate()
+        time.sleep(0.05)
+    assert service.code == 0 and service.out.endswith("done\n")

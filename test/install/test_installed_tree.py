@@ -135,27 +135,19 @@ def test_cmake_needs_only_the_prefix_even_if_that_has_been_moved(tree, place, mo
         moved.rename(tree)
 
 
-def readme_program():
-    """The program of the README, with the URL in the variable NODE in place of its five."""
-    text = manual.block("README.md", "c lock.c")
-    text, lists = re.subn(r"nodes\[\] = \{.*?\}", 'nodes[] = {getenv("NODE")}', text, flags=re.S)
-    assert lists == 1 and "nodes, 5," in text, "the program of README.md has changed"
-    return "#include <stdlib.h>\n" + text.replace("nodes, 5,", "nodes, 1,")
-
-
 @pytest.mark.skipif(not servers.program(), reason="redis-server is not installed")
 def test_the_examples_use_tls_and_check_the_host(certs, tree, new_servers, place, monkeypatch):
-    (place / "lock.c").write_text(readme_program(), encoding="utf-8")
+    (place / "lock.c").write_text(manual.block("README.md", "c lock.c"), encoding="utf-8")
     lock, job = build("c", place / "lock.c"), build("c", ROOT / "examples/async.c")
     # The programs name no CA, so OpenSSL's default applies.
     monkeypatch.setenv("SSL_CERT_FILE", str(certs / "ca.crt"))
     (good,) = new_servers(1, cert=certs / "server.crt")
     (wrong,) = new_servers(1, cert=certs / "other.crt")
     # These two try for five seconds, so the rest is done meanwhile.
-    refused = [Program("env", f"NODE={wrong.url}", lock), Program(job, wrong.url)]
-    once = Program("env", f"NODE={good.url}", lock).wait()
+    refused = [Program("env", f"REDLOCK_NODES={wrong.url}", lock), Program(job, wrong.url)]
+    once = Program("env", f"REDLOCK_NODES={good.url}", lock).wait()
     assert once.code == 0 and once.out.startswith("acquired")
-    no_url = Program("env", f"NODE={good.address}", lock).wait()
+    no_url = Program("env", f"REDLOCK_NODES={good.address}", lock).wait()
     assert no_url.code == 1 and "redis://" in no_url.err
     long = Program(job, good.url)
     until(lambda: "acquired" in long.out)
