@@ -9,7 +9,7 @@
 
 /* The nodes accept a token that is this far ahead of their clocks. */
 #define AHEAD_MS 40000
-#define HOUR_MS 3600000
+#define HOUR_MS UINT64_C(3600000)
 
 static void setup(void)
 {
