@@ -213,6 +213,32 @@ RIG_TEST(a_waiter_hears_of_no_outage_while_a_slow_node_can_complete_the_quorum, 
 	finish(&waiter);
 }
 
+static void expect_a_majority_to_be_connecting(struct redlock_lock *lock)
+{
+	(void)lock;
+	ck_assert_uint_ge(outcome_votes(&heard, REDLOCK_VOTE_UNREACHABLE), 2);
+}
+
+/* A report is due when two distant nodes have granted the lock, which waits a little for the third
+ * (0), or when they have logged in and are still within their timeout (1). */
+RIG_TESTS(a_waiter_hears_of_no_outage_while_a_quorum_is_only_far_away, rig_3_alone, 0, 2)
+{
+	struct waiter waiter;
+
+	for (size_t i = 0; i < 2; i++) {
+		proxy_delay(rig_proxy(i), PROXY_TO_CLIENT, _i == 0 ? 300 : 450);
+	}
+	server_stop(&rig.servers.at[2]);
+	rig.options.node_timeout_ms = 1500;
+	rig.options.connect_timeout_ms = LOOP_DEADLINE_MS;
+	rig.client = rig_client();
+	act = expect_a_majority_to_be_connecting;
+	start_hearing(&waiter, rig.client);
+	expect_won(&waiter);
+	server_continue(&rig.servers.at[2]);
+	finish(&waiter);
+}
+
 /* A stall uses up only one of the four steps of the node timeout, however long it is. */
 RIG_TEST(a_waiter_whose_loop_stalls_hears_of_nodes_that_hang_after_it_has_listened, rig_3_hung)
 {
