@@ -15506,20 +15506,168 @@ l6:
 			v12 = t35
 		}
 	l12:
-		if v12&i32(255) == i32(2) {
-			goto l15
+		{
+			if v12&i32(255) != i32(2) {
+				goto l15
+			}
+			t36 := int32(mem[uint32(v0+i32(187))])
+			if t36 == 0 {
+				goto l16
+			}
+			if v2 == i32(-5) {
+				goto l16
+			}
+			goto l17
 		}
-		return v2
 	l15:
-		t36 := int32(mem[uint32(v0+i32(187))])
-		p37 := i32(-5)
-		if t36 != 0 {
-			p37 = v2
+		if v2 != i32(-5) {
+			goto l17
 		}
-		v3 = p37
+	l16:
+		t37 := int32(load32(mem, uint64(uint32(v0))+240))
+		v13 = t37
+		t38 := int32(mem[uint32(v13+i32(93))])
+		v6 = t38
+		t39 := int32(mem[uint32(v13+i32(92))])
+		v7 = t39
+		t40 := int32(load32(mem, uint32(v13+i32(88))))
+		v4 = t40
+		t41 := int32(load32(mem, uint64(uint32(v13))+84))
+		v3 = t41
+		{
+			t42 := int32(load32(mem, uint64(uint32(v0))+288))
+			v8 = t42
+			if v8 != 0 {
+				goto l18
+			}
+			v11 = v3
+			goto l19
+		}
+	l18:
+		{
+			t43 := v3
+			v8 = v8 ^ i32(-1)
+			v11 = t43 & v8
+			v10 = v11 - int32(uint32(v11)>>1)&i32(0x55555555)
+			v10 = int32(uint32(v10)>>2)&i32(0x33333333) + v10&i32(0x33333333)
+			if uint32(int32(uint32((int32(uint32(v10)>>4)+v10)&i32(252645135)*i32(16843009))>>24)) >= uint32(v7) {
+				goto l20
+			}
+			v10 = v3 - int32(uint32(v3)>>1)&i32(0x55555555)
+			v10 = int32(uint32(v10)>>2)&i32(0x33333333) + v10&i32(0x33333333)
+			v7 = int32(uint32((int32(uint32(v10)>>4)+v10)&i32(252645135)*i32(16843009)) >> 24)
+			v11 = v3
+		}
+	l20:
+		v3 = v4 & v8
+		v8 = v3 - int32(uint32(v3)>>1)&i32(0x55555555)
+		v8 = int32(uint32(v8)>>2)&i32(0x33333333) + v8&i32(0x33333333)
+		if uint32(int32(uint32((int32(uint32(v8)>>4)+v8)&i32(252645135)*i32(16843009))>>24)) < uint32(v6) {
+			goto l21
+		}
+		v4 = v3
+		goto l19
+	l21:
+		v3 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
+		v3 = int32(uint32(v3)>>2)&i32(0x33333333) + v3&i32(0x33333333)
+		v6 = int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009)) >> 24)
+	l19:
+		{
+			{
+				t44 := int32(load32(mem, uint64(uint32(v13))+64))
+				if t44 != 0 {
+					goto l22
+				}
+				v14 = i32(0)
+				goto l23
+			}
+		l22:
+			v3 = v0 + i32(312)
+			v10 = i32(0)
+			v8 = i32(0)
+			v14 = i32(0)
+		l27:
+			{
+				{
+					t45 := int32(mem[uint32(v3)])
+					switch t45 {
+					case 1:
+						goto l25
+					default:
+						goto l26
+					case 0:
+						t46 := int32(load32(mem, uint64(uint32(v13))+60))
+						v13 = t46 + v10
+						t47 := int32(load32(mem, uint32(v13+i32(8))))
+						if t47 != i32(2) {
+							goto l26
+						}
+						t48 := int32(mem[uint32(v13+i32(15))])
+						if t48 != 0 {
+							goto l26
+						}
+						t49 := int32(mem[uint32(v13+i32(1292))])
+						if t49 != 0 {
+							goto l26
+						}
+						t50 := int32(mem[uint32(v13+i32(13))])
+						if t50 != 0 {
+							goto l26
+						}
+						t51 := int64(load64(mem, uint32(v13+i32(64))))
+						if uint64(t51) <= uint64(v1) {
+							goto l25
+						}
+						t52 := m._rlk_early_from_us(v13, v1)
+						mem = m.memory
+						if uint64(t52) > uint64(v1) {
+							goto l26
+						}
+					}
+				}
+			l25:
+				v14 = i32_shl(i32(1), v8) | v14
+			l26:
+				v3 = v3 + i32(16)
+				v10 = v10 + i32(2136)
+				v8 = v8 + i32(1)
+				t53 := int32(load32(mem, uint64(uint32(v0))+240))
+				t54 := v8
+				v13 = t53
+				t55 := int32(load32(mem, uint64(uint32(v13))+64))
+				if uint32(t54) < uint32(t55) {
+					goto l27
+				}
+			}
+			t56 := int32(mem[uint64(uint32(v0))+252])
+			v12 = t56
+		}
+	l23:
+		v2 = i32(-5)
+		if v12&i32(255) != i32(2) {
+			goto l17
+		}
+		v3 = v14 & v11
+		v3 = v3 - int32(uint32(v3)>>1)&i32(0x55555555)
+		v3 = int32(uint32(v3)>>2)&i32(0x33333333) + v3&i32(0x33333333)
+		if uint32(int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24)) < uint32(v7) {
+			goto l17
+		}
+		v3 = i32(0)
+		if v4 == 0 {
+			goto l14
+		}
+		v8 = v14 & v4
+		v8 = v8 - int32(uint32(v8)>>1)&i32(0x55555555)
+		v8 = int32(uint32(v8)>>2)&i32(0x33333333) + v8&i32(0x33333333)
+		if uint32(int32(uint32((int32(uint32(v8)>>4)+v8)&i32(252645135)*i32(16843009))>>24)) < uint32(v6) {
+			goto l17
+		}
 	}
 l14:
 	return v3
+l17:
+	return v2
 }
 func (m *Module) _report_wait(v0, v1, v2 int32) {
 	var v3, v4, v5, v6 int32
