@@ -8,16 +8,21 @@
 #include "append.h"
 #include "escape.h"
 
-static void write_text(struct redlock_error *error, enum redlock_spelling spelling, int status,
-		       const char *format, va_list args)
+__attribute__((format(printf, 4, 0))) static void write_text(struct redlock_error *error,
+							     enum redlock_spelling spelling,
+							     int status, const char *format,
+							     va_list args)
 {
 	char text[sizeof error->text];
+	struct rlk_words spelled;
 
 	if (error != NULL) {
+		if (strchr(format, '{') != NULL) {
+			spelled = rlk_spell(spelling, format);
+			format = spelled.text;
+		}
 		/* NOLINTNEXTLINE(*valist.Uninitialized): clang-tidy 14 misses the va_start(). */
-		vsnprintf(text, sizeof text,
-			  strchr(format, '{') != NULL ? rlk_spell(spelling, format).text : format,
-			  args);
+		vsnprintf(text, sizeof text, format, args);
 		error->status = status;
 		error->option = NULL;
 		error->node = error->reason_at = 0;

@@ -192,7 +192,7 @@ struct rlk_command twin_command(const struct twin_kind *kind, enum rlk_op op, un
 		.shared = kind->shared,
 		.supplied = owner >= TWIN_WAITERS,
 		.caller = callers[owner],
-		.ticket = {TWIN_WAITERS - owner, kind->queued ? owner + 1 : 0, 9000},
+		.ticket = {TWIN_WAITERS - owner, kind->queued ? owner + 1 : 0, 9000, 0},
 	};
 
 	if (kind->several && kind->queued) {
