@@ -58,7 +58,8 @@ static inline void rlk_raise_to(uint64_t *value_us, uint64_t least_us)
 /* The longest that a duration on our clock can be on a node's. */
 static inline uint64_t rlk_on_fast_clock_us(uint64_t us, uint32_t drift_ppm)
 {
-	return us + us / 1000 * drift_ppm / 1000;
+	/* Whole seconds are scaled separately, so that the product cannot overflow. */
+	return us + us / 1000000 * drift_ppm + (us % 1000000 * drift_ppm + 999999) / 1000000;
 }
 
 static inline uint64_t rlk_drift_us(uint32_t ttl_ms, uint32_t drift_ppm)

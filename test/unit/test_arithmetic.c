@@ -22,6 +22,14 @@ TEST(drift_is_rounded_up)
 	ck_assert_uint_eq(rlk_drift_us(10000, 0), 2000);
 }
 
+TEST(time_on_a_fast_clock_is_rounded_up)
+{
+	ck_assert_uint_eq(rlk_on_fast_clock_us(44825, 100000), 49308);
+	ck_assert_uint_eq(rlk_on_fast_clock_us(1, 1), 2);
+	ck_assert_uint_eq(rlk_on_fast_clock_us(999, 0), 999);
+	ck_assert_uint_eq(rlk_on_fast_clock_us(UINT64_C(1) << 60, 500000), UINT64_C(3) << 59);
+}
+
 TEST(a_ttl_below_its_drift_is_never_valid)
 {
 	ck_assert_uint_eq(rlk_valid_until_us(500, 2, 10000), 500);
