@@ -184,12 +184,16 @@ bool sim_reply_is_confirmed(const struct sim_conn *conn, const struct sim_messag
 		sim_client_now(conn->client) < rlk_term_counts_until_us(&voter->term));
 }
 
-/* Law of loss: a server that is in its guard after a reconnect may never have had the key. */
-static bool may_be_replaced(const struct sim_lock *lock, const struct sim_conn *conn)
+/* Law of loss: a server that is in its guard after a reconnect may never have had the key. This
+ * also applies to its previous reply, because the connection may have broken before that look
+ * ended. */
+static bool may_be_replaced(struct sim_lock *lock, const struct sim_conn *conn)
 {
 	const struct rlk_node *node = &conn->client->nodes[conn->node];
+	bool was_guarded = lock->replies.guarded[conn->node];
 
-	return rlk_node_guarded(node, sim_client_now(conn->client)) &&
+	lock->replies.guarded[conn->node] = rlk_node_guarded(node, sim_client_now(conn->client));
+	return (was_guarded || lock->replies.guarded[conn->node]) &&
 	       node->lost_us >= lock->core->asked_us;
 }
 

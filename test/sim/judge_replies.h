@@ -19,6 +19,7 @@ struct sim_replies {
 	uint64_t key_us;   /* By that clock: when a look first showed a key; or 0. */
 	uint32_t shown;	   /* The nodes that have ever refused the lock or shown a key. */
 	unsigned empty[SIM_NODES_MAX]; /* Replies without a key since any node showed one. */
+	bool guarded[SIM_NODES_MAX];   /* The last such reply came during the node's guard. */
 };
 
 void sim_replies_asked(struct sim_lock *lock);
