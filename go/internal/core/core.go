@@ -31492,7 +31492,7 @@ func (m *Module) _rlk_succession_claim(v0, v1, v2 int32) int32 {
 	var v3, v4 int32
 	var v5 int64
 	var v6, v7, v8, v9, v10 int32
-	var v11, v12, v13 int64
+	var v11, v12, v13, v14 int64
 	mem := m.memory
 	t0 := int32(mem[uint32(v0+i32(1940))])
 	v3 = t0
@@ -31608,92 +31608,119 @@ l0:
 				p27 = i64(0)
 			}
 			v11 = p27
-			t28 := int64(uint64(v11) / uint64(i64(1000)))
+			t28 := int64(uint64(v11) / uint64(i64(1000000)))
+			v12 = t28
 			t29 := int32(load32(mem, uint32(v0)))
 			t30 := int64(load32(mem, uint32(t29+i32(12))))
-			t31 := int64(uint64(t28*t30) / uint64(i64(1000)))
-			v11 = t26 - (t31 + v11)
-			p32 := v11
+			t31 := v12
+			v14 = t30
+			t32 := int64(uint64((v11-v12*i64(1000000))*v14+i64(999999)) / uint64(i64(1000000)))
+			v11 = t26 - (t31*v14 + v11 + t32)
+			p33 := v11
 			if uint64(v11) > uint64(v13) {
-				p32 = i64(0)
+				p33 = i64(0)
 			}
-			store64(mem, uint32(t25), uint64(p32))
+			store64(mem, uint32(t25), uint64(p33))
 		}
 	l7:
 		{
 			{
-				t33 := int64(load64(mem, uint32(v0+i32(2032))))
-				v11 = t33
-				if v11 != i64(0) {
-					goto l8
-				}
-				t34 := int64(load64(mem, uint32(v0+i32(2040))))
-				t35 := v5
-				v11 = t34
-				if t35 == v11 {
+				{
+					t34 := int64(load64(mem, uint32(v0+i32(2032))))
+					v11 = t34
+					if v11 == 0 {
+						goto l8
+					}
+					t35 := int32(load32(mem, uint32(v0)))
+					v7 = t35
+					t36 := int32(load32(mem, uint64(uint32(v7))+4))
+					t37 := int32(load32(mem, uint32(v7)))
+					t38 := int32(load32(mem, uint32(t37)))
+					t39 := m.t0[uint(t38)].(func(int32) int64)(t36)
+					mem = m.memory
+					v12 = t39 + i64(3000000)
+					v11 = v12 - v11
+					p40 := v11
+					if uint64(v11) > uint64(v12) {
+						p40 = i64(0)
+					}
+					v11 = p40
+					t41 := int64(uint64(v11) / uint64(i64(1000000)))
+					t42 := int32(load32(mem, uint32(v0)))
+					t43 := int64(load32(mem, uint32(t42+i32(12))))
+					v12 = t43
+					v13 = t41*v12 + v11
 					goto l9
+				}
+			l8:
+				t44 := int64(load64(mem, uint32(v0+i32(2040))))
+				t45 := v5
+				v11 = t44
+				if t45 == v11 {
+					goto l10
 				}
 				if v5 == 0 {
-					goto l9
+					goto l10
 				}
 				if v11 == 0 {
-					goto l9
+					goto l10
 				}
-				t36 := int64(load64(mem, uint32(v0+i32(2072))))
-				v11 = t36
+				t46 := int64(load64(mem, uint32(v0+i32(2072))))
+				v11 = t46
 				if v11 == 0 {
-					goto l9
+					goto l10
 				}
+				t47 := int32(load32(mem, uint32(v0)))
+				v7 = t47
+				t48 := int32(load32(mem, uint64(uint32(v7))+4))
+				t49 := int32(load32(mem, uint32(v7)))
+				t50 := int32(load32(mem, uint32(t49)))
+				t51 := m.t0[uint(t50)].(func(int32) int64)(t48)
+				mem = m.memory
+				v12 = t51 + i64(3000000)
+				v11 = v12 - v11
+				p52 := v11
+				if uint64(v11) > uint64(v12) {
+					p52 = i64(0)
+				}
+				v11 = p52
+				t53 := int64(uint64(v11) / uint64(i64(1000000)))
+				t54 := int32(load32(mem, uint32(v0)))
+				t55 := int64(load32(mem, uint32(t54+i32(12))))
+				v12 = t55
+				v13 = t53*v12 + v11
 			}
-		l8:
-			t37 := int32(load32(mem, uint32(v0)))
-			v7 = t37
-			t38 := int32(load32(mem, uint64(uint32(v7))+4))
-			t39 := int32(load32(mem, uint32(v7)))
-			t40 := int32(load32(mem, uint32(t39)))
-			t41 := m.t0[uint(t40)].(func(int32) int64)(t38)
-			mem = m.memory
-			v12 = t41
-			t42 := int64(load64(mem, uint64(uint32(v1))+16))
-			t43 := v2
-			v13 = t42
-			t44 := v13
-			v12 = v12 + i64(3000000)
-			v11 = v12 - v11
-			p45 := v11
-			if uint64(v11) > uint64(v12) {
-				p45 = i64(0)
+		l9:
+			t56 := int64(load64(mem, uint64(uint32(v1))+16))
+			t57 := v2
+			v14 = t56
+			t58 := int64(uint64(v11) % uint64(i64(1000000)))
+			t59 := int64(uint64(t58*v12+i64(999999)) / uint64(i64(1000000)))
+			v11 = v14 - (v13 + t59)
+			p60 := v11
+			if uint64(v11) > uint64(v14) {
+				p60 = i64(0)
 			}
-			v11 = p45
-			t46 := int64(uint64(v11) / uint64(i64(1000)))
-			t47 := int32(load32(mem, uint32(v0)))
-			t48 := int64(load32(mem, uint32(t47+i32(12))))
-			t49 := int64(uint64(t46*t48) / uint64(i64(1000)))
-			v11 = t44 - (t49 + v11)
-			p50 := v11
-			if uint64(v11) > uint64(v13) {
-				p50 = i64(0)
-			}
-			store64(mem, uint64(uint32(t43))+16, uint64(p50))
+			store64(mem, uint64(uint32(t57))+16, uint64(p60))
 		}
-	l9:
-		t51 := int32(mem[uint32(v0+i32(2080))])
-		if t51 == 0 {
+	l10:
+		t61 := int32(mem[uint32(v0+i32(2080))])
+		if t61 == 0 {
 			goto l6
 		}
-		t52 := int64(load64(mem, uint32(v0+i32(2040))))
-		if t52 != v5 {
+		t62 := int64(load64(mem, uint32(v0+i32(2040))))
+		if t62 != v5 {
 			goto l6
 		}
-		t53 := int64(load64(mem, uint32(v0+i32(2048))))
-		t54 := int64(load64(mem, uint64(uint32(v1))+24))
-		if t53 != t54 {
+		t63 := int64(load64(mem, uint32(v0+i32(2048))))
+		t64 := int64(load64(mem, uint64(uint32(v1))+24))
+		if t63 != t64 {
 			goto l6
 		}
-		t55 := int64(load64(mem, uint32(v0+i32(2056))))
-		store64(mem, uint64(uint32(v2))+24, uint64(t55))
-		t56 := int32(mem[uint32(v0+i32(2064))])
-		mem[uint64(uint32(v2))+32] = byte(t56)
+		t65 := int64(load64(mem, uint32(v0+i32(2056))))
+		store64(mem, uint64(uint32(v2))+24, uint64(t65))
+		t66 := int32(mem[uint32(v0+i32(2064))])
+		mem[uint64(uint32(v2))+32] = byte(t66)
 	}
 l6:
 	return v9 ^ i32(1)
@@ -35596,7 +35623,7 @@ l7:
 }
 func (m *Module) _rlk_erasure_reviewed(v0, v1, v2 int32, v3 int64) {
 	var v4, v5, v6 int32
-	var v7, v8, v9 int64
+	var v7, v8, v9, v10 int64
 	v4 = i32(1)
 	mem := m.memory
 	{
@@ -35664,11 +35691,14 @@ l0:
 					p13 = i64(0)
 				}
 				v8 = p13
-				t14 := int64(uint64(v8) / uint64(i64(1000)))
+				t14 := int64(uint64(v8) / uint64(i64(1000000)))
+				v9 = t14
 				t15 := int32(load32(mem, uint32(v0)))
 				t16 := int64(load32(mem, uint32(t15+i32(12))))
-				t17 := int64(uint64(t14*t16) / uint64(i64(1000)))
-				if uint64(t12) <= uint64(t17+v8) {
+				t17 := v9
+				v10 = t16
+				t18 := int64(uint64((v8-v9*i64(1000000))*v10+i64(999999)) / uint64(i64(1000000)))
+				if uint64(t12) <= uint64(t17*v10+v8+t18) {
 					goto l5
 				}
 				store64(mem, uint32(v0+i32(1904)), uint64(v7))
@@ -35676,90 +35706,90 @@ l0:
 		l5:
 			v4 = i32(1)
 			{
-				t18 := int32(mem[uint64(uint32(v2))+10])
-				if t18 != 0 {
+				t19 := int32(mem[uint64(uint32(v2))+10])
+				if t19 != 0 {
 					goto l6
 				}
-				t19 := int32(mem[uint64(uint32(v2))+9])
-				v4 = t19 << 1
+				t20 := int32(mem[uint64(uint32(v2))+9])
+				v4 = t20 << 1
 			}
 		l6:
 			store32(mem, uint32(v0+i32(1928)), uint32(v4))
 			goto l7
 		l3:
 			store32(mem, uint32(v0+i32(1928)), uint32(i32(3)))
-			t20 := int64(load64(mem, uint64(uint32(v1))+16))
-			store64(mem, uint32(v0+i32(1904)), uint64(t20))
+			t21 := int64(load64(mem, uint64(uint32(v1))+16))
+			store64(mem, uint32(v0+i32(1904)), uint64(t21))
 			if v4 == 0 {
 				goto l4
 			}
 		}
 	l7:
-		t21 := int32(load32(mem, uint64(uint32(v0))+1936))
-		if t21 != 0 {
+		t22 := int32(load32(mem, uint64(uint32(v0))+1936))
+		if t22 != 0 {
 			goto l4
 		}
 		m._rlk_guard_set_again(v0, v1, v3)
 		mem = m.memory
-		t22 := int64(load64(mem, uint64(uint32(v0))+1600))
-		t23 := v0
-		v7 = t22
-		t24 := int64(load64(mem, uint64(uint32(v1))+24))
-		t25 := v7
-		v8 = t24
-		p26 := v8
-		if uint64(v7) > uint64(v8) {
-			p26 = t25
+		t23 := int64(load64(mem, uint64(uint32(v0))+1600))
+		t24 := v0
+		v8 = t23
+		t25 := int64(load64(mem, uint64(uint32(v1))+24))
+		t26 := v8
+		v7 = t25
+		p27 := v7
+		if uint64(v8) > uint64(v7) {
+			p27 = t26
 		}
-		store64(mem, uint64(uint32(t23))+1600, uint64(p26))
-		t27 := int64(load64(mem, uint64(uint32(v1))+24))
-		m._rlk_guard_erased(v0, v1, t27, v3)
+		store64(mem, uint64(uint32(t24))+1600, uint64(p27))
+		t28 := int64(load64(mem, uint64(uint32(v1))+24))
+		m._rlk_guard_erased(v0, v1, t28, v3)
 		mem = m.memory
 	}
 l4:
-	t28 := int64(load64(mem, uint64(uint32(v0))+1600))
-	t29 := v0
-	v8 = t28
-	t30 := int64(load64(mem, uint32(v0+i32(1904))))
-	t31 := v8
-	v7 = t30
-	t32 := int64(load64(mem, uint32(v0+i32(1880))))
-	t33 := v7
-	v9 = t32
-	p34 := v9
-	if uint64(v7) > uint64(v9) {
-		p34 = t33
-	}
-	v9 = p34
+	t29 := int64(load64(mem, uint64(uint32(v0))+1600))
+	t30 := v0
+	v7 = t29
+	t31 := int64(load64(mem, uint32(v0+i32(1904))))
+	t32 := v7
+	v8 = t31
+	t33 := int64(load64(mem, uint32(v0+i32(1880))))
+	t34 := v8
+	v9 = t33
 	p35 := v9
 	if uint64(v8) > uint64(v9) {
-		p35 = t31
+		p35 = t34
 	}
-	store64(mem, uint64(uint32(t29))+1600, uint64(p35))
+	v9 = p35
+	p36 := v9
+	if uint64(v7) > uint64(v9) {
+		p36 = t32
+	}
+	store64(mem, uint64(uint32(t30))+1600, uint64(p36))
 	{
-		t36 := int64(load64(mem, uint32(v0+i32(1888))))
-		v8 = t36
-		t37 := int64(load64(mem, uint64(uint32(v1))+24))
-		t38 := v8
+		t37 := int64(load64(mem, uint32(v0+i32(1888))))
+		v7 = t37
+		t38 := int64(load64(mem, uint64(uint32(v1))+24))
 		t39 := v7
-		v9 = t37
-		p40 := v9
-		if uint64(v7) > uint64(v9) {
-			p40 = t39
+		t40 := v8
+		v9 = t38
+		p41 := v9
+		if uint64(v8) > uint64(v9) {
+			p41 = t40
 		}
-		if uint64(t38) <= uint64(p40) {
+		if uint64(t39) <= uint64(p41) {
 			goto l8
 		}
 		store32(mem, uint32(v0+i32(1928)), uint32(i32(1)))
 	}
 l8:
-	t42 := v0
-	t43 := v1
-	p41 := v8
-	if uint64(v7) > uint64(v8) {
-		p41 = v7
+	t43 := v0
+	t44 := v1
+	p42 := v7
+	if uint64(v8) > uint64(v7) {
+		p42 = v8
 	}
-	m._rlk_guard_erased(t42, t43, p41, v3)
+	m._rlk_guard_erased(t43, t44, p42, v3)
 }
 func (m *Module) _rlk_guard_born_us(v0, v1 int32) int64 {
 	var v2, v3 int64
@@ -37653,56 +37683,59 @@ func (m *Module) _rlk_switch_note(v0, v1 int32, v2, v3 int64) {
 				p66 = i64(0)
 			}
 			v7 = p66
-			t67 := int64(uint64(v7) / uint64(i64(1000)))
+			t67 := int64(uint64(v7) / uint64(i64(1000000)))
+			v8 = t67
 			t68 := int64(load32(mem, uint32(v9+i32(12))))
-			t69 := int64(uint64(t67*t68) / uint64(i64(1000)))
-			if uint64(p63) <= uint64(t69+v7) {
+			t69 := v8
+			v18 = t68
+			t70 := int64(uint64((v7-v8*i64(1000000))*v18+i64(999999)) / uint64(i64(1000000)))
+			if uint64(p63) <= uint64(t69*v18+v7+t70) {
 				goto l1
 			}
-			t70 := int32(load32(mem, uint64(uint32(v0))+4))
-			store32(mem, uint32(v4), uint32(t70+i32(1)))
+			t71 := int32(load32(mem, uint64(uint32(v0))+4))
+			store32(mem, uint32(v4), uint32(t71+i32(1)))
 			m._rlk_trace(v9, i32(78701), v4)
 			mem = m.memory
 			store64(mem, uint32(v0+i32(1576)), uint64(v3))
-			t71 := int64(load64(mem, uint64(uint32(v1))+16))
-			store64(mem, uint32(v0+i32(1568)), uint64(t71))
+			t72 := int64(load64(mem, uint64(uint32(v1))+16))
+			store64(mem, uint32(v0+i32(1568)), uint64(t72))
 		}
 	l1:
 		v11 = v5
 	l8:
 		v15 = v0 + i32(576)
 		{
-			t72 := int64(load64(mem, uint64(uint32(v11))+80))
-			t73 := int64(load64(mem, uint64(uint32(v1))+16))
-			v3 = t73
-			if uint64(t72) <= uint64(v3) {
+			t73 := int64(load64(mem, uint64(uint32(v11))+80))
+			t74 := int64(load64(mem, uint64(uint32(v1))+16))
+			v3 = t74
+			if uint64(t73) <= uint64(v3) {
 				goto l12
 			}
 			store64(mem, uint64(uint32(v11))+80, uint64(v3))
 		}
 	l12:
-		t74 := int64(load64(mem, uint32(v15)))
-		store64(mem, uint32(v11), uint64(t74))
-		t75 := int64(load64(mem, uint32(v15+i32(56))))
-		store64(mem, uint32(v11+i32(56)), uint64(t75))
-		t76 := int64(load64(mem, uint32(v15+i32(48))))
-		store64(mem, uint32(v11+i32(48)), uint64(t76))
-		t77 := int64(load64(mem, uint32(v15+i32(40))))
-		store64(mem, uint32(v11+i32(40)), uint64(t77))
-		t78 := int64(load64(mem, uint32(v15+i32(32))))
-		store64(mem, uint32(v11+i32(32)), uint64(t78))
-		t79 := int64(load64(mem, uint32(v15+i32(24))))
-		store64(mem, uint32(v11+i32(24)), uint64(t79))
-		t80 := int64(load64(mem, uint32(v15+i32(16))))
-		store64(mem, uint32(v11+i32(16)), uint64(t80))
-		t81 := int64(load64(mem, uint32(v15+i32(8))))
-		store64(mem, uint32(v11+i32(8)), uint64(t81))
-		t82 := int64(load64(mem, uint64(uint32(v1))+40))
-		store64(mem, uint64(uint32(v11))+64, uint64(t82))
-		t83 := int64(load64(mem, uint64(uint32(v1))+24))
-		store64(mem, uint64(uint32(v11))+72, uint64(t83))
-		t84 := int32(load32(mem, uint32(v0)))
-		m._apply(t84, v2)
+		t75 := int64(load64(mem, uint32(v15)))
+		store64(mem, uint32(v11), uint64(t75))
+		t76 := int64(load64(mem, uint32(v15+i32(56))))
+		store64(mem, uint32(v11+i32(56)), uint64(t76))
+		t77 := int64(load64(mem, uint32(v15+i32(48))))
+		store64(mem, uint32(v11+i32(48)), uint64(t77))
+		t78 := int64(load64(mem, uint32(v15+i32(40))))
+		store64(mem, uint32(v11+i32(40)), uint64(t78))
+		t79 := int64(load64(mem, uint32(v15+i32(32))))
+		store64(mem, uint32(v11+i32(32)), uint64(t79))
+		t80 := int64(load64(mem, uint32(v15+i32(24))))
+		store64(mem, uint32(v11+i32(24)), uint64(t80))
+		t81 := int64(load64(mem, uint32(v15+i32(16))))
+		store64(mem, uint32(v11+i32(16)), uint64(t81))
+		t82 := int64(load64(mem, uint32(v15+i32(8))))
+		store64(mem, uint32(v11+i32(8)), uint64(t82))
+		t83 := int64(load64(mem, uint64(uint32(v1))+40))
+		store64(mem, uint64(uint32(v11))+64, uint64(t83))
+		t84 := int64(load64(mem, uint64(uint32(v1))+24))
+		store64(mem, uint64(uint32(v11))+72, uint64(t84))
+		t85 := int32(load32(mem, uint32(v0)))
+		m._apply(t85, v2)
 	}
 l0:
 	m.___stack_pointer = v4 + i32(112)
@@ -46043,50 +46076,46 @@ func (m *Module) _await_expiry(v0, v1 int32) {
 	var v4, v5, v6 int32
 	var v7 int64
 	var v8, v9, v10 int32
-	var v11 int64
+	var v11, v12 int64
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v1))+12))
 	v2 = t0
+	v3 = i64(1000000)
 	{
-		{
-			t1 := int32(mem[uint32(v0+i32(458))])
-			if t1 != 0 {
-				goto l0
-			}
-			v3 = i64(1000000)
-			goto l1
+		t1 := int32(mem[uint32(v0+i32(458))])
+		if t1 == 0 {
+			goto l0
 		}
-	l0:
 		{
 			t2 := int32(load32(mem, uint64(uint32(v1))+80))
 			v4 = t2
 			if v4 != 0 {
-				goto l2
+				goto l1
 			}
 			v3 = i64(0)
-			goto l1
+			goto l0
 		}
-	l2:
+	l1:
 		v5 = v4 & i32(1)
 		t3 := int32(load32(mem, uint32(v0+i32(424))))
 		v6 = t3
 		if v4 != i32(1) {
-			goto l3
+			goto l2
 		}
 		v7 = i64(0)
 		v8 = i32(0)
-		goto l4
-	l3:
+		goto l3
+	l2:
 		v8 = v1 + i32(456)
 		v9 = v4 & i32(-2)
 		v7 = i64(0)
 		v4 = i32(0)
-	l7:
+	l6:
 		{
 			t4 := v6
 			v10 = v4
 			if i32_shr_u(t4, v10)&i32(1) == 0 {
-				goto l5
+				goto l4
 			}
 			t5 := int64(load64(mem, uint32(v8+i32(-304))))
 			v3 = t5
@@ -46096,12 +46125,12 @@ func (m *Module) _await_expiry(v0, v1 int32) {
 			}
 			v7 = p6
 		}
-	l5:
+	l4:
 		{
 			t7 := v6
 			v4 = v10 + i32(1)
 			if i32_shr_u(t7, v4)&i32(1) == 0 {
-				goto l6
+				goto l5
 			}
 			t8 := int64(load64(mem, uint32(v8)))
 			v3 = t8
@@ -46111,20 +46140,20 @@ func (m *Module) _await_expiry(v0, v1 int32) {
 			}
 			v7 = p9
 		}
-	l6:
+	l5:
 		v8 = v8 + i32(608)
 		v4 = v4 + i32(1)
 		if v4 != v9 {
-			goto l7
+			goto l6
 		}
 		v8 = v10 + i32(2)
-	l4:
+	l3:
 		{
 			if v5 == 0 {
-				goto l8
+				goto l7
 			}
 			if i32_shr_u(v6, v8)&i32(1) == 0 {
-				goto l8
+				goto l7
 			}
 			t10 := int64(load64(mem, uint32(v1+v8*i32(304)+i32(152))))
 			v3 = t10
@@ -46134,10 +46163,10 @@ func (m *Module) _await_expiry(v0, v1 int32) {
 			}
 			v7 = p11
 		}
-	l8:
+	l7:
 		v3 = i64(0x3e7fffffc18)
 		if v7 > i64(0xfffffffe) {
-			goto l1
+			goto l0
 		}
 		p12 := v7 * i64(1000)
 		if uint64(v7) > uint64(i64(18446744073709551)) {
@@ -46145,7 +46174,7 @@ func (m *Module) _await_expiry(v0, v1 int32) {
 		}
 		v3 = p12
 	}
-l1:
+l0:
 	mem[uint64(uint32(v0))+112] = byte(i32(1))
 	t13 := int64(load32(mem, uint32(v2+i32(16))))
 	v7 = t13
@@ -46156,15 +46185,20 @@ l1:
 	t18 := m.t0[uint(t17)].(func(int32) int64)(t15)
 	mem = m.memory
 	v11 = t18
-	t19 := int64(uint64(v3) / uint64(i64(1000)))
-	t20 := int64(load32(mem, uint32(v2+i32(12))))
-	t21 := int64(uint64(t19*t20) / uint64(i64(1000)))
-	v7 = v11 + (v3 + v7*i64(2000) + t21) + i64(500000)
-	p22 := v7
+	t19 := int64(uint64(v3) / uint64(i64(1000000)))
+	t20 := v11
+	t21 := v3 + v7*i64(2000)
+	v7 = t19
+	t22 := int64(load32(mem, uint32(v2+i32(12))))
+	t23 := v7
+	v12 = t22
+	t24 := int64(uint64((v3-v7*i64(1000000))*v12+i64(999999)) / uint64(i64(1000000)))
+	v7 = t20 + (t21 + t23*v12 + t24) + i64(500000)
+	p25 := v7
 	if uint64(v7) < uint64(v11) {
-		p22 = i64(-1)
+		p25 = i64(-1)
 	}
-	m._rlk_lock_prolong_wait(t14, p22)
+	m._rlk_lock_prolong_wait(t14, p25)
 }
 func (m *Module) _rlk_watch_is_done(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7, v8 int32
@@ -50603,54 +50637,56 @@ func (m *Module) _rlk_neighbors_judge(v0 int32) int32 {
 								p77 = i64(0)
 							}
 							v27 = t76 + p77
-							t78 := int64(uint64(v27) / uint64(i64(1000)))
+							t78 := int64(uint64(v27) / uint64(i64(1000000)))
+							v30 = t78
 							t79 := int32(load32(mem, uint32(v4+i32(-1632))))
 							t80 := int64(load32(mem, uint32(t79+i32(12))))
-							v30 = t80
-							t81 := int64(uint64(t78*v30) / uint64(i64(1000)))
-							v27 = t75 - (t81 + v27)
-							p82 := v27
+							t81 := v30
+							v28 = t80
+							t82 := int64(uint64((v27-v30*i64(1000000))*v28+i64(999999)) / uint64(i64(1000000)))
+							v27 = t75 - (t81*v28 + v27 + t82)
+							p83 := v27
 							if uint64(v27) > uint64(v29) {
-								p82 = i64(0)
+								p83 = i64(0)
 							}
-							v28 = p82
-							t83 := int64(load64(mem, uint32(v4+i32(-32))))
-							t84 := v28
-							t85 := v2
-							v27 = t83
-							p86 := v27
+							v29 = p83
+							t84 := int64(load64(mem, uint32(v4+i32(-32))))
+							t85 := v29
+							t86 := v2
+							v27 = t84
+							p87 := v27
 							if uint64(v2) > uint64(v27) {
-								p86 = t85
+								p87 = t86
 							}
-							v2 = t84 - p86
-							p87 := v2
-							if uint64(v2) > uint64(v28) {
-								p87 = i64(0)
+							v2 = t85 - p87
+							p88 := v2
+							if uint64(v2) > uint64(v29) {
+								p88 = i64(0)
 							}
-							v2 = p87
-							t88 := int64(uint64(v30*v24+i64(999)) / uint64(i64(1000)))
-							t89 := v2
-							v29 = v25 + t88
-							if uint64(t89) >= uint64(v29) {
+							v2 = p88
+							t89 := int64(uint64(v28*v24+i64(999)) / uint64(i64(1000)))
+							t90 := v2
+							v28 = v25 + t89
+							if uint64(t90) >= uint64(v28) {
 								goto l17
 							}
-							t90 := int64(load64(mem, uint32(v4+i32(-16))))
-							v31 = t90
-							t91 := int64(load64(mem, uint32(v18)))
-							t92 := v23
-							v30 = t91
-							v32 = t92 - v30
-							p93 := v32
+							t91 := int64(load64(mem, uint32(v4+i32(-16))))
+							v31 = t91
+							t92 := int64(load64(mem, uint32(v18)))
+							t93 := v23
+							v30 = t92
+							v32 = t93 - v30
+							p94 := v32
 							if uint64(v32) > uint64(v23) {
-								p93 = i64(0)
+								p94 = i64(0)
 							}
-							v32 = p93
+							v32 = p94
 							{
-								var p94 int32
+								var p95 int32
 								if v30 == 0 {
-									p94 = 1
+									p95 = 1
 								}
-								v33 = p94
+								v33 = p95
 								if v33 != 0 {
 									goto l18
 								}
@@ -50664,18 +50700,18 @@ func (m *Module) _rlk_neighbors_judge(v0 int32) int32 {
 								if v19 != 0 {
 									goto l19
 								}
-								t96 := v28
-								p95 := v27
+								t97 := v29
+								p96 := v27
 								if uint64(v31) > uint64(v27) {
-									p95 = v31
+									p96 = v31
 								}
-								v2 = t96 - p95
-								p97 := v2
-								if uint64(v2) > uint64(v28) {
-									p97 = i64(0)
+								v2 = t97 - p96
+								p98 := v2
+								if uint64(v2) > uint64(v29) {
+									p98 = i64(0)
 								}
-								v2 = p97
-								if uint64(v2) >= uint64(v29) {
+								v2 = p98
+								if uint64(v2) >= uint64(v28) {
 									goto l20
 								}
 								if v33 != 0 {
@@ -50692,9 +50728,9 @@ func (m *Module) _rlk_neighbors_judge(v0 int32) int32 {
 						}
 					l17:
 						v4 = v4 + i32(2136)
-						t98 := v20
+						t99 := v20
 						v5 = v5 + i32(1)
-						if t98 != v5 {
+						if t99 != v5 {
 							goto l21
 						}
 					}
@@ -50709,19 +50745,19 @@ func (m *Module) _rlk_neighbors_judge(v0 int32) int32 {
 			}
 			store32(mem, uint64(uint32(v1))+88, uint32(v15))
 			mem[uint64(uint32(v1))+72] = byte(v12)
-			t99 := int32(load32(mem, uint64(uint32(v1))+80))
-			v16 = t99
+			t100 := int32(load32(mem, uint64(uint32(v1))+80))
+			v16 = t100
 		}
 	l9:
-		t100 := int32(mem[uint32(v0+i32(301))])
-		v21 = t100
-		t101 := int32(mem[uint32(v0+i32(300))])
-		v6 = t101
-		t102 := int32(load32(mem, uint64(uint32(v0))+276))
-		v14 = t102
+		t101 := int32(mem[uint32(v0+i32(301))])
+		v21 = t101
+		t102 := int32(mem[uint32(v0+i32(300))])
+		v6 = t102
+		t103 := int32(load32(mem, uint64(uint32(v0))+276))
+		v14 = t103
 		{
-			t103 := int32(load32(mem, uint64(uint32(v0))+288))
-			v4 = t103 | v16
+			t104 := int32(load32(mem, uint64(uint32(v0))+288))
+			v4 = t104 | v16
 			if v4 != 0 {
 				goto l23
 			}
@@ -50731,9 +50767,9 @@ func (m *Module) _rlk_neighbors_judge(v0 int32) int32 {
 		}
 	l23:
 		{
-			t104 := v11
+			t105 := v11
 			v5 = v4 ^ i32(-1)
-			v4 = t104 & v5
+			v4 = t105 & v5
 			v19 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
 			v19 = int32(uint32(v19)>>2)&i32(0x33333333) + v19&i32(0x33333333)
 			if uint32(int32(uint32((int32(uint32(v19)>>4)+v19)&i32(252645135)*i32(16843009))>>24)) >= uint32(v6) {
@@ -50756,10 +50792,10 @@ func (m *Module) _rlk_neighbors_judge(v0 int32) int32 {
 		v21 = int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009)) >> 24)
 		v5 = v9
 	l24:
-		t105 := int32(load32(mem, uint64(uint32(v0))+240))
-		v26 = t105
-		t106 := int32(load32(mem, uint64(uint32(v1))+84))
-		v20 = v14 & (t106 ^ i32(-1))
+		t106 := int32(load32(mem, uint64(uint32(v0))+240))
+		v26 = t106
+		t107 := int32(load32(mem, uint64(uint32(v1))+84))
+		v20 = v14 & (t107 ^ i32(-1))
 		{
 			if v16 == 0 {
 				goto l26
@@ -50785,23 +50821,23 @@ func (m *Module) _rlk_neighbors_judge(v0 int32) int32 {
 			}
 		l26:
 			{
-				t107 := int32(load32(mem, uint64(uint32(v26))+1952))
-				v6 = t107
+				t108 := int32(load32(mem, uint64(uint32(v26))+1952))
+				v6 = t108
 				if v6 == 0 {
 					goto l29
 				}
 				v15 = v26 + i32(1976)
 				v20 = v20 & (v4 | v5)
 				v22 = v20 ^ i32(-1)
-				t108 := int32(load32(mem, uint64(uint32(v0))+248))
-				v18 = t108
+				t109 := int32(load32(mem, uint64(uint32(v0))+248))
+				v18 = t109
 				v4 = v1 + i32(8)
-				t109 := int32(mem[uint64(uint32(v0))+252])
-				var p110 int32
-				if t109&i32(255) == i32(2) {
-					p110 = 1
+				t110 := int32(mem[uint64(uint32(v0))+252])
+				var p111 int32
+				if t110&i32(255) == i32(2) {
+					p111 = 1
 				}
-				v17 = p110
+				v17 = p111
 			l39:
 				{
 					{
@@ -50810,18 +50846,18 @@ func (m *Module) _rlk_neighbors_judge(v0 int32) int32 {
 								if v17 != 0 {
 									goto l30
 								}
-								t111 := int32(load16(mem, uint64(uint32(v18))+37))
-								v5 = t111
+								t112 := int32(load16(mem, uint64(uint32(v18))+37))
+								v5 = t112
 								if v5&i32(4) != 0 {
 									goto l30
 								}
-								t112 := int32(load32(mem, uint64(uint32(v18))+72))
-								if t112 != v11 {
+								t113 := int32(load32(mem, uint64(uint32(v18))+72))
+								if t113 != v11 {
 									goto l30
 								}
 								{
-									t113 := int32(load32(mem, uint64(uint32(v18))+76))
-									v19 = t113
+									t114 := int32(load32(mem, uint64(uint32(v18))+76))
+									v19 = t114
 									if v19 != v9 {
 										goto l31
 									}
@@ -50830,20 +50866,20 @@ func (m *Module) _rlk_neighbors_judge(v0 int32) int32 {
 									}
 								}
 							l31:
-								t114 := int32(load32(mem, uint32(v4)))
-								v5 = t114
+								t115 := int32(load32(mem, uint32(v4)))
+								v5 = t115
 								if v19 != v9 {
 									goto l32
 								}
 								goto l33
 							}
 						l30:
-							t115 := int32(load32(mem, uint32(v4)))
-							v5 = t115
+							t116 := int32(load32(mem, uint32(v4)))
+							v5 = t116
 						}
 					l32:
-						t116 := int32(load32(mem, uint32(v15+i32(20))))
-						if t116&v5 != 0 {
+						t117 := int32(load32(mem, uint32(v15+i32(20))))
+						if t117&v5 != 0 {
 							goto l34
 						}
 					}
@@ -50853,46 +50889,46 @@ func (m *Module) _rlk_neighbors_judge(v0 int32) int32 {
 					}
 				l34:
 					{
-						t117 := int32(mem[uint32(v15+i32(16))])
-						v19 = t117
+						t118 := int32(mem[uint32(v15+i32(16))])
+						v19 = t118
 						if v19 == 0 {
 							goto l36
 						}
-						t118 := int32(load32(mem, uint32(v15+i32(8))))
-						t119 := int32(uint32(v19) >> 1)
-						v21 = t118 & v20
+						t119 := int32(load32(mem, uint32(v15+i32(8))))
+						t120 := int32(uint32(v19) >> 1)
+						v21 = t119 & v20
 						v21 = v21 - int32(uint32(v21)>>1)&i32(0x55555555)
 						v21 = int32(uint32(v21)>>2)&i32(0x33333333) + v21&i32(0x33333333)
-						if uint32(t119+int32(uint32((int32(uint32(v21)>>4)+v21)&i32(252645135)*i32(16843009))>>24)+i32(1)) > uint32(v19) {
+						if uint32(t120+int32(uint32((int32(uint32(v21)>>4)+v21)&i32(252645135)*i32(16843009))>>24)+i32(1)) > uint32(v19) {
 							goto l35
 						}
 					}
 				l36:
 					{
 						{
-							t120 := int32(mem[uint32(v15+i32(17))])
-							v19 = t120
+							t121 := int32(mem[uint32(v15+i32(17))])
+							v19 = t121
 							if v19 != 0 {
 								goto l37
 							}
-							t121 := int32(load32(mem, uint32(v15+i32(12))))
-							v7 = t121
+							t122 := int32(load32(mem, uint32(v15+i32(12))))
+							v7 = t122
 							goto l38
 						}
 					l37:
-						t122 := int32(load32(mem, uint32(v15+i32(12))))
-						t123 := int32(uint32(v19) >> 1)
-						v7 = t122
+						t123 := int32(load32(mem, uint32(v15+i32(12))))
+						t124 := int32(uint32(v19) >> 1)
+						v7 = t123
 						v21 = v7 & v20
 						v21 = v21 - int32(uint32(v21)>>1)&i32(0x55555555)
 						v21 = int32(uint32(v21)>>2)&i32(0x33333333) + v21&i32(0x33333333)
-						if uint32(t123+int32(uint32((int32(uint32(v21)>>4)+v21)&i32(252645135)*i32(16843009))>>24)+i32(1)) > uint32(v19) {
+						if uint32(t124+int32(uint32((int32(uint32(v21)>>4)+v21)&i32(252645135)*i32(16843009))>>24)+i32(1)) > uint32(v19) {
 							goto l35
 						}
 					}
 				l38:
-					t124 := int32(load32(mem, uint32(v15+i32(8))))
-					v19 = v7 | v5 | t124
+					t125 := int32(load32(mem, uint32(v15+i32(8))))
+					v19 = v7 | v5 | t125
 					goto l28
 				}
 			l35:
@@ -50904,8 +50940,8 @@ func (m *Module) _rlk_neighbors_judge(v0 int32) int32 {
 				}
 			}
 		l29:
-			t125 := int32(load32(mem, uint64(uint32(v1))+76))
-			v19 = t125 & (v14 ^ i32(-1))
+			t126 := int32(load32(mem, uint64(uint32(v1))+76))
+			v19 = t126 & (v14 ^ i32(-1))
 			v15 = i32(0)
 		}
 	l28:
@@ -50914,23 +50950,23 @@ func (m *Module) _rlk_neighbors_judge(v0 int32) int32 {
 				goto l40
 			}
 			v4 = i32(1)
-			t126 := int32(load32(mem, uint32(v0+i32(280))))
-			t127 := int32(load32(mem, uint32(v0+i32(284))))
-			if v19&v13&(t126|v14|t127^i32(-1)) != 0 {
+			t127 := int32(load32(mem, uint32(v0+i32(280))))
+			t128 := int32(load32(mem, uint32(v0+i32(284))))
+			if v19&v13&(t127|v14|t128^i32(-1)) != 0 {
 				goto l4
 			}
 			mem[uint64(uint32(v0))+206] = byte(i32(1))
 			v4 = v26 + i32(1960)
-			t129 := v4
-			p128 := v4
+			t130 := v4
+			p129 := v4
 			if v15 != 0 {
-				p128 = v15
+				p129 = v15
 			}
-			t130 := int64(load64(mem, uint32(p128)))
-			store64(mem, uint32(t129), uint64(t130))
+			t131 := int64(load64(mem, uint32(p129)))
+			store64(mem, uint32(t130), uint64(t131))
 			v4 = i32(-16)
-			t131 := int32(load32(mem, uint64(uint32(v26))+64))
-			v20 = t131
+			t132 := int32(load32(mem, uint64(uint32(v26))+64))
+			v20 = t132
 			if v20 == 0 {
 				goto l4
 			}
@@ -50942,8 +50978,8 @@ func (m *Module) _rlk_neighbors_judge(v0 int32) int32 {
 					if i32_shr_u(v19, v5)&i32(1) == 0 {
 						goto l41
 					}
-					t132 := int32(mem[uint32(v6)])
-					if t132 != i32(2) {
+					t133 := int32(mem[uint32(v6)])
+					if t133 != i32(2) {
 						goto l41
 					}
 					v4 = i32(-4)
@@ -50951,9 +50987,9 @@ func (m *Module) _rlk_neighbors_judge(v0 int32) int32 {
 				}
 			l41:
 				v6 = v6 + i32(16)
-				t133 := v20
+				t134 := v20
 				v5 = v5 + i32(1)
-				if t133 != v5 {
+				if t134 != v5 {
 					goto l42
 				}
 				goto l4
@@ -50961,65 +50997,65 @@ func (m *Module) _rlk_neighbors_judge(v0 int32) int32 {
 		}
 	l40:
 		{
-			t134 := int32(load32(mem, uint64(uint32(v3))+1952))
-			if t134 != 0 {
-				goto l43
-			}
-			t135 := int32(load32(mem, uint32(v3+i32(1648))))
+			t135 := int32(load32(mem, uint64(uint32(v3))+1952))
 			if t135 != 0 {
 				goto l43
 			}
-			t136 := int32(load32(mem, uint32(v3+i32(88))))
-			t137 := int32(load32(mem, uint64(uint32(v3))+84))
-			t138 := m._rlk_notices_heard_us(v3, t136|t137)
+			t136 := int32(load32(mem, uint32(v3+i32(1648))))
+			if t136 != 0 {
+				goto l43
+			}
+			t137 := int32(load32(mem, uint32(v3+i32(88))))
+			t138 := int32(load32(mem, uint64(uint32(v3))+84))
+			t139 := m._rlk_notices_heard_us(v3, t137|t138)
 			mem = m.memory
-			store64(mem, uint64(uint32(v3))+1576, uint64(t138))
+			store64(mem, uint64(uint32(v3))+1576, uint64(t139))
 		}
 	l43:
-		t139 := int32(load32(mem, uint64(uint32(v0))+248))
-		v4 = t139
-		t140 := int32(load16(mem, uint64(uint32(v4))+37))
-		v5 = t140
+		t140 := int32(load32(mem, uint64(uint32(v0))+248))
+		v4 = t140
+		t141 := int32(load16(mem, uint64(uint32(v4))+37))
+		v5 = t141
 		{
 			{
-				t141 := int32(mem[uint64(uint32(v0))+252])
-				if t141 == i32(2) {
+				t142 := int32(mem[uint64(uint32(v0))+252])
+				if t142 == i32(2) {
 					goto l44
 				}
 				if v5&i32(4) != 0 {
 					goto l44
 				}
-				t142 := int32(load32(mem, uint64(uint32(v4))+72))
-				t143 := int32(load32(mem, uint64(uint32(v0))+292))
-				if t142 != t143 {
+				t143 := int32(load32(mem, uint64(uint32(v4))+72))
+				t144 := int32(load32(mem, uint64(uint32(v0))+292))
+				if t143 != t144 {
 					goto l44
 				}
 				v6 = i32(0)
-				t144 := int32(load32(mem, uint32(v4+i32(76))))
-				t145 := int32(load32(mem, uint64(uint32(v0))+296))
-				if t144 == t145 {
+				t145 := int32(load32(mem, uint32(v4+i32(76))))
+				t146 := int32(load32(mem, uint64(uint32(v0))+296))
+				if t145 == t146 {
 					goto l45
 				}
 			}
 		l44:
-			t146 := int32(load32(mem, uint64(uint32(v1))+76))
-			var p147 int32
-			if t146 != i32(0) {
-				p147 = 1
+			t147 := int32(load32(mem, uint64(uint32(v1))+76))
+			var p148 int32
+			if t147 != i32(0) {
+				p148 = 1
 			}
-			p148 := p147 << 7
+			p149 := p148 << 7
 			if v12&i32(255) != 0 {
-				p148 = i32(128)
+				p149 = i32(128)
 			}
-			v6 = p148
+			v6 = p149
 		}
 	l45:
 		store16(mem, uint64(uint32(v4))+37, uint16(v5|v6))
 		v4 = i32(0)
 		mem[uint64(uint32(v0))+206] = byte(i32(0))
-		t149 := int32(load32(mem, uint64(uint32(v0))+248))
-		t150 := int32(load32(mem, uint64(uint32(v0))+276))
-		store32(mem, uint64(uint32(t149))+60, uint32(t150&(v16^i32(-1))))
+		t150 := int32(load32(mem, uint64(uint32(v0))+248))
+		t151 := int32(load32(mem, uint64(uint32(v0))+276))
+		store32(mem, uint64(uint32(t150))+60, uint32(t151&(v16^i32(-1))))
 	}
 l4:
 	m.___stack_pointer = v1 + i32(96)
@@ -56027,6 +56063,7 @@ func (m *Module) _post_on(v0 int32, v1 int64) {
 	var v2, v3 int32
 	var v4, v5 int64
 	var v6, v7, v8, v9 int32
+	var v10 int64
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(16)
 	m.___stack_pointer = v2
@@ -56083,51 +56120,55 @@ l1:
 			goto l3
 		}
 	l2:
-		t13 := int32(load32(mem, uint64(uint32(v0))+4))
-		v7 = t13
+		t13 := int64(uint64(v4) / uint64(i64(1000000)))
+		t14 := v4
+		v5 = t13
+		t15 := int64(load32(mem, uint32(v3+i32(12))))
+		t16 := v5
+		v10 = t15
+		t17 := int64(uint64((v4-v5*i64(1000000))*v10+i64(999999)) / uint64(i64(1000000)))
+		v4 = t14 + t16*v10 + t17 + i64(2000)
+		t18 := int32(load32(mem, uint64(uint32(v0))+4))
+		v7 = t18
 		v8 = i32_shl(i32(1), v7)
-		t14 := int32(load32(mem, uint32(v3+i32(1632))))
-		p15 := i32(1)
-		if v8&t14 != 0 {
-			p15 = i32(2)
+		t19 := int32(load32(mem, uint32(v3+i32(1632))))
+		p20 := i32(1)
+		if v8&t19 != 0 {
+			p20 = i32(2)
 		}
-		v9 = p15
-		t16 := int64(uint64(v4) / uint64(i64(1000)))
-		t17 := int64(load32(mem, uint32(v3+i32(12))))
-		t18 := int64(uint64(t16*t17) / uint64(i64(1000)))
-		v4 = v4 + t18 + i64(2000)
+		v9 = p20
 	}
 l3:
 	store64(mem, uint64(uint32(v2))+8, uint64(v4))
 	store32(mem, uint64(uint32(v2))+4, uint32(v6))
 	store32(mem, uint32(v2), uint32(v9))
 	{
-		t19 := int32(load32(mem, uint64(uint32(v0))+8))
-		if t19 != i32(2) {
+		t21 := int32(load32(mem, uint64(uint32(v0))+8))
+		if t21 != i32(2) {
 			goto l4
 		}
 		{
 			if v9 == 0 {
 				goto l5
 			}
-			t20 := int32(load32(mem, uint32(v3+i32(88))))
-			t21 := int32(load32(mem, uint64(uint32(v3))+84))
-			if v8&(t20|t21) == 0 {
+			t22 := int32(load32(mem, uint32(v3+i32(88))))
+			t23 := int32(load32(mem, uint64(uint32(v3))+84))
+			if v8&(t22|t23) == 0 {
 				goto l4
 			}
-			t22 := int32(mem[uint64(uint32(v0))+16])
-			if t22 != 0 {
+			t24 := int32(mem[uint64(uint32(v0))+16])
+			if t24 != 0 {
 				goto l4
 			}
 		}
 	l5:
 		{
-			t23 := int32(load32(mem, uint64(uint32(v3))+4))
-			t24 := int32(load32(mem, uint32(v3)))
-			t25 := int32(load32(mem, uint64(uint32(t24))+48))
-			t26 := m.t0[uint(t25)].(func(int32, int32, int32) int32)(t23, v7, v2)
+			t25 := int32(load32(mem, uint64(uint32(v3))+4))
+			t26 := int32(load32(mem, uint32(v3)))
+			t27 := int32(load32(mem, uint64(uint32(t26))+48))
+			t28 := m.t0[uint(t27)].(func(int32, int32, int32) int32)(t25, v7, v2)
 			mem = m.memory
-			if t26 != 0 {
+			if t28 != 0 {
 				goto l6
 			}
 			store64(mem, uint32(v0+i32(1680)), uint64(i64(-1)))
@@ -56135,25 +56176,25 @@ l3:
 		}
 	l6:
 		store64(mem, uint32(v0+i32(1664)), uint64(v1))
-		t27 := int32(load32(mem, uint32(v2)))
-		t28 := v0 + i32(1672)
-		v6 = t27
-		mem[uint32(t28)] = byte(v6)
-		t29 := int32(load32(mem, uint64(uint32(v0))+1640))
-		t30 := v0
-		v8 = t29 + i32(1)
-		store32(mem, uint64(uint32(t30))+1640, uint32(v8))
+		t29 := int32(load32(mem, uint32(v2)))
+		t30 := v0 + i32(1672)
+		v6 = t29
+		mem[uint32(t30)] = byte(v6)
+		t31 := int32(load32(mem, uint64(uint32(v0))+1640))
+		t32 := v0
+		v8 = t31 + i32(1)
+		store32(mem, uint64(uint32(t32))+1640, uint32(v8))
 		v9 = v0 + i32(1673)
-		t31 := int32(mem[uint32(v9)])
-		t32 := v9
-		var p33 int32
+		t33 := int32(mem[uint32(v9)])
+		t34 := v9
+		var p35 int32
 		if v6 != i32(0) {
-			p33 = 1
+			p35 = 1
 		}
-		mem[uint32(t32)] = byte(t31 | p33)
+		mem[uint32(t34)] = byte(t33 | p35)
 		{
-			t34 := int32(load32(mem, uint32(v0+i32(1644))))
-			if t34 != 0 {
+			t36 := int32(load32(mem, uint32(v0+i32(1644))))
+			if t36 != 0 {
 				goto l7
 			}
 			store32(mem, uint64(uint32(v0))+1644, uint32(v8))
@@ -56165,18 +56206,22 @@ l3:
 		}
 		store64(mem, uint32(v3+i32(1576)), uint64(i64(0)))
 		v6 = v3 + i32(1648)
-		t35 := int32(load32(mem, uint32(v6)))
-		t36 := int32(load32(mem, uint64(uint32(v0))+4))
-		store32(mem, uint32(v6), uint32(t35|i32_shl(i32(1), t36)))
-		t37 := int64(load32(mem, uint32(v3+i32(16))))
-		t38 := int64(load64(mem, uint64(uint32(v2))+8))
-		t39 := v0 + i32(1688)
-		t40 := t37*i64(1000) + v1
-		v4 = t38 + i64(5000000)
-		t41 := int64(uint64(v4) / uint64(i64(1000)))
-		t42 := int64(load32(mem, uint32(v3+i32(12))))
-		t43 := int64(uint64(t41*t42) / uint64(i64(1000)))
-		store64(mem, uint32(t39), uint64(t40+v4+t43))
+		t37 := int32(load32(mem, uint32(v6)))
+		t38 := int32(load32(mem, uint64(uint32(v0))+4))
+		store32(mem, uint32(v6), uint32(t37|i32_shl(i32(1), t38)))
+		t39 := int64(load32(mem, uint32(v3+i32(16))))
+		t40 := int64(load64(mem, uint64(uint32(v2))+8))
+		t41 := v0 + i32(1688)
+		t42 := t39*i64(1000) + v1
+		v4 = t40 + i64(5000000)
+		t43 := int64(uint64(v4) / uint64(i64(1000000)))
+		t44 := t42 + v4
+		v1 = t43
+		t45 := int64(load32(mem, uint32(v3+i32(12))))
+		t46 := v1
+		v5 = t45
+		t47 := int64(uint64((v4-v1*i64(1000000))*v5+i64(999999)) / uint64(i64(1000000)))
+		store64(mem, uint32(t41), uint64(t44+t46*v5+t47))
 	}
 l4:
 	m.___stack_pointer = v2 + i32(16)
