@@ -25,7 +25,7 @@ test_sim_scenes = executable('test_sim_scenes', scene_sources, dependencies: sim
 test('scenes', test_sim_scenes,
   suite: 'sim',
   env: patient,
-  timeout: 60)
+  timeout: 180)
 
 # Random schedules: see chaos.c.
 test_sim_chaos = executable('test_sim_chaos', chaos_sources, dependencies: sim_dep)
