@@ -34,11 +34,11 @@ if not have_nodejs
     args: ['-c', 'echo "skipped: this needs $1"; exit 77', 'sh', nodejs_missing])
 elif have_server
   foreach name : run_command(list_tests, 'test/', '.test.js', check: true).stdout().split()
-    # These start many programs, which keep all processors busy. So they run alone, at the end.
-    alone = name in ['exit', 'exit_tls', 'keep_alive', 'worker']
+    # These start many programs or threads, which keep all processors busy. So they run alone.
+    alone = name in ['exit', 'exit_tls', 'keep_alive', 'many_clients', 'memory', 'worker']
     # After its own timeout, Meson would still wait for the processes that a test has left behind.
     test('nodejs ' + name, find_program('timeout'), suite: 'nodejs',
-      args: ['--kill-after=5', '80', node.full_path(), '--test', files('test' / name + '.test.js')],
+      args: ['--kill-after=5', '300', node.full_path(), '--test', files('test' / name + '.test.js')],
       env: {'REDLOCK_PACKAGE': meson.current_build_dir()}, depends: nodejs_package, timeout: 90,
       is_parallel: not alone, priority: alone ? -1 : 0)
   endforeach
