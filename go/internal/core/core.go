@@ -67433,7 +67433,7 @@ l0:
 						}
 					}
 				l19:
-					v3 = v0 + i32(112)
+					v11 = v0 + i32(112)
 					goto l18
 				}
 				if v11&i32(196) != 0 {
@@ -67442,91 +67442,114 @@ l0:
 				if v3 != i32(8) {
 					goto l15
 				}
-				v3 = v0 + i32(112)
+				v11 = v0 + i32(112)
 				goto l18
 			l17:
-				v3 = v0 + i32(264)
+				v11 = v0 + i32(264)
 			l18:
-				t27 := int64(load64(mem, uint32(v3)))
+				t27 := int64(load64(mem, uint32(v11)))
 				v8 = t27
 			}
 		l15:
-			;
-			var p28 int32
-			if uint64(v14) < uint64(v8) {
-				p28 = 1
+			if uint64(v14) >= uint64(v8) {
+				goto l14
 			}
-			v12 = p28
+			v12 = i32(1)
+			if v3 != i32(2) {
+				goto l14
+			}
+			{
+				t28 := int64(load64(mem, uint64(uint32(v0))+112))
+				v8 = t28
+				if v8 == 0 {
+					goto l20
+				}
+				t29 := int32(mem[uint32(v0+i32(187))])
+				if t29 == 0 {
+					goto l20
+				}
+				v12 = i32(0)
+				if uint64(v8) <= uint64(v1) {
+					goto l14
+				}
+			}
+		l20:
+			t30 := int64(load64(mem, uint32(v0+i32(136))))
+			var p31 int32
+			if uint64(t30+i64(-1)) >= uint64(v1) {
+				p31 = 1
+			}
+			v12 = p31
 			goto l14
 		}
 	l8:
 		v12 = i32(1)
 		mem[uint32(v0+i32(306))] = byte(i32(1))
 	l14:
-		t29 := int32(load32(mem, uint64(uint32(v0))+240))
-		v11 = t29
-		t30 := int32(load32(mem, uint64(uint32(v11))+64))
-		if t30 == 0 {
+		t32 := int32(load32(mem, uint64(uint32(v0))+240))
+		v11 = t32
+		t33 := int32(load32(mem, uint64(uint32(v11))+64))
+		if t33 == 0 {
 			goto l5
 		}
 		v10 = (v10 | v9) & (v6 | v5 | v4 ^ i32(-1))
 		v4 = i32(0)
 		v3 = i32(0)
-	l23:
+	l24:
 		{
 			if i32_shr_u(v10, v3)&i32(1) == 0 {
-				goto l20
+				goto l21
 			}
 			v9 = i32(10)
 			{
-				t31 := int32(load32(mem, uint64(uint32(v11))+60))
-				v11 = t31 + v4
-				t32 := int32(load32(mem, uint32(v11+i32(8))))
-				if t32 != i32(2) {
-					goto l21
-				}
-				t33 := m._rlk_node_refusal(v11, i32(0), v1)
-				mem = m.memory
-				v11 = t33
-				var p34 int32
-				if v11 != i32(0) {
-					p34 = 1
-				}
-				if p34|v12 == 0 {
+				t34 := int32(load32(mem, uint64(uint32(v11))+60))
+				v11 = t34 + v4
+				t35 := int32(load32(mem, uint32(v11+i32(8))))
+				if t35 != i32(2) {
 					goto l22
 				}
-				p35 := i32(8)
-				if v11 != 0 {
-					p35 = v11
+				t36 := m._rlk_node_refusal(v11, i32(0), v1)
+				mem = m.memory
+				v11 = t36
+				var p37 int32
+				if v11 != i32(0) {
+					p37 = 1
 				}
-				v9 = p35
+				if p37|v12 == 0 {
+					goto l23
+				}
+				p38 := i32(8)
+				if v11 != 0 {
+					p38 = v11
+				}
+				v9 = p38
 			}
-		l21:
+		l22:
 			m._rlk_votes_note_failure(v0, v3, v9, i32(0))
 			mem = m.memory
-			goto l20
-		l22:
+			goto l21
+		l23:
 			m._rlk_votes_note(v0, v3, i32(2), i32(0), i32(0))
 			mem = m.memory
-		l20:
+		l21:
 			v4 = v4 + i32(2136)
 			v3 = v3 + i32(1)
-			t36 := int32(load32(mem, uint64(uint32(v0))+240))
-			t37 := v3
-			v11 = t36
-			t38 := int32(load32(mem, uint64(uint32(v11))+64))
-			if uint32(t37) < uint32(t38) {
-				goto l23
+			t39 := int32(load32(mem, uint64(uint32(v0))+240))
+			t40 := v3
+			v11 = t39
+			t41 := int32(load32(mem, uint64(uint32(v11))+64))
+			if uint32(t40) < uint32(t41) {
+				goto l24
 			}
 		}
 	}
 l5:
 	;
-	var p39 int32
+	var p42 int32
 	if uint64(v2) <= uint64(v1) {
-		p39 = 1
+		p42 = 1
 	}
-	return p39
+	return p42
 }
 func (m *Module) _rlk_gather_begin(v0 int32) {
 	var v1, v2, v3 int32
