@@ -228,13 +228,16 @@ static uint32_t working_nodes(void)
 	return nodes;
 }
 
-/* Law of loss: a server that has lost data behind an idle connection is yet to begin its guard. */
-static uint64_t unseen_guard_ms(const struct sim_client *client)
+/* Law of loss: a server that has lost data behind an idle connection begins its guard only when a
+ * lock asks it, which may have been the previous lock. */
+static uint64_t late_guard_ms(const struct sim_client *client)
 {
 	for (unsigned i = 0; i < client->core.node_count; i++) {
 		const struct sim_conn *conn = client->links[i].conn;
+		bool has_begun = (working_nodes() >> i & 1) != 0 &&
+				 rlk_node_guarded(&client->nodes[i], sim_client_now(client));
 
-		if (conn != NULL && conn->run != sim->servers[conn->server].runs) {
+		if (has_begun || (conn != NULL && conn->run != sim->servers[conn->server].runs)) {
 			return (uint64_t)sim->config.max_ttl_ms * 5 / 4;
 		}
 	}
@@ -252,7 +255,7 @@ static void acquire_each(void)
 		    lock->core->state != RLK_IDLE) {
 			continue;
 		}
-		status = sim_acquired(lock, SOON_MS + unseen_guard_ms(lock->client) +
+		status = sim_acquired(lock, SOON_MS + late_guard_ms(lock->client) +
 						    2 * chaos_spread_ms());
 		if (status == REDLOCK_ENOQUORUM && chaos_no_fence_fits(lock, working_nodes())) {
 			continue;
