@@ -2,6 +2,7 @@
 #include "run.h"
 
 #include "../../lib/messages/escape.h"
+#include "../../lib/util/stats_text.h"
 #include "../output/output.h"
 
 #include <errno.h>
@@ -124,16 +125,6 @@ static void put_lines(FILE *to, const char *counted, size_t label_len, const cha
 
 /* ---- The file -------------------------------------------------------------------------------- */
 
-static char *client_text(const struct metrics *metrics)
-{
-	size_t len = redlock_client_stats_text(metrics->client, metrics->name, NULL, 0);
-	char *text = malloc(len + 1);
-	if (text != NULL) {
-		redlock_client_stats_text(metrics->client, metrics->name, text, len + 1);
-	}
-	return text;
-}
-
 /* What became of the command itself: a gauge that stays. */
 static void put_outcome(FILE *to, const struct metrics *metrics, const char *label,
 			size_t label_len, const char *name, const char *help, bool so)
@@ -147,7 +138,7 @@ static void put_outcome(FILE *to, const struct metrics *metrics, const char *lab
 
 static bool export_whole(const struct metrics *metrics, bool last, enum run_end end)
 {
-	char *counted = client_text(metrics), *text = NULL;
+	char *counted = rlk_stats_text_new(metrics->client, metrics->name), *text = NULL;
 	size_t len = 0;
 	FILE *page = counted != NULL ? open_memstream(&text, &len) : NULL;
 	bool good = page != NULL;

@@ -132,7 +132,8 @@ REDLOCK_API int redlock_client_node_stats_sized(const struct redlock_client *cli
  * Unless @label is NULL, each sample has a label named "client" with that value.
  *
  * Like snprintf(), the function writes as much as fits into the @size bytes at @text, adds a
- * terminating NUL, and returns the length of the complete text. @size may be 0.
+ * terminating NUL, and returns the length of the complete text. @size may be 0. Some numbers
+ * change with the clock, so the next call may need more room. Repeat it until the text fits.
  *
  * For alerts, use the metric redlock_node_can_vote, which is can_vote_now. A node that is
  * connected, answering and past its restart guard has redlock_node_up, but may still refuse locks.
