@@ -117598,21 +117598,29 @@ l0:
 	m.___stack_pointer = v1 + i32(1040)
 }
 func (m *Module) Xmetrics(v0 int32) int32 {
-	var v1, v2 int32
+	var v1, v2, v3, v4 int32
+	v1 = i32(0)
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+146248))
+	v2 = t0
+	v3 = i32(0)
+l1:
 	{
-		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+146248))
-		t1 := m._redlock_client_stats_text(t0, v0, i32(0), i32(0))
-		v1 = t1 + i32(1)
-		t2 := m._malloc(v1)
-		v2 = t2
-		if v2 == 0 {
+		t1 := m._redlock_client_stats_text(v2, v0, v3, v1)
+		v4 = t1
+		if uint32(v4) < uint32(v1) {
 			goto l0
 		}
-		t3 := int32(load32(m.memory, uint64(uint32(i32(0)))+146248))
-		_ = m._redlock_client_stats_text(t3, v0, v2, v1)
+		m._free(v3)
+		v1 = v4 + i32(1)
+		t2 := m._malloc(v1)
+		v3 = t2
+		if v3 != 0 {
+			goto l1
+		}
 	}
+	v3 = i32(0)
 l0:
-	return v2
+	return v3
 }
 func (m *Module) Xpeek(v0, v1, v2 int32) int32 {
 	var v3 int32
