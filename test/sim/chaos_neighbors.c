@@ -52,7 +52,8 @@ static void on_tell(struct sim_lock *lock, enum rlk_event news, int status)
 {
 	/* Law of neighbors: a wary lease may need a node that another key has kept it from. */
 	sim_fail_if(world.is_calm && news == RLK_LOST && status == REDLOCK_EEXPIRED &&
-			    lock->core->config.auto_renew && lock->core->round.no == 0,
+			    lock->core->config.auto_renew &&
+			    lock->replies.not_renewed_us <= lock->last_seen_us,
 		    "client %u cannot renew its lease beside a neighbor", lock->client->index);
 	if (news != RLK_ACQUIRED) {
 		return;

@@ -235,6 +235,9 @@ static void note_refusal(const struct sim_conn *conn, const struct rlk_request *
 		if (lock->core->name == ((const struct rlk_attempt *)request->asker)->name) {
 			note_key(&lock->replies, conn->node);
 		}
+		if (request->op == RLK_OP_EXTEND && request->asker == (void *)lock->core->attempt) {
+			lock->replies.not_renewed_us = sim_client_now(conn->client);
+		}
 	}
 }
 

@@ -11,6 +11,8 @@ struct sim_read {
 /* What the replies have shown during one acquire. */
 struct sim_replies {
 	bool held; /* Another owner, which may be a lock of the same client. */
+	/* By the client's clock: when a node last refused to renew its lease; or 0. */
+	uint64_t not_renewed_us;
 
 	/* Only with unless_held. */
 	uint64_t refused_us;		/* The first refusal since a key was last read; 0: none. */
