@@ -279,8 +279,11 @@ void sim_guard_reviewed(struct sim_conn *conn, const struct sim_message *message
 	struct sim_acquaintance *met = &client->links[conn->node].met;
 	bool is_harmless = message->run == conn->run && met->born_us == enrolment->born_us &&
 			   enrolment->evictions.noticed_us == 0 && !enrolment->evictions.was_full;
+	/* Law of loss: each review works out again when the guard for an earlier loss ends. */
+	uint64_t allowed_us = met->erased_us == 0 ? 0 : latest_us(conn, enrolment, met->born_us);
 
-	sim_fail_if(is_harmless && client->nodes[conn->node].guard_until_us > guard_was_until_us,
+	sim_fail_if(is_harmless && client->nodes[conn->node].guard_until_us >
+					   later(guard_was_until_us, allowed_us),
 		    "client %u starts a guard for node %u, which has lost nothing", client->index,
 		    conn->node);
 	sim_votes_reviewed(conn, &message->standing);
