@@ -98,11 +98,14 @@ void sim_swap(unsigned node, bool was_here)
 	struct sim_server *server = &sim->servers[node];
 	struct sim_facts facts = sim_server_facts(server);
 	struct sim_seen seen = {.number = 0};
+	uint64_t born_us = server->started_us + 1001 + server->wipes;
 
+	/* A server runs one script at a time, so no two databases are born at the same moment. */
+	born_us += born_us == server->data.born_us;
 	sim_flush(node);
 	sim_note("node %u has the data of another database", node);
 	facts.database = !was_here;
-	sim_data_enrol(&server->data, &facts, &seen, server->started_us + 1000 + server->wipes);
+	sim_data_enrol(&server->data, &facts, &seen, born_us);
 }
 
 void sim_evict(unsigned node, unsigned what)
