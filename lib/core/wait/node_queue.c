@@ -23,6 +23,10 @@
  * If they form a quorum together with the reservations, only a vote can show whether the lock is
  * free, so the client confirms.
  *
+ * If a turn of the program's loop outlasts a reservation, the join of one waiter can take the key
+ * just before another confirms, again and again. Such a waiter therefore follows a lost
+ * confirmation with a plain vote.
+ *
  * Reservations on less than a quorum must not block other clients. While a lease on the other nodes
  * rules out a quorum, the client does not join again, because every join renews a reservation on a
  * node that the holder may need. If there is no such lease, waiting clients have split the
@@ -752,6 +756,12 @@ void rlk_node_queue_patience_over(struct rlk_lock *lock)
 		}
 	}
 	lock->acquiring.may_notify = 0;
+}
+
+bool rlk_node_queue_was_too_slow(const struct rlk_lock *lock, const struct rlk_attempt *attempt)
+{
+	return lock->core->timers.excused_us > lock->round.start_us &&
+	       rlk_now(lock->core) - lock->round.start_us > rlk_us(attempt->ticket.keep_ms);
 }
 
 /* ---- Notifications --------------------------------------------------------------------------- */
