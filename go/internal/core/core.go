@@ -24,7 +24,7 @@ func New(v0 Xhost, v1 Xwasi_snapshot_preview1) *Module {
 	m._wasi_snapshot_preview1 = v1
 	m.t0 = make([]any, 226)
 	m.memory = make([]byte, 0x80000)
-	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._read_witness, m._on_handle_closed, m._on_drained, _on_timer, m.fn136, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._prepare_node, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._check_node, m._review_node, m._exchange, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._describe, m._heard, m._on_alarm, m._on_patience, m._on_node_alarm, m._on_tick, m._on_step_over, m._on_serve, m.fn447, m.fn449, m._free_look, m._on_survey_done, m._on_survey_answer, fn542, m.fn562, m._on_interval, m._on_answer, m._on_throttle_alarm, m.fn610, m._leave_attempt, m._abandon_attempt, m._gone, m._done, m.fn624, m.fn626, m._free_spawned, m.fn631, m.fn632, m._heard_remaining, m._on_permits_done, m._on_permits, m._on_lock_done, m._find_permits, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._on_event, m._on_freed, m._on_never_free, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._create_slot, m._park_seat, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_verdict, m._on_scanned, m._on_both, m._on_replication, m._on_run_id, m._on_uptime, m._on_time, m._on_stats, m._on_config, m._on_incarnation, m._on_lookups_answered, m.fn896, m._on_vanished, m._rlk_witness_resolved, m._rlk_target_of, m._on_ready, m.fn902, m._rlk_link_heard_list, m._on_exchanged, m._rlk_witness_ask, m._rlk_witness_hang_up, m._rlk_witness_forget, m._rlk_group_explain, m._rlk_group_warn, m._warn_of_url, m._on_nodes, m._on_written, m._on_role, m._on_read, m._on_retry, m._on_long_reply, m._on_reply, m._target_of, m.fn995, m.fn996, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_status, m._on_closed, m._on_ttl, m.fn1042, m._on_type, m._on_found, m._on_login_reply, m.fn1060, m._on_exists, m.fn1070, m._on_pong, m.fn1071, m.fn1073, m._on_hello, m._on_auth, m._on_select, m._on_first_info, m._on_info, m._on_sections, m.fn1082, m._on_tag_shard, m._blame, m._compare, m.fn1116, m.fn1117, m.fn1118, m._on_lives, m._on_enrolled, m.fn1136, m.fn1137, m._finish_by_script, m.fn1141, m.fn1181, m._on_greeted, m._on_subscribed, m.fn1182, m.fn1183, m.fn1186, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn1212, m.fn1214, m._on_changed, m._on_peeked, m.fn1227, m.fn1228, m.fn1229, m.fn1231, m.fn1232, m.fn1233, m._strcmp, m.fn1295, m.fn1326, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
+	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._read_witness, m._on_handle_closed, m._on_drained, _on_timer, m.fn136, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._prepare_node, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._check_node, m._review_node, m._exchange, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._describe, m._heard, m._on_alarm, m._on_patience, m._on_node_alarm, m._on_tick, m._on_step_over, m._on_serve, m.fn447, m.fn449, m._free_look, m._on_survey_done, m._on_survey_answer, fn542, m.fn562, m._on_interval, m._on_answer, m._on_throttle_alarm, m.fn610, m._leave_attempt, m._abandon_attempt, m._gone, m._done, m.fn624, m.fn626, m._free_spawned, m.fn631, m.fn632, m._heard_remaining, m._on_permits_done, m._on_permits, m._on_lock_done, m._find_permits, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._on_event, m._on_freed, m._on_never_free, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._create_slot, m._park_seat, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_verdict, m._on_scanned, m._on_both, m._on_replication, m._on_run_id, m._on_uptime, m._on_time, m._on_stats, m._on_config, m._on_incarnation, m._on_lookups_answered, m.fn897, m._on_vanished, m._rlk_witness_resolved, m._rlk_target_of, m._on_ready, m.fn903, m._rlk_link_heard_list, m._on_exchanged, m._rlk_witness_ask, m._rlk_witness_hang_up, m._rlk_witness_forget, m._rlk_group_explain, m._rlk_group_warn, m._warn_of_url, m._on_nodes, m._on_written, m._on_role, m._on_read, m._on_retry, m._on_long_reply, m._on_reply, m._target_of, m.fn996, m.fn997, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_status, m._on_closed, m._on_ttl, m.fn1043, m._on_type, m._on_found, m._on_login_reply, m.fn1061, m._on_exists, m.fn1071, m._on_pong, m.fn1072, m.fn1074, m._on_hello, m._on_auth, m._on_select, m._on_first_info, m._on_info, m._on_sections, m.fn1083, m._on_tag_shard, m._blame, m._compare, m.fn1117, m.fn1118, m.fn1119, m._on_lives, m._on_enrolled, m.fn1137, m.fn1138, m._finish_by_script, m.fn1142, m.fn1182, m._on_greeted, m._on_subscribed, m.fn1183, m.fn1184, m.fn1187, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn1213, m.fn1215, m._on_changed, m._on_peeked, m.fn1228, m.fn1229, m.fn1230, m.fn1232, m.fn1233, m.fn1234, m._strcmp, m.fn1296, m.fn1327, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
 	table_init(m.t0, m.elements[0], i32(1), 0, len(m.elements[0]))
 	m.elements[0] = nil
 	memory_init(m.memory, data0, uint32(i32(1024)), 0, len(data0))
@@ -59240,41 +59240,37 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 			t30 := m.t0[uint(t29)].(func(int32) int64)(t27)
 			mem = m.memory
 			v5 = t30
+			v6 = i32(0)
+			v4 = i32(0)
 			{
-				{
-					t31 := int32(load32(mem, uint64(uint32(v1))+248))
-					v6 = t31
-					if v6 != 0 {
-						goto l24
-					}
-					v4 = i32(0)
-					goto l25
+				t31 := int32(load32(mem, uint64(uint32(v1))+248))
+				v7 = t31
+				if v7 == 0 {
+					goto l24
 				}
-			l24:
-				t32 := int32(load32(mem, uint32(v6+i32(24))))
+				t32 := int32(load32(mem, uint32(v7+i32(24))))
 				var p33 int32
 				if t32 != i32(0) {
 					p33 = 1
 				}
 				v4 = p33
 			}
-		l25:
-			v7 = i32(1)
+		l24:
 			{
 				if v2 != i32(-4) {
-					goto l26
+					goto l25
 				}
 				if v4 != 0 {
-					goto l26
+					goto l25
 				}
 				t34 := int64(load64(mem, uint64(uint32(v1))+112))
 				var p35 int32
-				if uint64(v5) >= uint64(t34) {
+				if uint64(v5) < uint64(t34) {
 					p35 = 1
 				}
-				v7 = p35
+				v6 = p35
 			}
-		l26:
+		l25:
 			t36 := int32(mem[uint32(v1+i32(195))])
 			v8 = t36
 			t37 := int32(load32(mem, uint64(uint32(v1))+240))
@@ -59313,37 +59309,51 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 				p49 = 1
 			}
 			store64(mem, uint32(t48), uint64(t47+int64(uint32(p49))))
+			v9 = i32(0)
 			store32(mem, uint64(uint32(v1))+248, uint32(i32(0)))
 			store32(mem, uint32(v1+i32(180)), uint32(i32(0)))
 			store64(mem, uint32(v1+i32(128)), uint64(i64(0)))
 			store64(mem, uint32(v1+i32(136)), uint64(i64(0)))
 			m._rlk_votes_note_why(v1, v2)
 			mem = m.memory
-			v9 = v1 + i32(185)
-			t50 := int32(mem[uint32(v9)])
-			t51 := v9
-			v9 = t50
-			t52 := v9
+			v10 = v1 + i32(185)
+			t50 := int32(mem[uint32(v10)])
+			t51 := v10
+			v10 = t50
+			t52 := v10
 			t53 := v4
 			var p54 int32
-			if v9 == 0 {
+			if v10 == 0 {
 				p54 = 1
 			}
 			mem[uint32(t51)] = byte(t52 + t53&p54)
 			{
-				if v4|v7 != 0 {
+				{
+					if v4 == 0 {
+						goto l26
+					}
+					v4 = v1 + i32(188)
+					t55 := m._rlk_node_queue_was_too_slow(v1, v7)
+					mem = m.memory
+					t56 := int32(mem[uint32(v4)])
+					mem[uint32(v4)] = byte(t55 | t56)
+					v9 = i32(1)
 					goto l27
 				}
-				t55 := m._rlk_node_queue_is_open(v1)
+			l26:
+				if v6 == 0 {
+					goto l27
+				}
+				t57 := m._rlk_node_queue_is_open(v1)
 				mem = m.memory
-				v4 = t55
+				v9 = t57
 			}
 		l27:
 			{
 				{
-					t56 := m._rlk_retries_repeat(v1, v2, v4, v5)
+					t58 := m._rlk_retries_repeat(v1, v2, v9, v5)
 					mem = m.memory
-					v4 = t56
+					v4 = t58
 					if v4 == 0 {
 						goto l28
 					}
@@ -59357,85 +59367,85 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 				}
 			l28:
 				v9 = i32(0)
-				if v4|v7 != 0 {
+				if v4|(v6^i32(1)) != 0 {
 					goto l29
 				}
-				t57 := int32(load32(mem, uint64(uint32(v1))+244))
-				mem[uint64(uint32(t57))+24] = byte(i32(1))
-				t58 := m._join_node_queue(v1)
+				t59 := int32(load32(mem, uint64(uint32(v1))+244))
+				mem[uint64(uint32(t59))+24] = byte(i32(1))
+				t60 := m._join_node_queue(v1)
 				mem = m.memory
-				v9 = t58
+				v9 = t60
 			}
 		l29:
-			if v6 == 0 {
+			if v7 == 0 {
 				goto l30
 			}
-			m._rlk_acquire_undo(v6)
+			m._rlk_acquire_undo(v7)
 			mem = m.memory
 		l30:
 			{
-				var p59 int32
+				var p61 int32
 				if v2 != i32(-5) {
-					p59 = 1
+					p61 = 1
 				}
-				if p59|v4 != 0 {
+				if p61|v4 != 0 {
 					goto l31
 				}
 				m._rlk_notices_drop(v1)
 				mem = m.memory
 			}
 		l31:
-			t60 := int32(load32(mem, uint64(uint32(v1))+240))
-			t61 := v1
-			v6 = t60
-			t62 := int32(load32(mem, uint64(uint32(v6))+4))
-			t63 := int32(load32(mem, uint32(v6)))
-			t64 := int32(load32(mem, uint32(t63)))
-			t65 := m.t0[uint(t64)].(func(int32) int64)(t62)
+			t62 := int32(load32(mem, uint64(uint32(v1))+240))
+			t63 := v1
+			v7 = t62
+			t64 := int32(load32(mem, uint64(uint32(v7))+4))
+			t65 := int32(load32(mem, uint32(v7)))
+			t66 := int32(load32(mem, uint32(t65)))
+			t67 := m.t0[uint(t66)].(func(int32) int64)(t64)
 			mem = m.memory
-			store64(mem, uint64(uint32(t61))+224, uint64(t65))
+			store64(mem, uint64(uint32(t63))+224, uint64(t67))
 			if v9 == 0 {
 				{
-					t66 := int32(mem[uint32(v1+i32(194))])
-					if t66 == 0 {
+					t68 := int32(mem[uint32(v1+i32(194))])
+					if t68 == 0 {
 						goto l33
 					}
-					var p67 int32
+					var p69 int32
 					if v2 == i32(-4) {
-						p67 = 1
+						p69 = 1
 					}
-					if p67&(v4^i32(1)) == 0 {
+					if p69&(v4^i32(1)) == 0 {
 						goto l33
 					}
-					t68 := int32(load32(mem, uint64(uint32(v1))+240))
-					t69 := int64(load32(mem, uint32(t68+i32(16))))
-					v11 = t69
+					t70 := int32(load32(mem, uint64(uint32(v1))+240))
+					t71 := int64(load32(mem, uint32(t70+i32(16))))
+					v11 = t71
 					mem[uint32(v1+i32(192))] = byte(i32(1))
-					t70 := v1
+					t72 := v1
 					v11 = v5 + v11*i64(4000)
-					p71 := v11
+					p73 := v11
 					if uint64(v11) < uint64(v5) {
-						p71 = i64(-1)
+						p73 = i64(-1)
 					}
-					store64(mem, uint64(uint32(t70))+112, uint64(p71))
+					store64(mem, uint64(uint32(t72))+112, uint64(p73))
 				}
 			l33:
 				{
 					{
-						t72 := int32(mem[uint32(v1+i32(189))])
-						if t72 == 0 {
+						t74 := int32(mem[uint32(v1+i32(189))])
+						if t74 == 0 {
 							goto l34
 						}
-						t73 := int32(mem[uint32(v1+i32(187))])
-						if t73 != 0 {
+						t75 := int32(mem[uint32(v1+i32(187))])
+						if t75 != 0 {
 							goto l34
 						}
 						v11 = i64(-1)
 						goto l35
 					}
 				l34:
-					t74 := int64(load64(mem, uint64(uint32(v1))+112))
-					v11 = t74
+					t76 := int64(load64(mem, uint64(uint32(v1))+112))
+					v11 = t76
 				}
 			l35:
 				if uint64(v11) > uint64(v5) {
@@ -59451,14 +59461,14 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 					goto l16
 				}
 				{
-					t75 := int32(int8(mem[uint64(uint32(v1))+195]))
-					v4 = t75
+					t77 := int32(int8(mem[uint64(uint32(v1))+195]))
+					v4 = t77
 					if v4 != i32(-4) {
 						goto l37
 					}
 					v2 = i32(-6)
-					t76 := int64(load64(mem, uint64(uint32(v1))+112))
-					if t76 != i64(0) {
+					t78 := int64(load64(mem, uint64(uint32(v1))+112))
+					if t78 != i64(0) {
 						goto l38
 					}
 				}
@@ -59474,8 +59484,8 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 			goto l16
 		case 7:
 			{
-				t77 := int32(load32(mem, uint64(uint32(v1))+248))
-				v2 = t77
+				t79 := int32(load32(mem, uint64(uint32(v1))+248))
+				v2 = t79
 				if v2 == 0 {
 					goto l40
 				}
@@ -59485,21 +59495,21 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 			}
 		l40:
 			mem[uint32(v1+i32(188))] = byte(i32(1))
-			t78 := int32(load32(mem, uint64(uint32(v1))+240))
-			v2 = t78
-			t79 := int32(load32(mem, uint64(uint32(v2))+4))
-			t80 := int32(load32(mem, uint32(v2)))
-			t81 := int32(load32(mem, uint32(t80)))
-			t82 := m.t0[uint(t81)].(func(int32) int64)(t79)
+			t80 := int32(load32(mem, uint64(uint32(v1))+240))
+			v2 = t80
+			t81 := int32(load32(mem, uint64(uint32(v2))+4))
+			t82 := int32(load32(mem, uint32(v2)))
+			t83 := int32(load32(mem, uint32(t82)))
+			t84 := m.t0[uint(t83)].(func(int32) int64)(t81)
 			mem = m.memory
-			v5 = t82
+			v5 = t84
 			mem[uint64(uint32(v1))+252] = byte(i32(3))
 			m._rlk_retries_back_off(v1, v5)
 			mem = m.memory
 			goto l41
 		case 8:
-			t83 := int32(load32(mem, uint64(uint32(v1))+240))
-			m._rlk_trace(t83, i32(47525), i32(0))
+			t85 := int32(load32(mem, uint64(uint32(v1))+240))
+			m._rlk_trace(t85, i32(47525), i32(0))
 			mem = m.memory
 			store32(mem, uint32(v1+i32(180)), uint32(i32(0)))
 			store32(mem, uint32(v1+i32(164)), uint32(i32(0)))
@@ -59509,24 +59519,24 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 			mem[uint64(uint32(v1))+252] = byte(i32(2))
 			m._rlk_acquire_ask(v3+i32(8), v1, i32(1))
 			mem = m.memory
-			t84 := int64(load64(mem, uint64(uint32(v3))+8))
-			store64(mem, uint32(v0), uint64(t84))
+			t86 := int64(load64(mem, uint64(uint32(v3))+8))
+			store64(mem, uint32(v0), uint64(t86))
 			mem[uint32(v1+i32(307))] = byte(i32(1))
 			goto l16
 		case 9:
-			t85 := int64(load64(mem, uint64(uint32(v1))+224))
-			m._finish_acquire(v1, i32(0), t85)
+			t87 := int64(load64(mem, uint64(uint32(v1))+224))
+			m._finish_acquire(v1, i32(0), t87)
 			mem = m.memory
 			mem[uint64(uint32(v1))+203] = byte(i32(0))
-			t86 := int32(load32(mem, uint64(uint32(v1))+244))
-			v2 = t86
+			t88 := int32(load32(mem, uint64(uint32(v1))+244))
+			v2 = t88
 			store32(mem, uint64(uint32(v2))+32, uint32(i32(0)))
-			t87 := int64(load64(mem, uint64(uint32(v1))+224))
-			v5 = t87
+			t89 := int64(load64(mem, uint64(uint32(v1))+224))
+			v5 = t89
 			{
 				{
-					t88 := int32(mem[uint32(v1+i32(107))])
-					if t88 != 0 {
+					t90 := int32(mem[uint32(v1+i32(107))])
+					if t90 != 0 {
 						goto l42
 					}
 					m._rlk_local_queue_keep(v1)
@@ -59534,8 +59544,8 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 					goto l43
 				}
 			l42:
-				t89 := int32(load32(mem, uint64(uint32(v2))+48))
-				if t89 != v1 {
+				t91 := int32(load32(mem, uint64(uint32(v2))+48))
+				if t91 != v1 {
 					goto l43
 				}
 				m._start_readers(v1, v5)
@@ -59546,77 +59556,77 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 			m._rlk_lease_begin(v1, v5)
 			mem = m.memory
 			store64(mem, uint64(uint32(v1))+112, uint64(v5))
-			t90 := int32(load32(mem, uint64(uint32(v1))+240))
-			v1 = t90 + i32(1824)
-			t91 := int64(load64(mem, uint32(v1)))
-			store64(mem, uint32(v1), uint64(t91+i64(1)))
+			t92 := int32(load32(mem, uint64(uint32(v1))+240))
+			v1 = t92 + i32(1824)
+			t93 := int64(load64(mem, uint32(v1)))
+			store64(mem, uint32(v1), uint64(t93+i64(1)))
 			goto l41
 		case 22:
-			t92 := int32(mem[uint64(uint32(v1))+252])
-			v2 = t92
+			t94 := int32(mem[uint64(uint32(v1))+252])
+			v2 = t94
 			if uint32((v2+i32(-1))&i32(255)) > uint32(i32(3)) {
 				{
 					{
 						if v2&i32(255) != i32(6) {
 							goto l45
 						}
-						t99 := int64(load64(mem, uint64(uint32(v1))+232))
-						if t99 == 0 {
+						t101 := int64(load64(mem, uint64(uint32(v1))+232))
+						if t101 == 0 {
 							goto l46
 						}
 					}
 				l45:
-					t100 := int32(mem[uint64(uint32(v1))+204])
-					if t100 == 0 {
+					t102 := int32(mem[uint64(uint32(v1))+204])
+					if t102 == 0 {
 						goto l47
 					}
 				}
 			l46:
 				{
 					{
-						t101 := int32(mem[uint64(uint32(v1))+252])
-						if t101 != i32(6) {
+						t103 := int32(mem[uint64(uint32(v1))+252])
+						if t103 != i32(6) {
 							goto l48
 						}
-						t102 := int64(load64(mem, uint64(uint32(v1))+232))
-						if !(t102 == 0) {
+						t104 := int64(load64(mem, uint64(uint32(v1))+232))
+						if !(t104 == 0) {
 							goto l48
 						}
 						v4 = i32(1)
 						goto l49
 					}
 				l48:
-					t103 := int32(mem[uint64(uint32(v1))+204])
-					var p104 int32
-					if t103 != i32(0) {
-						p104 = 1
+					t105 := int32(mem[uint64(uint32(v1))+204])
+					var p106 int32
+					if t105 != i32(0) {
+						p106 = 1
 					}
-					v4 = p104
+					v4 = p106
 				}
 			l49:
-				t105 := int32(load32(mem, uint64(uint32(v1))+240))
-				v2 = t105
-				t106 := int32(load32(mem, uint64(uint32(v2))+4))
-				t107 := int32(load32(mem, uint32(v2)))
-				t108 := int32(load32(mem, uint32(t107)))
-				t109 := m.t0[uint(t108)].(func(int32) int64)(t106)
+				t107 := int32(load32(mem, uint64(uint32(v1))+240))
+				v2 = t107
+				t108 := int32(load32(mem, uint64(uint32(v2))+4))
+				t109 := int32(load32(mem, uint32(v2)))
+				t110 := int32(load32(mem, uint32(t109)))
+				t111 := m.t0[uint(t110)].(func(int32) int64)(t108)
 				mem = m.memory
-				v5 = t109
-				t110 := int32(load32(mem, uint64(uint32(v1))+240))
-				v2 = t110 + i32(1936)
-				t111 := int64(load64(mem, uint32(v2)))
-				t112 := int64(load64(mem, uint64(uint32(v1))+232))
-				t113 := v2
-				v11 = t112
-				var p114 int32
+				v5 = t111
+				t112 := int32(load32(mem, uint64(uint32(v1))+240))
+				v2 = t112 + i32(1936)
+				t113 := int64(load64(mem, uint32(v2)))
+				t114 := int64(load64(mem, uint64(uint32(v1))+232))
+				t115 := v2
+				v11 = t114
+				var p116 int32
 				if v11 != i64(0) {
-					p114 = 1
+					p116 = 1
 				}
-				var p115 int32
+				var p117 int32
 				if uint64(v11) <= uint64(v5) {
-					p115 = 1
+					p117 = 1
 				}
-				store64(mem, uint32(t113), uint64(t111+int64(uint32(p114&p115))))
+				store64(mem, uint32(t115), uint64(t113+int64(uint32(p116&p117))))
 				{
 					{
 						if v4 == 0 {
@@ -59625,10 +59635,10 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 						m._rlk_notices_leave(v1)
 						mem = m.memory
 						store64(mem, uint64(uint32(v1))+232, uint64(i64(0)))
-						t116 := int32(load32(mem, uint64(uint32(v1))+248))
-						v2 = t116
-						t117 := int32(mem[uint64(uint32(v2))+37])
-						if t117&i32(64) != 0 {
+						t118 := int32(load32(mem, uint64(uint32(v1))+248))
+						v2 = t118
+						t119 := int32(mem[uint64(uint32(v2))+37])
+						if t119&i32(64) != 0 {
 							goto l51
 						}
 						v4 = v1 + i32(248)
@@ -59638,8 +59648,8 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 					}
 				l50:
 					store64(mem, uint64(uint32(v1))+232, uint64(i64(0)))
-					t118 := int32(load32(mem, uint64(uint32(v1))+248))
-					v2 = t118
+					t120 := int32(load32(mem, uint64(uint32(v1))+248))
+					v2 = t120
 					if v2 == 0 {
 						goto l53
 					}
@@ -59652,51 +59662,51 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 				store32(mem, uint32(v4), uint32(i32(0)))
 			l53:
 				mem[uint64(uint32(v1))+252] = byte(i32(0))
-				t119 := int32(load32(mem, uint64(uint32(v1))+240))
-				m._rlk_timer_stop(t119+i32(96), v1+i32(40))
+				t121 := int32(load32(mem, uint64(uint32(v1))+240))
+				m._rlk_timer_stop(t121+i32(96), v1+i32(40))
 				mem = m.memory
 				m._rlk_notices_drop(v1)
 				mem = m.memory
 				{
-					t120 := int32(load32(mem, uint64(uint32(v1))+244))
-					t121 := int32(load32(mem, uint64(uint32(t120))+48))
-					v2 = t121
+					t122 := int32(load32(mem, uint64(uint32(v1))+244))
+					t123 := int32(load32(mem, uint64(uint32(t122))+48))
+					v2 = t123
 					if v2 == 0 {
 						goto l54
 					}
 					if v2 == v1 {
 						goto l54
 					}
-					t122 := int32(mem[uint64(uint32(v2))+252])
-					if t122 != i32(3) {
+					t124 := int32(mem[uint64(uint32(v2))+252])
+					if t124 != i32(3) {
 						goto l54
 					}
-					t123 := int32(load32(mem, uint64(uint32(v2))+212))
-					if t123 == 0 {
+					t125 := int32(load32(mem, uint64(uint32(v2))+212))
+					if t125 == 0 {
 						goto l54
 					}
-					t124 := int32(load32(mem, uint64(uint32(v2))+240))
-					v4 = t124
-					t125 := int32(load32(mem, uint64(uint32(v4))+4))
-					t126 := int32(load32(mem, uint32(v4)))
-					t127 := int32(load32(mem, uint32(t126)))
-					t128 := m.t0[uint(t127)].(func(int32) int64)(t125)
+					t126 := int32(load32(mem, uint64(uint32(v2))+240))
+					v4 = t126
+					t127 := int32(load32(mem, uint64(uint32(v4))+4))
+					t128 := int32(load32(mem, uint32(v4)))
+					t129 := int32(load32(mem, uint32(t128)))
+					t130 := m.t0[uint(t129)].(func(int32) int64)(t127)
 					mem = m.memory
-					m._rlk_timer_set(v4+i32(96), v2+i32(40), t128)
+					m._rlk_timer_set(v4+i32(96), v2+i32(40), t130)
 					mem = m.memory
 				}
 			l54:
 				m._rlk_local_queue_leave(v1)
 				mem = m.memory
-				t129 := int32(load32(mem, uint64(uint32(v1))+240))
-				t130 := int32(load32(mem, uint64(uint32(v1))+244))
-				m._start_next(t129, t130)
+				t131 := int32(load32(mem, uint64(uint32(v1))+240))
+				t132 := int32(load32(mem, uint64(uint32(v1))+244))
+				m._start_next(t131, t132)
 				mem = m.memory
 				{
-					t131 := int32(mem[uint64(uint32(v1))+201])
-					if t131 == 0 {
-						t138 := int32(mem[uint64(uint32(v1))+204])
-						if t138 == 0 {
+					t133 := int32(mem[uint64(uint32(v1))+201])
+					if t133 == 0 {
+						t140 := int32(mem[uint64(uint32(v1))+204])
+						if t140 == 0 {
 							goto l41
 						}
 						mem[uint64(uint32(v1))+204] = byte(i32(0))
@@ -59706,48 +59716,48 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 						goto l41
 					}
 					mem[uint64(uint32(v1))+201] = byte(i32(0))
-					t132 := int32(load32(mem, uint64(uint32(v1))+240))
-					t133 := v1
-					v2 = t132
-					t134 := int32(load32(mem, uint64(uint32(v2))+4))
-					t135 := int32(load32(mem, uint32(v2)))
-					t136 := int32(load32(mem, uint32(t135)))
-					t137 := m.t0[uint(t136)].(func(int32) int64)(t134)
+					t134 := int32(load32(mem, uint64(uint32(v1))+240))
+					t135 := v1
+					v2 = t134
+					t136 := int32(load32(mem, uint64(uint32(v2))+4))
+					t137 := int32(load32(mem, uint32(v2)))
+					t138 := int32(load32(mem, uint32(t137)))
+					t139 := m.t0[uint(t138)].(func(int32) int64)(t136)
 					mem = m.memory
-					store64(mem, uint64(uint32(t133))+224, uint64(t137))
+					store64(mem, uint64(uint32(t135))+224, uint64(t139))
 					m._rlk_event_add(v1, i32(1), i32(-9))
 					mem = m.memory
 					goto l41
 				}
 			}
-			t93 := int32(load32(mem, uint64(uint32(v1))+240))
-			t94 := v1
-			v2 = t93
-			t95 := int32(load32(mem, uint64(uint32(v2))+4))
-			t96 := int32(load32(mem, uint32(v2)))
-			t97 := int32(load32(mem, uint32(t96)))
-			t98 := m.t0[uint(t97)].(func(int32) int64)(t95)
+			t95 := int32(load32(mem, uint64(uint32(v1))+240))
+			t96 := v1
+			v2 = t95
+			t97 := int32(load32(mem, uint64(uint32(v2))+4))
+			t98 := int32(load32(mem, uint32(v2)))
+			t99 := int32(load32(mem, uint32(t98)))
+			t100 := m.t0[uint(t99)].(func(int32) int64)(t97)
 			mem = m.memory
-			m._finish_acquire(t94, i32(-9), t98)
+			m._finish_acquire(t96, i32(-9), t100)
 			mem = m.memory
 			goto l41
 		case 23:
-			t139 := int32(mem[uint32(v1+i32(101))])
-			v4 = t139
-			t140 := int32(load32(mem, uint64(uint32(v2))+4))
-			v2 = t140
+			t141 := int32(mem[uint32(v1+i32(101))])
+			v4 = t141
+			t142 := int32(load32(mem, uint64(uint32(v2))+4))
+			v2 = t142
 			{
 				{
-					t141 := int32(mem[uint64(uint32(v1))+252])
-					v6 = t141
-					if v6 != i32(7) {
+					t143 := int32(mem[uint64(uint32(v1))+252])
+					v7 = t143
+					if v7 != i32(7) {
 						goto l56
 					}
 					if v4&i32(255) != 0 {
 						goto l41
 					}
-					t142 := int32(mem[uint64(uint32(v1))+203])
-					if t142 == 0 {
+					t144 := int32(mem[uint64(uint32(v1))+203])
+					if t144 == 0 {
 						goto l57
 					}
 					goto l41
@@ -59756,29 +59766,29 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 				if v4&i32(255) == 0 {
 					goto l57
 				}
-				t143 := int32(load32(mem, uint64(uint32(v1))+248))
-				if t143 == 0 {
+				t145 := int32(load32(mem, uint64(uint32(v1))+248))
+				if t145 == 0 {
 					goto l57
 				}
-				switch v6 {
+				switch v7 {
 				case 0:
 					goto l58
 				default:
 					goto l57
 				case 6:
-					t144 := int64(load64(mem, uint64(uint32(v1))+232))
-					if t144 == 0 {
+					t146 := int64(load64(mem, uint64(uint32(v1))+232))
+					if t146 == 0 {
 						goto l57
 					}
 					fallthrough
 				case 5:
-					t145 := int32(mem[uint64(uint32(v1))+204])
-					if t145 != 0 {
+					t147 := int32(mem[uint64(uint32(v1))+204])
+					if t147 != 0 {
 						goto l57
 					}
-					t146 := m._rlk_event_is_due(v1, i32(0))
+					t148 := m._rlk_event_is_due(v1, i32(0))
 					mem = m.memory
-					if t146 == 0 {
+					if t148 == 0 {
 						goto l61
 					}
 				}
@@ -59789,40 +59799,40 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 			goto l41
 		l61:
 			{
-				t147 := int32(mem[uint64(uint32(v1))+252])
-				switch t147 + i32(-5) {
+				t149 := int32(mem[uint64(uint32(v1))+252])
+				switch t149 + i32(-5) {
 				default:
 					goto l58
 				case 1:
-					t148 := int64(load64(mem, uint64(uint32(v1))+232))
-					if t148 == 0 {
+					t150 := int64(load64(mem, uint64(uint32(v1))+232))
+					if t150 == 0 {
 						goto l58
 					}
 					fallthrough
 				case 0:
-					t149 := int32(load32(mem, uint64(uint32(v1))+240))
-					v4 = t149
-					t150 := int32(load32(mem, uint64(uint32(v4))+4))
-					t151 := int32(load32(mem, uint32(v4)))
-					t152 := int32(load32(mem, uint32(t151)))
-					t153 := m.t0[uint(t152)].(func(int32) int64)(t150)
+					t151 := int32(load32(mem, uint64(uint32(v1))+240))
+					v4 = t151
+					t152 := int32(load32(mem, uint64(uint32(v4))+4))
+					t153 := int32(load32(mem, uint32(v4)))
+					t154 := int32(load32(mem, uint32(t153)))
+					t155 := m.t0[uint(t154)].(func(int32) int64)(t152)
 					mem = m.memory
-					v5 = t153
-					t154 := int32(load32(mem, uint64(uint32(v1))+240))
-					v4 = t154 + i32(1936)
-					t155 := int64(load64(mem, uint32(v4)))
-					t156 := int64(load64(mem, uint64(uint32(v1))+232))
-					t157 := v4
-					v11 = t156
-					var p158 int32
+					v5 = t155
+					t156 := int32(load32(mem, uint64(uint32(v1))+240))
+					v4 = t156 + i32(1936)
+					t157 := int64(load64(mem, uint32(v4)))
+					t158 := int64(load64(mem, uint64(uint32(v1))+232))
+					t159 := v4
+					v11 = t158
+					var p160 int32
 					if v11 != i64(0) {
-						p158 = 1
+						p160 = 1
 					}
-					var p159 int32
+					var p161 int32
 					if uint64(v11) <= uint64(v5) {
-						p159 = 1
+						p161 = 1
 					}
-					store64(mem, uint32(t157), uint64(t155+int64(uint32(p158&p159))))
+					store64(mem, uint32(t159), uint64(t157+int64(uint32(p160&p161))))
 					m._rlk_notices_leave(v1)
 					mem = m.memory
 					m._keep_remaining_keys(v1, v2)
@@ -59832,25 +59842,25 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 				}
 			}
 		l58:
-			t160 := int32(mem[uint64(uint32(v1))+101])
-			if t160 != i32(2) {
+			t162 := int32(mem[uint64(uint32(v1))+101])
+			if t162 != i32(2) {
 				goto l41
 			}
-			t161 := int32(load32(mem, uint64(uint32(v1))+248))
-			m._rlk_attempt_leave(t161)
+			t163 := int32(load32(mem, uint64(uint32(v1))+248))
+			m._rlk_attempt_leave(t163)
 			mem = m.memory
 			store32(mem, uint64(uint32(v1))+248, uint32(i32(0)))
 			m._set_idle(v1)
 			mem = m.memory
 			goto l41
 		case 24:
-			t162 := int32(load32(mem, uint64(uint32(v2))+4))
-			m._end(v1, t162)
+			t164 := int32(load32(mem, uint64(uint32(v2))+4))
+			m._end(v1, t164)
 			mem = m.memory
 			goto l41
 		default:
-			t163 := int32(load32(mem, uint64(uint32(v2))+4))
-			v2 = t163
+			t165 := int32(load32(mem, uint64(uint32(v2))+4))
+			v2 = t165
 			switch v4 + i32(-11) {
 			default:
 				goto l76
@@ -59883,8 +59893,8 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 				mem = m.memory
 				goto l76
 			case 7:
-				t164 := int32(load32(mem, uint64(uint32(v1))+248))
-				_ = m._rlk_attempt_finish(t164, i32(1))
+				t166 := int32(load32(mem, uint64(uint32(v1))+248))
+				_ = m._rlk_attempt_finish(t166, i32(1))
 				mem = m.memory
 				m._stop_holding(v1, i32(1), i32(-9))
 				mem = m.memory
@@ -71848,6 +71858,34 @@ func (m *Module) _rlk_node_queue_patience_over(v0 int32) {
 l0:
 	store32(mem, uint32(v0+i32(164)), uint32(i32(0)))
 }
+func (m *Module) _rlk_node_queue_was_too_slow(v0, v1 int32) int32 {
+	var v2, v3 int32
+	v2 = i32(0)
+	mem := m.memory
+	{
+		t0 := int32(load32(mem, uint64(uint32(v0))+240))
+		v3 = t0
+		t1 := int64(load64(mem, uint32(v3+i32(104))))
+		t2 := int64(load64(mem, uint64(uint32(v0))+256))
+		if uint64(t1) <= uint64(t2) {
+			goto l0
+		}
+		t3 := int32(load32(mem, uint64(uint32(v3))+4))
+		t4 := int32(load32(mem, uint32(v3)))
+		t5 := int32(load32(mem, uint32(t4)))
+		t6 := m.t0[uint(t5)].(func(int32) int64)(t3)
+		mem = m.memory
+		t7 := int64(load64(mem, uint64(uint32(v0))+256))
+		t8 := int64(load16(mem, uint32(v1+i32(28))))
+		var p9 int32
+		if uint64(t6-t7) > uint64(t8*i64(1000)) {
+			p9 = 1
+		}
+		v2 = p9
+	}
+l0:
+	return v2
+}
 func (m *Module) _rlk_node_queue_find(v0, v1 int32) int32 {
 	var v2, v3, v4, v5 int32
 	mem := m.memory
@@ -72306,7 +72344,7 @@ func (m *Module) _rlk_probe_waits(v0 int32) int32 {
 				goto l3
 			}
 		l2:
-			t26 := m.fn709(v0+i32(256), v2)
+			t26 := m.fn710(v0+i32(256), v2)
 			mem = m.memory
 			if t26 != 0 {
 				goto l1
@@ -72357,7 +72395,7 @@ l1:
 l4:
 	return v2
 }
-func (m *Module) fn709(v0, v1 int32) int32 {
+func (m *Module) fn710(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	t0 := int32(mem[uint32(v0+i32(45))])
@@ -72578,7 +72616,7 @@ func (m *Module) _rlk_retries_repeat(v0, v1, v2 int32, v3 int64) int32 {
 					{
 						t26 := int32(load32(mem, uint64(uint32(v0))+288))
 						if t26 != 0 {
-							t32 := m.fn712(v15, v16)
+							t32 := m.fn713(v15, v16)
 							mem = m.memory
 							v16 = t32
 							v11 = v16 ^ i32(1)
@@ -72902,7 +72940,7 @@ l8:
 	}
 	return i32(0)
 }
-func (m *Module) fn712(v0, v1 int32) int32 {
+func (m *Module) fn713(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	t0 := int32(mem[uint32(v0+i32(45))])
@@ -73127,7 +73165,7 @@ func (m *Module) _rlk_retries_break_tie(v0 int32) int32 {
 				goto l0
 			}
 		l1:
-			t10 := m.fn712(v0+i32(256), v2)
+			t10 := m.fn713(v0+i32(256), v2)
 			mem = m.memory
 			if t10 == 0 {
 				goto l0
@@ -73566,7 +73604,7 @@ func (m *Module) _rlk_retries_came_too_soon(v0 int32) int32 {
 			return p20
 		}
 	l4:
-		t21 := m.fn712(v0+i32(256), v3)
+		t21 := m.fn713(v0+i32(256), v3)
 		v1 = t21
 	}
 l0:
@@ -87408,7 +87446,7 @@ func (m *Module) _on_lookups_answered(v0 int32) {
 		}
 	}
 }
-func (m *Module) fn896(v0 int32, v1 int64) {
+func (m *Module) fn897(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(32)
@@ -87759,7 +87797,7 @@ func (m *Module) _on_ready(v0 int32) {
 		m._rlk_login_start(v0)
 	}
 }
-func (m *Module) fn902(v0, v1 int32) {
+func (m *Module) fn903(v0, v1 int32) {
 	m._rlk_link_close(v0)
 	mem := m.memory
 	{
@@ -98362,7 +98400,7 @@ l0:
 				if uint32(v3+i32(-5)) < uint32(i32(-3)) {
 					p15 = i32(2)
 				}
-				m.fn989(t16, t17, p15, v2+i32(4))
+				m.fn990(t16, t17, p15, v2+i32(4))
 				mem = m.memory
 				if v5 == v3 {
 					goto l2
@@ -98564,7 +98602,7 @@ l5:
 l10:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn989(v0, v1, v2, v3 int32) {
+func (m *Module) fn990(v0, v1, v2, v3 int32) {
 	var v4, v5, v6 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+4048))
@@ -99050,7 +99088,7 @@ func (m *Module) _target_of(v0, v1 int32) {
 l0:
 	store32(mem, uint32(v0+i32(44)), uint32(v2))
 }
-func (m *Module) fn995(v0 int32) {
+func (m *Module) fn996(v0 int32) {
 	var v1, v2 int32
 	var v3, v4 int64
 	var v5, v6, v7 int32
@@ -99247,7 +99285,7 @@ l2:
 			if v2 < i32(1) {
 				goto l14
 			}
-			m.fn989(v0, i32(0), v2, v1)
+			m.fn990(v0, i32(0), v2, v1)
 			mem = m.memory
 		}
 	l14:
@@ -99283,7 +99321,7 @@ l2:
 			if uint32(v2+i32(-5)) < uint32(i32(-3)) {
 				p60 = i32(2)
 			}
-			m.fn989(t61, t62, p60, v1+i32(228))
+			m.fn990(t61, t62, p60, v1+i32(228))
 			mem = m.memory
 			if v7 == v2 {
 				goto l3
@@ -99298,7 +99336,7 @@ l2:
 l3:
 	m.___stack_pointer = v1 + i32(240)
 }
-func (m *Module) fn996(v0, v1 int32) {
+func (m *Module) fn997(v0, v1 int32) {
 	var v2 int32
 	mem := m.memory
 	{
@@ -99726,7 +99764,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 		switch v4 + i32(-48) {
 		case 0, 12:
 			t61 := int32(load32(mem, uint64(uint32(v0))+4048))
-			m.fn999(v0, t61+i32(10748))
+			m.fn1000(v0, t61+i32(10748))
 			mem = m.memory
 			goto l0
 		default:
@@ -99735,7 +99773,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 				goto l0
 			}
 			t63 := int32(load32(mem, uint64(uint32(v0))+4048))
-			m.fn999(v0, t63+i32(10748))
+			m.fn1000(v0, t63+i32(10748))
 			mem = m.memory
 			m._rlk_credentials_drop(v0 + i32(6112))
 			mem = m.memory
@@ -99752,7 +99790,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(496)
 }
-func (m *Module) fn999(v0, v1 int32) {
+func (m *Module) fn1000(v0, v1 int32) {
 	var v2, v3, v4, v5 int32
 	mem := m.memory
 	{
@@ -103078,13 +103116,13 @@ func (m *Module) _rlk_key_type_look_ahead(v0, v1 int32) int32 {
 			goto l0
 		}
 		t12 := int32(load32(mem, uint64(uint32(v1))+4))
-		m.fn1041(v0, t12)
+		m.fn1042(v0, t12)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(16)
 	return v3
 }
-func (m *Module) fn1041(v0, v1 int32) {
+func (m *Module) fn1042(v0, v1 int32) {
 	var v2, v3, v4, v5, v6 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(192)
@@ -103253,7 +103291,7 @@ l2:
 	mem[uint32(v0+i32(11872))] = byte(v5)
 	m.___stack_pointer = v2 + i32(192)
 }
-func (m *Module) fn1042(v0, v1, v2 int32) {
+func (m *Module) fn1043(v0, v1, v2 int32) {
 	var v3 int32
 	v3 = i32(0)
 	mem := m.memory
@@ -103503,7 +103541,7 @@ func (m *Module) _rlk_key_type_heard(v0, v1, v2, v3 int32) {
 			m.t0[uint(t23)].(func(int32, int32, int32))(v3, v1, v4+i32(72))
 			mem = m.memory
 			t24 := int32(load32(mem, uint64(uint32(v4))+76))
-			m.fn1041(v0, t24)
+			m.fn1042(v0, t24)
 			mem = m.memory
 			goto l1
 		case 5:
@@ -103572,7 +103610,7 @@ func (m *Module) _rlk_key_type_heard(v0, v1, v2, v3 int32) {
 			m.t0[uint(t43)].(func(int32, int32, int32))(v3, v1, v4+i32(72))
 			mem = m.memory
 			t44 := int32(load32(mem, uint64(uint32(v4))+76))
-			m.fn1041(v0, t44)
+			m.fn1042(v0, t44)
 			mem = m.memory
 			goto l1
 		case 7:
@@ -103979,9 +104017,9 @@ func (m *Module) _rlk_link_heard_list(v0, v1, v2 int32) {
 		return
 	}
 l0:
-	m.fn1060(v0, v1, v2)
+	m.fn1061(v0, v1, v2)
 }
-func (m *Module) fn1060(v0, v1, v2 int32) {
+func (m *Module) fn1061(v0, v1, v2 int32) {
 	var v3, v4 int32
 	var v5 int64
 	var v6, v7, v8, v9 int32
@@ -104819,7 +104857,7 @@ func (m *Module) _on_exists(v0, v1, v2 int32) {
 			if t2 != i64(0) {
 				goto l0
 			}
-			m.fn1060(v0, v1, v2)
+			m.fn1061(v0, v1, v2)
 			mem = m.memory
 			goto l1
 		}
@@ -104968,7 +105006,7 @@ func (m *Module) _rlk_liveness_init(v0, v1 int32) {
 	store32(mem, uint64(uint32(v0))+280, uint32(v1))
 	store32(mem, uint32(v0+i32(272)), uint32(i32(173)))
 }
-func (m *Module) fn1070(v0 int32, v1 int64) {
+func (m *Module) fn1071(v0 int32, v1 int64) {
 	var v2, v3, v4, v5 int32
 	var v6 int64
 	t0 := m.___stack_pointer
@@ -105027,7 +105065,7 @@ func (m *Module) fn1070(v0 int32, v1 int64) {
 l1:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn1071(v0 int32) {
+func (m *Module) fn1072(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	{
@@ -105095,7 +105133,7 @@ l2:
 	}
 	m._rlk_timer_set(t11, t12, p13)
 }
-func (m *Module) fn1073(v0, v1 int32) {
+func (m *Module) fn1074(v0, v1 int32) {
 	var v2 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint32(v0)))
@@ -105381,7 +105419,7 @@ l0:
 	m.memory[uint32(v0+i32(10800))] = byte(v2)
 	m._go_on(v0)
 }
-func (m *Module) fn1082(v0, v1 int32) {
+func (m *Module) fn1083(v0, v1 int32) {
 	{
 		t0 := int32(load32(m.memory, uint32(v1)))
 		switch t0 + i32(-2) {
@@ -109996,7 +110034,7 @@ func (m *Module) _rlk_recheck_begin(v0 int32) {
 		store64(mem, uint64(uint32(v0))+10984, uint64(t14))
 	}
 }
-func (m *Module) fn1116(v0, v1, v2 int32) {
+func (m *Module) fn1117(v0, v1, v2 int32) {
 	var v3 int32
 	v3 = i32(0)
 	mem := m.memory
@@ -110022,7 +110060,7 @@ l0:
 		m.t0[uint(v2)].(func(int32, int32))(v0, v1)
 	}
 }
-func (m *Module) fn1117(v0, v1 int32) {
+func (m *Module) fn1118(v0, v1 int32) {
 	var v2, v3 int32
 	var v4 int64
 	var v5 int32
@@ -110160,7 +110198,7 @@ func (m *Module) fn1117(v0, v1 int32) {
 l2:
 	m.___stack_pointer = v2 + i32(16)
 }
-func (m *Module) fn1118(v0, v1 int32) {
+func (m *Module) fn1119(v0, v1 int32) {
 	t0 := m._rlk_wire_time(v1)
 	mem := m.memory
 	store64(mem, uint32(v0+i32(11096)), uint64(t0))
@@ -112289,7 +112327,7 @@ func (m *Module) _on_enrolled(v0, v1 int32) {
 l2:
 	m.___stack_pointer = v2 + i32(128)
 }
-func (m *Module) fn1136(v0, v1 int32) {
+func (m *Module) fn1137(v0, v1 int32) {
 	var v2 int64
 	t0 := m._rlk_wire_time(v1)
 	t1 := v0 + i32(9784)
@@ -112318,7 +112356,7 @@ func (m *Module) fn1136(v0, v1 int32) {
 		m._rlk_link_refused(v0, v1)
 	}
 }
-func (m *Module) fn1137(v0, v1 int32) {
+func (m *Module) fn1138(v0, v1 int32) {
 	var v2, v3 int32
 	var v4 int64
 	t0 := m.___stack_pointer
@@ -112758,7 +112796,7 @@ l0:
 	m.___stack_pointer = v2 + i32(48)
 	return v4
 }
-func (m *Module) fn1141(v0, v1 int32) {
+func (m *Module) fn1142(v0, v1 int32) {
 	var v2, v3, v4 int32
 	var v5 int64
 	t0 := m.___stack_pointer
@@ -113535,10 +113573,10 @@ l0:
 	}
 l1:
 	store32(mem, uint32(v4+i32(28)), uint32(v5))
-	m.fn1152(v0, v1, v2, v3, v4+i32(8))
+	m.fn1153(v0, v1, v2, v3, v4+i32(8))
 	m.___stack_pointer = v4 + i32(32)
 }
-func (m *Module) fn1152(v0, v1, v2, v3, v4 int32) {
+func (m *Module) fn1153(v0, v1, v2, v3, v4 int32) {
 	var v5, v6, v7, v8, v9, v10, v11 int32
 	t0 := m.___stack_pointer
 	v5 = t0 - i32(928)
@@ -114045,7 +114083,7 @@ l0:
 	}
 l1:
 	store32(mem, uint32(v5+i32(28)), uint32(v2))
-	m.fn1152(v0, v1, v3, v4, v5+i32(8))
+	m.fn1153(v0, v1, v3, v4, v5+i32(8))
 	m.___stack_pointer = v5 + i32(32)
 }
 func (m *Module) _rlk_server_error(v0, v1, v2, v3 int32) {
@@ -114081,7 +114119,7 @@ func (m *Module) _rlk_server_error(v0, v1, v2, v3 int32) {
 	}
 l0:
 	store32(mem, uint32(v4+i32(28)), uint32(v5))
-	m.fn1152(v0, v1, v2, v6, v4+i32(8))
+	m.fn1153(v0, v1, v2, v6, v4+i32(8))
 	m.___stack_pointer = v4 + i32(32)
 }
 func (m *Module) _rlk_server_error_quote(v0, v1, v2 int32) {
@@ -115493,7 +115531,7 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		return
 	}
 }
-func (m *Module) fn1181(v0 int32, v1 int64) {
+func (m *Module) fn1182(v0 int32, v1 int64) {
 	var v2, v3, v4 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(208)
@@ -115542,13 +115580,13 @@ l1:
 	m._rlk_node_unsubscribed(t10, v0, v2+i32(8)|i32(4))
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn1182(v0, v1 int32) {
+func (m *Module) fn1183(v0, v1 int32) {
 	m._rlk_target_of(v0, v1+i32(-7464))
 	mem := m.memory
 	t0 := int32(mem[uint64(uint32(v1))+330])
 	mem[uint64(uint32(v0))+20] = byte(t0)
 }
-func (m *Module) fn1183(v0 int32) {
+func (m *Module) fn1184(v0 int32) {
 	var v1, v2, v3, v4 int32
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(288)
@@ -115904,7 +115942,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(16)
 }
-func (m *Module) fn1186(v0, v1 int32) {
+func (m *Module) fn1187(v0, v1 int32) {
 	var v2, v3 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(16)
@@ -117477,7 +117515,7 @@ func (m *Module) Xclose() {
 	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+146248))
 	_ = m._redlock_client_close(t0, i32(207), i32(0))
 }
-func (m *Module) fn1212(v0, v1, v2, v3 int32) {
+func (m *Module) fn1213(v0, v1, v2, v3 int32) {
 	m._host_notify(i32(0), i32(6), v1, i32(0), i32(0))
 }
 func (m *Module) Xdrain(v0 int32) int32 {
@@ -117496,7 +117534,7 @@ func (m *Module) Xdrain(v0 int32) int32 {
 	m.___stack_pointer = v1 + i32(16)
 	return v0
 }
-func (m *Module) fn1214(v0, v1, v2, v3 int32) {
+func (m *Module) fn1215(v0, v1, v2, v3 int32) {
 	m._rlk_notify(v3, i32(8), v1, i32(0))
 }
 func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
@@ -118050,7 +118088,7 @@ l4:
 	m.___stack_pointer = v4 + i32(160)
 	return v5
 }
-func (m *Module) fn1227(v0, v1, v2, v3 int32) {
+func (m *Module) fn1228(v0, v1, v2, v3 int32) {
 	var v4 int32
 	t0 := m.___stack_pointer
 	v4 = t0 - i32(1040)
@@ -118091,7 +118129,7 @@ func (m *Module) fn1227(v0, v1, v2, v3 int32) {
 l1:
 	m.___stack_pointer = v4 + i32(1040)
 }
-func (m *Module) fn1228(v0, v1, v2, v3 int32) {
+func (m *Module) fn1229(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	{
 		{
@@ -118118,7 +118156,7 @@ func (m *Module) fn1228(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t4, i32(3), v1, v2)
 	}
 }
-func (m *Module) fn1229(v0, v1, v2, v3 int32) {
+func (m *Module) fn1230(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	{
 		{
@@ -118311,7 +118349,7 @@ l10:
 	m.___stack_pointer = v2 + i32(16)
 	return v4
 }
-func (m *Module) fn1231(v0, v1, v2, v3 int32) {
+func (m *Module) fn1232(v0, v1, v2, v3 int32) {
 	var v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
@@ -118337,7 +118375,7 @@ func (m *Module) fn1231(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t3, i32(2), v1, v2)
 	}
 }
-func (m *Module) fn1232(v0, v1, v2, v3 int32) {
+func (m *Module) fn1233(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
 	store32(mem, uint64(uint32(v3))+16, uint32(t0+i32(-1)))
@@ -118373,7 +118411,7 @@ func (m *Module) fn1232(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t4, i32(0), v1, v2)
 	}
 }
-func (m *Module) fn1233(v0, v1, v2, v3 int32) {
+func (m *Module) fn1234(v0, v1, v2, v3 int32) {
 	var v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
@@ -119705,7 +119743,7 @@ l0:
 func (m *Module) _rlk_resolver_close(v0 int32) {
 	m._uv_close(v0, i32(218))
 }
-func (m *Module) fn1295(v0 int32) {
+func (m *Module) fn1296(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -120126,7 +120164,7 @@ func (m *Module) _rlk_waiter_remove(v0 int32) {
 		m._rlk_timer_stop(t5+i32(392), i32(144512))
 	}
 }
-func (m *Module) fn1326(v0 int32, v1 int64) {
+func (m *Module) fn1327(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(112)
@@ -124875,7 +124913,7 @@ func (m *Module) _getenv(v0 int32) int32 {
 		return i32(0)
 	}
 }
-func fn1370(v0 int32) {
+func fn1371(v0 int32) {
 }
 func (m *Module) _fclose(v0 int32) int32 {
 	var v1, v2, v3, v4, v5 int32
@@ -124891,7 +124929,7 @@ func (m *Module) _fclose(v0 int32) int32 {
 		if t3&i32(1) != 0 {
 			goto l0
 		}
-		fn1370(v0)
+		fn1371(v0)
 		mem = m.memory
 		t4 := ___ofl_lock()
 		mem = m.memory
@@ -132529,7 +132567,7 @@ l118:
 									store64(mem, uint32(v12), math.Float64bits(v20))
 									goto l54
 								case 2:
-									m.fn1413()
+									m.fn1414()
 									mem = m.memory
 									panic("unreachable")
 								}
@@ -133065,7 +133103,7 @@ l3:
 	m.___stack_pointer = v3 + i32(304)
 	return v6
 }
-func (m *Module) fn1413() {
+func (m *Module) fn1414() {
 	_ = m._fputs(i32(126597), i32(144560))
 	_abort()
 	panic("unreachable")
@@ -135699,11 +135737,11 @@ l2:
 	m.___stack_pointer = v2 + i32(1056)
 	return v8
 }
-func fn1447(v0, v1 int32) int32 {
+func fn1448(v0, v1 int32) int32 {
 	return v0
 }
 func ___lctrans(v0, v1 int32) int32 {
-	t0 := fn1447(v0, v1)
+	t0 := fn1448(v0, v1)
 	return t0
 }
 func (m *Module) _strtod(v0, v1 int32) float64 {
