@@ -192,6 +192,21 @@ bool sim_was_astray(const struct sim_client *client, uint64_t since_us)
 	return client->astray_us != 0 && client->astray_us >= since_us;
 }
 
+/* Returns when the client last found that the server had taken over an address. The guard for that
+ * stays with the server, even if the address has left the lists. */
+static uint64_t taken_over_us(const struct sim_conn *conn)
+{
+	const struct sim_client *client = conn->client;
+	uint64_t at_us = 0;
+
+	for (unsigned i = 0; i < client->core.node_count; i++) {
+		if (client->links[i].met.server == conn->server) {
+			at_us = later(at_us, client->links[i].met.changed_us);
+		}
+	}
+	return at_us;
+}
+
 /* By the client's clock. */
 static uint64_t latest_us(const struct sim_conn *conn, const struct rlk_enrolment *enrolment,
 			  uint64_t born_us)
@@ -201,7 +216,7 @@ static uint64_t latest_us(const struct sim_conn *conn, const struct rlk_enrolmen
 		rlk_until(recorded_end_us(conn, enrolment, born_us), enrolment->node_now_us);
 	uint64_t until_us =
 		sim_client_now(client) + (left_us == 0 ? 0 : with_drift_us(conn, left_us));
-	uint64_t changed_us = later(client->links[conn->node].met.changed_us, client->astray_us);
+	uint64_t changed_us = later(taken_over_us(conn), client->astray_us);
 	uint64_t erased_us =
 		later(enrolment->evictions.harmful_us, client->links[conn->node].met.erased_us);
 
