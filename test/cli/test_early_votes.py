@@ -115,7 +115,9 @@ def test_a_failed_renewal_says_that_all_were_needed(early: list[Server]) -> None
     tool = hold("--ttl 4s job")
     early[2].end()
     assert tool.wait().code == 79
-    assert "all nodes are needed until the restart guard is over" in tool.err
+    # If a retry is under way at that moment, the message describes the nodes instead of its votes.
+    why = "all nodes are needed until the restart guard is over|or once all nodes are available"
+    assert re.search(why, tool.err)
 
 
 def test_the_wait_for_a_missing_server_ends_when_it_is_back(early: list[Server]) -> None:
