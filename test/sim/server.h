@@ -165,7 +165,8 @@ struct sim_word {
 	bool revived;	/* It is for a released key that old data has brought back. */
 };
 
-#define SIM_WORDS 4
+/* One writer can make a server forget its promises to all readers. */
+#define SIM_WORDS SIM_READERS
 
 struct sim_promise {
 	struct sim_word given[SIM_READERS];   /* The last one, or those to readers. */
